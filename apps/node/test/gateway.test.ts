@@ -212,7 +212,7 @@ function fakeGateway(result: SendResult): FakeGateway {
       abandon: (session) => abandoned.push(session),
       deliver: () => undefined,
       closeAll: () => undefined,
-      size: 1,
+      size: () => 1,
     },
     frameBytesMax,
     limits: GATEWAY_LIMITS,

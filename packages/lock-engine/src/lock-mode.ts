@@ -20,34 +20,29 @@ const compatibleModes: Readonly<Record<LockMode, readonly LockMode[]>> = {
   EX: ['NL'],
 }
 
-const rank: Readonly<Record<LockMode, number>> = { NL: 0, CR: 1, CW: 2, PR: 3, PW: 4, EX: 5 }
-
-const conflicting: Readonly<Record<LockMode, readonly LockMode[]>> = {
-  NL: conflictsOf('NL'),
-  CR: conflictsOf('CR'),
-  CW: conflictsOf('CW'),
-  PR: conflictsOf('PR'),
-  PW: conflictsOf('PW'),
-  EX: conflictsOf('EX'),
-}
-
-function conflictsOf(mode: LockMode): readonly LockMode[] {
-  return lockModes.filter((other) => !compatibleModes[mode].includes(other))
-}
+/** By the rank of the mode. */
+const conflicting = lockModes.map((mode) =>
+  lockModes.filter((other) => !compatibleModes[mode].includes(other)),
+)
 
 /** True when two parties may have the same resource in these modes at the same time. */
 export function isCompatible(a: LockMode, b: LockMode): boolean {
-  return !conflicting[a].includes(b)
+  return !conflictsWith(a).includes(b)
 }
 
 /** The modes that conflict with `mode`, weakest first. */
 export function conflictsWith(mode: LockMode): readonly LockMode[] {
-  return conflicting[mode]
+  return conflicting[rankOf(mode)] ?? []
 }
 
 /** The place of a mode in the numeric order, 0 to 5. */
 export function rankOf(mode: LockMode): number {
-  return rank[mode]
+  // Each grant asks some twenty times, and V8 looks a table up by name much more slowly than it compares.
+  if (mode === 'EX') return 5
+  if (mode === 'PW') return 4
+  if (mode === 'PR') return 3
+  if (mode === 'CW') return 2
+  return mode === 'CR' ? 1 : 0
 }
 
 /** CW, PW and EX: grants in these carry a fencing token. */
@@ -69,5 +64,5 @@ export function canWriteValue(mode: LockMode | undefined): boolean {
  */
 export function isDownConversion(from: LockMode, to: LockMode): boolean {
   if (from === 'PR' && to === 'CW') return false
-  return rank[to] < rank[from]
+  return rankOf(to) < rankOf(from)
 }

@@ -2,5 +2,6 @@
 export { forgetsWhatItBlocks } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
+export { isPlainCall } from './lone/plain-calls.ts'
 export { overlaps } from './ranges/range.ts'
 export { type Conversion, whileConverting } from './while-converting.ts'

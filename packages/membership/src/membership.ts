@@ -68,9 +68,48 @@ const LOOPBACK_TURNS_MAX = 64
 
 /** Creates the membership machine for one start of a node. */
 export function createMembership(options: MembershipOptions): Membership {
-  let started: State | undefined
+  return new MembershipMachine(options)
+}
 
-  const mayContinue = (now: Instant): boolean => {
+class MembershipMachine implements Membership {
+  readonly #options: MembershipOptions
+  /** Absent before the first input. */
+  #state: State | undefined
+
+  constructor(options: MembershipOptions) {
+    this.#options = options
+  }
+
+  handle(input: MembershipInput, now: Instant): void {
+    this.#state ??= startState(this.#options, now)
+    if (this.#state.ended) finishMove(this.#state, input)
+    else step(this.#state, input, now)
+  }
+
+  drain(): readonly MembershipOutput[] {
+    return this.#state?.out.drain() ?? []
+  }
+
+  deadline(): Instant | undefined {
+    return this.#state === undefined ? 0 : this.#state.timers.next()
+  }
+
+  get view(): View | undefined {
+    const started = this.#state
+    if (started === undefined) return undefined
+    return isSelfMember(started) || isWitness(started) ? started.memory.view : undefined
+  }
+
+  get activeEpoch(): Epoch {
+    return this.#state?.activeEpoch ?? 0
+  }
+
+  get timing(): MembershipTiming {
+    return this.#state?.timing ?? this.#options.timing ?? TIMING_DEFAULT
+  }
+
+  mayContinue(now: Instant): boolean {
+    const started = this.#state
     if (started === undefined || started.ended || started.saidGoodbye) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
@@ -78,30 +117,23 @@ export function createMembership(options: MembershipOptions): Membership {
     return started.activeEpoch <= epochOf(started)
   }
 
-  return {
-    handle(input, now) {
-      started ??= startState(options, now)
-      if (started.ended) finishMove(started, input)
-      else step(started, input, now)
-    },
-    drain: () => started?.out.drain() ?? [],
-    deadline: () => (started === undefined ? 0 : started.timers.next()),
-    get view() {
-      if (started === undefined) return undefined
-      return isSelfMember(started) || isWitness(started) ? started.memory.view : undefined
-    },
-    get activeEpoch() {
-      return started?.activeEpoch ?? 0
-    },
-    get timing() {
-      return started?.timing ?? options.timing ?? TIMING_DEFAULT
-    },
-    mayContinue,
-    mayTakeOver: (now) =>
-      mayContinue(now) && started !== undefined && started.activeEpoch === epochOf(started),
-    leaseRemaining: (now) => (mayContinue(now) ? (started?.lease.until ?? now) - now : 0),
-    explainQuorum: () => explainQuorum(started ?? unborn(options)),
-    status: (now) => statusOf(started ?? unborn(options), now),
+  mayTakeOver(now: Instant): boolean {
+    const started = this.#state
+    return (
+      this.mayContinue(now) && started !== undefined && started.activeEpoch === epochOf(started)
+    )
+  }
+
+  leaseRemaining(now: Instant): Millis {
+    return this.mayContinue(now) ? (this.#state?.lease.until ?? now) - now : 0
+  }
+
+  explainQuorum(): QuorumReport {
+    return explainQuorum(this.#state ?? unborn(this.#options))
+  }
+
+  status(now: Instant): MembershipStatus {
+    return statusOf(this.#state ?? unborn(this.#options), now)
   }
 }
 

@@ -134,6 +134,21 @@ function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): Memory {
   return { storageId, promised: undefined, accepted: undefined, view: undefined }
 }
 
+/** A class, because V8 reads every field of an object literal slowly when the literal has a getter. */
+class Timed {
+  readonly options: MembershipOptions
+  readonly memory: Memory
+
+  constructor(options: MembershipOptions, memory: Memory) {
+    this.options = options
+    this.memory = memory
+  }
+
+  get timing(): MembershipTiming {
+    return timingOf(this.options, this.memory)
+  }
+}
+
 function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: number): State {
   const { self } = options
   const memory = memoryFrom(options, loaded)
@@ -142,18 +157,13 @@ function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: numbe
   // A process that never had a view has made no promise.
   const promisedMs = found?.view === undefined ? undefined : longestPromiseMs(found.view)
   const quarantineUntil = promisedMs === undefined ? undefined : now + promisedMs
-  return {
-    options,
+  return Object.assign(new Timed(options, memory), {
     self: { node: self.node, incarnation: self.incarnation },
     role: { current: { kind: 'follower' } },
-    get timing() {
-      return timing()
-    },
     founding: foundingOf(options),
     random: options.random,
     out: createOutbox(self.node, found),
     timers: createTimerTable(),
-    memory,
     supporter: createSupporter(quarantineUntil),
     lease: createLeaseHolder(timing()),
     members: createFailureDetector(timing),
@@ -193,5 +203,5 @@ function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: numbe
     isDiskHung: false,
     ended: false,
     moving: undefined,
-  }
+  } satisfies Omit<State, keyof Timed>)
 }

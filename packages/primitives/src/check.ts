@@ -62,19 +62,32 @@ export function hasFields(fields: Readonly<Record<string, Check>>): Check {
 
 function withFields(fields: Readonly<Record<string, Check>>, mayHaveMore: boolean): Check {
   const known = new Map(
-    Object.entries(fields).map(([key, check]) => [key, { check, isNeeded: !check(undefined) }]),
+    Object.entries(fields).map(([key, check]) => [
+      key,
+      { key, check, isNeeded: !check(undefined) },
+    ]),
   )
   const needed = [...known.values()].filter(({ isNeeded }) => isNeeded).length
+  /** The fields of the last record, in its order. The next record mostly has the same, which saves the lookups. */
+  const recent = [...known.values()]
+  const fieldAt = (at: number, key: string) => {
+    if (recent[at]?.key === key) return recent[at]
+    const field = known.get(key)
+    if (field !== undefined) recent[at] = field
+    return field
+  }
   return (value) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
     const record = value as Readonly<Record<string, unknown>>
     // Only the present fields are checked, because a message has far fewer fields than it may have.
     let missing = needed
+    let at = 0
     for (const key in record) {
-      const field = known.get(key)
+      const field = fieldAt(at, key)
       if (field === undefined && mayHaveMore) continue
       if (!field?.check(record[key])) return false
       if (field.isNeeded) missing -= 1
+      at += 1
     }
     return missing === 0
   }

@@ -17,10 +17,12 @@ export {
   isUint,
   isVariantOf,
 } from './check.ts'
+export type { Draft } from './defined.ts'
 export { defined } from './defined.ts'
 export type { InboxLimits, LaneRules } from './inbox.ts'
 export { Inbox } from './inbox.ts'
 export type { Instant, Millis } from './instant.ts'
+export { earliestOf } from './instant.ts'
 export { InvariantViolation, invariant, unreachable } from './invariant.ts'
 export type { Machine } from './machine.ts'
 export { nearestName } from './nearest-name.ts'

@@ -43,14 +43,18 @@ export class NumberMap<Value> {
 
   /** True when the map has the key, whatever its value. */
   has(key: number): boolean {
-    return this.#find(key, key) !== NONE || this.#others.has(key)
+    return this.#find(key, key) !== NONE || this.#isOther(key)
+  }
+
+  #isOther(key: number): boolean {
+    return this.#others.size > 0 && this.#others.has(key)
   }
 
   /** Adds an entry, or replaces the value of a present one. */
   set(key: number, value: Value): void {
     const present = this.#find(key, key)
     if (present !== NONE) this.#values[present] = value
-    else if (this.#others.has(key)) this.#others.set(key, value)
+    else if (this.#isOther(key)) this.#others.set(key, value)
     else this.#add(key, value)
   }
 

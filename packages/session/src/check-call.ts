@@ -1,3 +1,4 @@
+import { isPlainCall } from '@holdfast/lock-engine/rules'
 import {
   faultIn,
   isListOf,
@@ -166,5 +167,6 @@ export function isSessionCall(value: unknown): value is SessionCall {
 
 /** Why a call cannot be sent, and what to do about it. `undefined` when the call can be sent. */
 export function callFault(call: SessionCall): string | undefined {
+  if ('lock' in call && isPlainCall(call)) return undefined
   return check(call) ? undefined : wordsFor(call)
 }

@@ -83,15 +83,7 @@ function readRequest(from: ByteReader, call: number): Request {
   const notify = (flags & 4) !== 0
   lastSpace = from.latin1(NAME_LENGTH_MAX, lastSpace)
   const resource = { space: lastSpace, name: from.latin1(NAME_LENGTH_MAX) }
-  const request = {
-    kind: 'request',
-    call,
-    lock,
-    resource,
-    mode,
-    noQueue,
-    useValue,
-    notify,
-  } as const
-  return (flags & 8) === 0 ? request : { ...request, alone: true }
+  if ((flags & 8) === 0)
+    return { kind: 'request', call, lock, resource, mode, noQueue, useValue, notify }
+  return { kind: 'request', call, lock, resource, mode, noQueue, useValue, notify, alone: true }
 }

@@ -58,7 +58,7 @@ function playLocks(channel: Channel, pairs: number): Promise<number> {
   }
   const request = (): void => {
     const resource = { space: 'rehearsal', name: `name/${played}` }
-    const flags = { noQueue: false, useValue: false, notify: true }
+    const flags = { noQueue: false, useValue: false, notify: true, alone: true }
     send({ kind: 'request', lock: played + 1, resource, mode: 'EX', ...flags })
   }
   return new Promise((resolve) => {

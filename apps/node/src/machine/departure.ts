@@ -8,61 +8,58 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 
-export interface Departure {
+export class Departure {
+  readonly #drainMs: Millis
+  readonly #promiseMs: () => Millis
+  #startedAt: Instant | undefined
+  #isDrained = false
+  #isGone = false
+  /** True when every member that stays has opened the resources of this node. */
+  isHandedOver = false
+
+  /** `promiseMs` is the longest time for which the owner of a closed session may trust its locks. */
+  constructor(drainMs: Millis, promiseMs: () => Millis) {
+    this.#drainMs = drainMs
+    this.#promiseMs = promiseMs
+  }
+
+  get underWay(): boolean {
+    return this.#startedAt !== undefined
+  }
+
   /** Begins the departure. Returns false when it has begun already. */
-  start(now: Instant): boolean
+  start(now: Instant): boolean {
+    if (this.underWay) return false
+    this.#startedAt = now
+    return true
+  }
+
   /** How long sessions may still finish, in ms. `undefined` while the node stays. */
-  leavesIn(now: Instant): Millis | undefined
-  /** Notes that every member that stays has opened the resources of this node. */
-  handedOver(): void
+  leavesIn(now: Instant): Millis | undefined {
+    if (this.#startedAt === undefined) return undefined
+    return Math.max(0, this.#startedAt + this.#drainMs - now)
+  }
+
   /** True once: when the time for the sessions is over. */
-  drainIsOver(now: Instant): boolean
-  /**
-   * True once: when the node may leave. `quiet` means that this node masters nothing, and that no session has a
-   * lock or waits for one.
-   */
-  mayGo(quiet: boolean, now: Instant): boolean
-  deadline(): Instant | undefined
-  readonly underWay: boolean
-}
+  drainIsOver(now: Instant): boolean {
+    if (this.#isDrained || this.leavesIn(now) !== 0) return false
+    this.#isDrained = true
+    return true
+  }
 
-/** `promiseMs` is the longest time for which the owner of a closed session may trust its locks. */
-export function createDeparture(drainMs: Millis, promiseMs: () => Millis): Departure {
-  const boundMs = (): Millis => drainMs + Math.max(drainMs, promiseMs())
-  let startedAt: Instant | undefined
-  let handedOver = false
-  let drained = false
-  let gone = false
+  /** True once: when the node may leave. `quiet`: the node masters nothing, and its sessions have no locks. */
+  mayGo(quiet: boolean, now: Instant): boolean {
+    if (this.#startedAt === undefined || this.#isGone) return false
+    this.#isGone = (this.isHandedOver && quiet) || now >= this.#startedAt + this.#boundMs
+    return this.#isGone
+  }
 
-  return {
-    start(now) {
-      if (startedAt !== undefined) return false
-      startedAt = now
-      return true
-    },
-    leavesIn: (now) =>
-      startedAt === undefined ? undefined : Math.max(0, startedAt + drainMs - now),
-    handedOver() {
-      handedOver = true
-    },
-    drainIsOver(now) {
-      if (startedAt === undefined || drained || now < startedAt + drainMs) return false
-      drained = true
-      return true
-    },
-    mayGo(quiet, now) {
-      if (startedAt === undefined || gone) return false
-      const tooLate = now >= startedAt + boundMs()
-      if (!tooLate && !(handedOver && quiet)) return false
-      gone = true
-      return true
-    },
-    deadline() {
-      if (startedAt === undefined || gone) return undefined
-      return startedAt + (drained ? boundMs() : drainMs)
-    },
-    get underWay(): boolean {
-      return startedAt !== undefined
-    },
+  deadline(): Instant | undefined {
+    if (this.#startedAt === undefined || this.#isGone) return undefined
+    return this.#startedAt + (this.#isDrained ? this.#boundMs : this.#drainMs)
+  }
+
+  get #boundMs(): Millis {
+    return this.#drainMs + Math.max(this.#drainMs, this.#promiseMs())
   }
 }

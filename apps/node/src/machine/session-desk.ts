@@ -8,17 +8,17 @@
  */
 import type { EngineCall, EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { earliestOf } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { REVOKED_MAX, refusalOf } from '@holdfast/session'
 import { lengthForClients } from './client-clocks.ts'
-import { earliestOf } from './earliest.ts'
 import { Endings } from './endings.ts'
 import type { NodeInput, SessionNumber } from './inputs.ts'
 import type { Question } from './operators/questions.ts'
 import type { NodeLimits } from './options.ts'
 import type { Outbox } from './outbox.ts'
 import { Promises } from './promises.ts'
-import { createSessions, type KnownSession } from './sessions.ts'
+import { type KnownSession, Sessions } from './sessions.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** The calls with which an operator changes something. */
@@ -33,10 +33,11 @@ export interface SessionDeskContext {
   readonly limits: NodeLimits
   readonly engine: LockEngine
   readonly outbox: Outbox
+  isActing(): boolean
   /** How long the node may still act, in ms; 0 when it may not. */
   authorityMs(now: Instant): number
   /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
-  readonly rho: number
+  rho(): number
   /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
   leavesIn(now: Instant): Millis | undefined
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
@@ -53,7 +54,7 @@ type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
 export class SessionDesk {
   readonly #context: SessionDeskContext
-  readonly #sessions: ReturnType<typeof createSessions>
+  readonly #sessions: Sessions
   /**
    * Sessions and calls that wait until the node may act. Ended sessions come first, then calls, each in order.
    */
@@ -64,7 +65,7 @@ export class SessionDesk {
 
   constructor(context: SessionDeskContext) {
     this.#context = context
-    this.#sessions = createSessions(context.limits.sessionLeaseMs)
+    this.#sessions = new Sessions(context.limits.sessionLeaseMs)
   }
 
   open({ session, label, from }: Opening, now: Instant): void {
@@ -126,8 +127,7 @@ export class SessionDesk {
   }
 
   call(session: SessionNumber, call: SessionCall, now: Instant): void {
-    if (!this.#sessions.has(session)) return
-    this.#sessions.heard(session, now)
+    if (!this.#sessions.heard(session, now)) return
     switch (call.kind) {
       case 'ping': {
         const authorityMs = this.#context.authorityMs(now)
@@ -136,7 +136,7 @@ export class SessionDesk {
         const leaseMs = Math.min(outliveMs, this.#context.limits.sessionLeaseMs)
         const trustedMs = Math.min(authorityMs, leaseMs)
         if (trustedMs > 0) this.#promises.make(session, now + trustedMs)
-        const told = lengthForClients(trustedMs, this.#context.rho)
+        const told = lengthForClients(trustedMs, this.#context.rho())
         this.#context.outbox.tell(session, { kind: 'pong', call: number, sent, authorityMs: told })
         break
       }
@@ -278,11 +278,11 @@ export class SessionDesk {
   }
 
   deadline(): Instant | undefined {
-    return earliestOf([
+    return earliestOf(
       this.#sessions.deadline(),
       this.#promises.deadline(),
       this.#endings.deadline(),
-    ])
+    )
   }
 
   #close(session: SessionNumber, now: Instant): void {
@@ -339,14 +339,16 @@ export class SessionDesk {
   }
 
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
-    const { self, limits, outbox } = this.#context
+    const { self, limits, engine, outbox } = this.#context
     if (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined) {
       const reason = `node ${self} is leaving the cluster: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
     } else if (this.#calls.length >= limits.heldCallsMax) {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
       outbox.tell(session, refusalOf(call, reason))
-    } else this.#calls.push({ kind: 'call', session, call })
+    } else if (this.quiet && this.#context.isActing())
+      engine.handle({ kind: 'call', session, call }, now) // N1
+    else this.#calls.push({ kind: 'call', session, call })
   }
 }
 

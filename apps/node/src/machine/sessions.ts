@@ -20,80 +20,89 @@ export interface KnownSession {
   readonly at: Instant
 }
 
-export interface Sessions {
-  open(session: SessionNumber, program: Program, now: Instant): void
-  get(session: SessionNumber): KnownSession | undefined
-  /** The open sessions, by rising number. */
-  known(): Iterable<KnownSession>
-  has(session: SessionNumber): boolean
-  /** Notes that the session was heard, so its lease begins anew. */
-  heard(session: SessionNumber, now: Instant): void
-  /** Sets how long the locks of the session are kept after its connection has broken. */
-  outlive(session: SessionNumber, outliveMs: Millis): void
-  /** How long the locks outlive the connection. 0: the owner ends with its connection. */
-  outlivesFor(session: SessionNumber): Millis
-  end(session: SessionNumber): boolean
-  all(): Iterable<SessionNumber>
-  /** The sessions whose leases have ended. */
-  expired(now: Instant): readonly SessionNumber[]
-  deadline(): Instant | undefined
-  readonly size: number
-}
-
 interface Heard extends KnownSession, Queued<Heard> {
   at: Instant
   outliveMs: Millis
 }
 
-export function createSessions(leaseMs: Millis): Sessions {
-  const sessions = new Map<SessionNumber, Heard>()
-  const byAge = new Queue<Heard>()
+export class Sessions {
+  readonly #leaseMs: Millis
+  readonly #sessions = new Map<SessionNumber, Heard>()
+  readonly #byAge = new Queue<Heard>()
 
-  const end = (session: SessionNumber): boolean => {
-    const known = sessions.get(session)
-    if (known === undefined) return false
-    byAge.remove(known)
-    return sessions.delete(session)
+  constructor(leaseMs: Millis) {
+    this.#leaseMs = leaseMs
   }
-  return {
-    open(session, program, now) {
-      end(session)
-      const links = { before: undefined, behind: undefined }
-      const heard: Heard = { session, program, openedAt: now, at: now, outliveMs: 0, ...links }
-      sessions.set(session, heard)
-      byAge.addLast(heard)
-    },
-    has: (session) => sessions.has(session),
-    heard(session, now) {
-      const known = sessions.get(session)
-      if (known === undefined) return
-      byAge.remove(known)
-      known.at = now
-      byAge.addLast(known)
-    },
-    outlive(session, outliveMs) {
-      const known = sessions.get(session)
-      if (known !== undefined) known.outliveMs = outliveMs
-    },
-    outlivesFor: (session) => sessions.get(session)?.outliveMs ?? 0,
-    get: (session) => sessions.get(session),
-    known: () => sessions.values(),
-    end,
-    all: () => sessions.keys(),
-    expired(now) {
-      const expired: SessionNumber[] = []
-      for (const { session, at } of byAge) {
-        if (at + leaseMs > now) break
-        expired.push(session)
-      }
-      return expired
-    },
-    deadline() {
-      const { first } = byAge
-      return first === undefined ? undefined : first.at + leaseMs
-    },
-    get size(): number {
-      return sessions.size
-    },
+
+  get size(): number {
+    return this.#sessions.size
+  }
+
+  open(session: SessionNumber, program: Program, now: Instant): void {
+    this.end(session)
+    const links = { before: undefined, behind: undefined }
+    const heard: Heard = { session, program, openedAt: now, at: now, outliveMs: 0, ...links }
+    this.#sessions.set(session, heard)
+    this.#byAge.addLast(heard)
+  }
+
+  get(session: SessionNumber): KnownSession | undefined {
+    return this.#sessions.get(session)
+  }
+
+  has(session: SessionNumber): boolean {
+    return this.#sessions.has(session)
+  }
+
+  /** The open sessions, by rising number. */
+  known(): Iterable<KnownSession> {
+    return this.#sessions.values()
+  }
+
+  all(): Iterable<SessionNumber> {
+    return this.#sessions.keys()
+  }
+
+  /** Begins the lease of the session anew. Returns false when the session is not open. */
+  heard(session: SessionNumber, now: Instant): boolean {
+    const known = this.#sessions.get(session)
+    if (known === undefined) return false
+    known.at = now
+    if (known.behind === undefined) return true
+    this.#byAge.remove(known)
+    this.#byAge.addLast(known)
+    return true
+  }
+
+  /** Sets how long the locks of the session are kept after its connection has broken. */
+  outlive(session: SessionNumber, outliveMs: Millis): void {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) known.outliveMs = outliveMs
+  }
+
+  /** How long the locks outlive the connection. 0: the owner ends with its connection. */
+  outlivesFor(session: SessionNumber): Millis {
+    return this.#sessions.get(session)?.outliveMs ?? 0
+  }
+
+  end(session: SessionNumber): boolean {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) this.#byAge.remove(known)
+    return this.#sessions.delete(session)
+  }
+
+  /** The sessions whose leases have ended. */
+  expired(now: Instant): readonly SessionNumber[] {
+    const expired: SessionNumber[] = []
+    for (const { session, at } of this.#byAge) {
+      if (at + this.#leaseMs > now) break
+      expired.push(session)
+    }
+    return expired
+  }
+
+  deadline(): Instant | undefined {
+    const { first } = this.#byAge
+    return first === undefined ? undefined : first.at + this.#leaseMs
   }
 }

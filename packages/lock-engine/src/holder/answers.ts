@@ -53,7 +53,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   }
   const useValue = has(pending.flags, flag.useValue)
   noteValue(lock, granted, useValue ? newBytes(pending, before, granted) : undefined)
-  const details: Details = granted.alternate === true ? { alternate: true } : {}
+  const details = granted.alternate === true ? { alternate: true } : undefined
   endPending(engine, lock, 'granted', useValue ? { ...details, value: seenValue(lock) } : details)
   endCancelInVain(engine, lock)
 }

@@ -1,6 +1,7 @@
 /** Ends calls. Each call ends in exactly one completion. */
 
-import type { Outcome, RefusalCode, ValueBlock } from '../messages.ts'
+import type { Draft } from '@holdfast/primitives'
+import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../messages.ts'
 import { ownRange } from '../ranges/range.ts'
 import type { Services } from '../services.ts'
 import type { Group, HeldLock } from './lock.ts'
@@ -14,9 +15,10 @@ export interface Details {
   readonly also?: readonly number[]
 }
 
-export interface Ending extends Details {
+export interface Ending {
   readonly call: number
   readonly outcome: Outcome
+  readonly details?: Details | undefined
 }
 
 /** Sends the completion of a call, with what the lock has now. `isOver`: the lock has nothing any more. */
@@ -27,16 +29,14 @@ export function complete(
   isOver: boolean = ending.outcome === 'unlocked',
 ): void {
   const { session, sessionLock, granted, range, token } = lock
-  const { outcome } = ending
-  const isGone = granted === undefined || isOver
-  engine.event(session, {
-    kind: 'completion',
-    lock: sessionLock,
-    ...ending,
-    ...(isGone ? {} : { mode: granted }),
-    ...(isGone || range === undefined ? {} : { range: ownRange(range) }),
-    ...(token === undefined || outcome !== 'granted' ? {} : { token }),
-  })
+  const { call, outcome, details } = ending
+  const event: Draft<EngineEvent> = { kind: 'completion', call, lock: sessionLock, outcome }
+  if (granted !== undefined && !isOver) {
+    event.mode = granted
+    if (range !== undefined) event.range = ownRange(range)
+  }
+  if (token !== undefined && outcome === 'granted') event.token = token
+  engine.event(session, details === undefined ? event : { ...event, ...details })
 }
 
 export interface Refusal {
@@ -46,8 +46,8 @@ export interface Refusal {
 }
 
 /** The call was wrong and changed nothing. */
-export function refuse(engine: Services, lock: HeldLock, refusal: Refusal): void {
-  complete(engine, lock, { ...refusal, outcome: 'refused' })
+export function refuse(engine: Services, lock: HeldLock, { call, ...details }: Refusal): void {
+  complete(engine, lock, { call, outcome: 'refused', details })
 }
 
 export function endPending(
@@ -61,8 +61,8 @@ export function endPending(
   lock.pending = undefined
   lock.demoted = false
   if (pending.call === undefined) return
-  const down = demoted ? { demoted } : {}
-  complete(engine, lock, { ...details, ...down, call: pending.call, outcome })
+  const told = demoted ? { ...details, demoted } : details
+  complete(engine, lock, { call: pending.call, outcome, details: told })
 }
 
 /**
@@ -95,8 +95,8 @@ export function endUnlock(engine: Services, lock: HeldLock): void {
   lock.range = undefined
   lock.token = undefined
   const { call, joined, groups } = unlock
-  const calls = call === undefined ? joined : [call, ...joined]
-  for (const each of calls) complete(engine, lock, { call: each, outcome: 'unlocked' })
+  if (call !== undefined) complete(engine, lock, { call, outcome: 'unlocked' })
+  for (const each of joined) complete(engine, lock, { call: each, outcome: 'unlocked' })
   for (const group of groups) endPart(engine, group, lock, true)
 }
 
@@ -114,9 +114,10 @@ export function endGroup(
   { call, lock, kind, waitsFor, also, cancelled }: Group,
 ): void {
   if (waitsFor > 0) return
+  const details = { also }
   // With `below` the lock itself stays as it was.
-  if (kind === 'unlock') complete(engine, lock, { call, outcome: 'unlocked', also }, false)
-  else if (cancelled) complete(engine, lock, { call, outcome: 'cancelled', also })
+  if (kind === 'unlock') complete(engine, lock, { call, outcome: 'unlocked', details }, false)
+  else if (cancelled) complete(engine, lock, { call, outcome: 'cancelled', details })
   else complete(engine, lock, { call, outcome: 'nothing-to-cancel' })
 }
 

@@ -16,18 +16,19 @@ export class KnownMasters {
   }
 
   remember(key: ResourceKey, mastery: Mastery): void {
-    this.#older.delete(key)
     this.#newer.set(key, mastery)
     if (this.#newer.size * 2 < this.#limit) return
     this.#older = this.#newer
     this.#newer = new Map()
   }
 
-  take(key: ResourceKey): Mastery | undefined {
-    const mastery = this.#newer.get(key) ?? this.#older.get(key)
-    if (mastery === undefined) return undefined
-    if (!this.#newer.delete(key)) this.#older.delete(key)
-    return mastery
+  get(key: ResourceKey): Mastery | undefined {
+    return this.#newer.get(key) ?? this.#older.get(key)
+  }
+
+  forget(key: ResourceKey): void {
+    this.#newer.delete(key)
+    this.#older.delete(key)
   }
 
   clear(): void {

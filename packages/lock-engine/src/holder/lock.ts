@@ -47,15 +47,15 @@ export interface Cancel extends FollowUp {
 
 export interface Unlock extends FollowUp {
   /** Absent when the session has ended. */
-  readonly call?: number
+  readonly call: number | undefined
   /** Further calls that end with this one (`force`). */
   readonly joined: number[]
   /** The subtree calls that this unlock belongs to. */
   readonly groups: Group[]
-  readonly value?: Uint8Array
+  readonly value: Uint8Array | undefined
   readonly invalidate: boolean
   /** The session has ended. */
-  readonly ended?: boolean
+  readonly ended: boolean
 }
 
 /** One call over a subtree. It completes when all its parts have ended. */
@@ -171,5 +171,6 @@ export function seenValue({ value }: HeldLock): ValueBlock {
 
 /** An unlock that is not sent yet. */
 export function newUnlock({ asks: ask }: HeldLock, given: Partial<Unlock> = {}): Unlock {
-  return { joined: [], groups: [], invalidate: false, ask, sent: false, ...given }
+  const { call, groups = [], value, invalidate = false, ended = false } = given
+  return { call, joined: [], groups, value, invalidate, ended, ask, sent: false }
 }

@@ -1,6 +1,6 @@
+import type { Draft } from '@holdfast/primitives'
 import { flag, flagsOf, has, traits } from '../flags.ts'
 import { deadlockMsDefault, priorityDefault } from '../limits.ts'
-import type { Terms } from '../lock-messages.ts'
 import type { EngineCall, LockRange, SpaceAttributes } from '../messages.ts'
 import { ownRange, spelled } from '../ranges/range.ts'
 import type { ResourceKey } from '../resource-key.ts'
@@ -43,13 +43,7 @@ export function newLock(given: NewLock): HeldLock {
     sentTo: undefined,
     sentFor: 0,
     asked: false,
-    pending: {
-      kind: 'request',
-      call: call.call,
-      ask: 0,
-      ...terms({ mode: call.mode, flags, range, priority }, attributes),
-      ...clockOf(call.kind === 'request' ? call.timeoutMs : undefined),
-    },
+    pending: pendingOf(call, { ask: 0, flags, range, priority }, attributes),
     demoted: false,
     asks: 0,
     cancel: undefined,
@@ -65,16 +59,9 @@ export function newLock(given: NewLock): HeldLock {
 export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAttributes): Pending {
   const kept = lock.traits & (flag.notify | flag.alone | flag.keep | unnamed(call))
   const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | kept
-  const { mode, value, priority = lock.priority } = call
+  const { priority = lock.priority } = call
   const range = call.range === undefined ? lock.range : rangeOf(call)
-  return {
-    kind: 'convert',
-    call: call.call,
-    ask: lock.asks,
-    ...terms({ mode, flags, range, priority }, attributes),
-    ...(value === undefined ? {} : { value: ownBytes(value) }),
-    ...clockOf(call.timeoutMs),
-  }
+  return pendingOf(call, { ask: lock.asks, flags, range, priority }, attributes)
 }
 
 function rangeOf({ range }: Pick<Convert, 'range'>): LockRange | undefined {
@@ -93,22 +80,26 @@ function flagsOfNew(call: NewLockCall, { mastering }: SpaceAttributes): number {
   return named | hashed | (call.kind === 'adopt' ? flag.adopt : 0)
 }
 
-interface Wish extends Pick<Terms, 'mode' | 'flags'> {
-  readonly range: Terms['range'] | undefined
+interface Wish extends Pick<Pending, 'ask' | 'flags'> {
+  readonly range: LockRange | undefined
   readonly priority: number
 }
 
 /** Leaves out defaults, so that they cost nothing in messages. */
-function terms({ mode, flags, range, priority }: Wish, { deadlockMs }: SpaceAttributes): Terms {
-  return {
-    mode,
-    flags,
-    ...(range === undefined ? {} : { range }),
-    ...(priority === priorityDefault ? {} : { priority }),
-    ...(deadlockMs === deadlockMsDefault ? {} : { deadlockMs }),
+function pendingOf(
+  call: NewLockCall | Convert,
+  wish: Wish,
+  { deadlockMs }: SpaceAttributes,
+): Pending {
+  const { ask, flags, range, priority } = wish
+  const kind = call.kind === 'convert' ? 'convert' : 'request'
+  const pending: Draft<Pending> = { kind, call: call.call, ask, mode: call.mode, flags }
+  if (range !== undefined) pending.range = range
+  if (priority !== priorityDefault) pending.priority = priority
+  if (deadlockMs !== deadlockMsDefault) pending.deadlockMs = deadlockMs
+  if (call.kind === 'convert' && call.value !== undefined) pending.value = ownBytes(call.value)
+  if (call.kind !== 'adopt' && call.timeoutMs !== undefined) {
+    pending.clock = { leftMs: call.timeoutMs, endsAt: undefined }
   }
-}
-
-function clockOf(timeoutMs: number | undefined): Pick<Pending, 'clock'> {
-  return timeoutMs === undefined ? {} : { clock: { leftMs: timeoutMs, endsAt: undefined } }
+  return pending
 }

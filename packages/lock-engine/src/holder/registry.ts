@@ -79,6 +79,7 @@ export class LockRegistry {
     if (resource.locks.size > 0) return false
     this.resources.delete(resource.key)
     if (resource.mastery !== undefined) this.#known.remember(resource.key, resource.mastery)
+    else this.#known.forget(resource.key)
     return true
   }
 
@@ -87,7 +88,7 @@ export class LockRegistry {
     if (known !== undefined) return known
     const resource: KnownResource = {
       key: root,
-      mastery: this.#known.take(root),
+      mastery: this.#known.get(root),
       locks: new SmallSet(),
       lookup: undefined,
       unsent: new SmallSet(),

@@ -1,13 +1,11 @@
 /** The messages of a holder to directory nodes and masters. */
-import type { Epoch } from '@holdfast/primitives'
+import type { Draft, Epoch } from '@holdfast/primitives'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import type { ClusterView, Services } from '../services.ts'
 import type { HeldLock, KnownResource, Pending } from './lock.ts'
 
-type Changeable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
-
 /** Leaves out defaults. Sets the fields one by one, because this runs for each call. */
-function addTerms(fields: Changeable<Terms>, pending: Pending): void {
+function addTerms(fields: Draft<Terms>, pending: Pending): void {
   const { range, priority, deadlockMs, value } = pending
   if (range !== undefined) fields.range = range
   if (priority !== undefined) fields.priority = priority
@@ -23,7 +21,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   const { number, session, sessionLock, key, owner, parent, resource } = lock
   const { ask, mode, flags } = pending
   const takenOver = resource.mastery?.takenOver ?? 0
-  const fields: Changeable<{ readonly kind: Kind } & RequestFields> = {
+  const fields: Draft<{ readonly kind: Kind } & RequestFields> = {
     kind,
     lock: number,
     takenOver,
@@ -43,7 +41,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
 
 function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): HolderMessage {
   const { ask, mode, flags } = pending
-  const fields: Changeable<Extract<HolderMessage, { readonly kind: 'convert' }>> = {
+  const fields: Draft<Extract<HolderMessage, { readonly kind: 'convert' }>> = {
     kind: 'convert',
     lock: lock.number,
     takenOver,
@@ -114,7 +112,15 @@ export function sendFollowUps(engine: Services, lock: HeldLock): void {
     unlock.sent = true
     unlock.ask = ask
     const { invalidate, value, ended } = unlock
-    const more = { ...(value && { value }), ...(ended && { ended }) }
-    send({ kind: 'unlock', lock: number, takenOver, ask, invalidate, ...more })
+    const message: Draft<HolderMessage> = {
+      kind: 'unlock',
+      lock: number,
+      takenOver,
+      ask,
+      invalidate,
+    }
+    if (value !== undefined) message.value = value
+    if (ended) message.ended = true
+    send(message)
   }
 }

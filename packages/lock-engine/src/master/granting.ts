@@ -1,4 +1,5 @@
 /** Grants and denials, and the pass that looks for what can be granted. */
+import type { Draft } from '@holdfast/primitives'
 import { forgetsWhatItBlocks } from '../conversion.ts'
 import { hasTokenLeft, tokenOf, usesFrom } from '../fencing-tokens.ts'
 import { flag, has, traits } from '../flags.ts'
@@ -123,23 +124,25 @@ export function grantedMessage(
   withValue: boolean,
   alternate: boolean,
 ): MasterMessage {
-  const { lock, ask, granted = 'NL', range, token, demoted, adopted, resource } = copy
+  const { lock, ask, granted: mode = 'NL', range, token, demoted, adopted, resource } = copy
   const { bytes, valid, sequence } = resource.value
-  return {
+  const { takenOver } = resource.tree
+  const message: Draft<MasterMessage> = {
     kind: 'granted',
     lock,
     ask,
-    mode: granted,
-    ...(range === undefined ? {} : { range }),
-    ...(token === undefined ? {} : { token }),
-    ...(withValue ? { value: bytes } : {}),
+    mode,
     valid,
     sequence,
-    ...(demoted ? { demoted } : {}),
-    ...(alternate ? { alternate } : {}),
-    ...(adopted === undefined ? {} : { adopted }),
-    takenOver: resource.tree.takenOver,
+    takenOver,
   }
+  if (token !== undefined) message.token = token
+  if (range !== undefined) message.range = range
+  if (withValue) message.value = bytes
+  if (demoted) message.demoted = true
+  if (alternate) message.alternate = true
+  if (adopted !== undefined) message.adopted = adopted
+  return message
 }
 
 export interface Denial {

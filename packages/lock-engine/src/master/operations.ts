@@ -243,7 +243,7 @@ function demoteQueued(master: Master, copy: MasterCopy): Freed {
 function sendQueued(master: Master, copy: MasterCopy): void {
   const { holder, lock, ask, order, resource } = copy
   const { takenOver } = resource.tree
-  master.send(holder, { kind: 'queued', lock, ask, order, ...corrections(copy), takenOver })
+  master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...corrections(copy) })
 }
 
 /** Frees a lock, in whatever queue it is. */

@@ -22,14 +22,12 @@ export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
 }
 
 /** The locks that the session no longer has after this completion. */
-export function unlockedBy(
-  call: LockCall,
-  { outcome, also = [] }: CompletionEvent,
-): readonly number[] {
+export function unlockedBy(call: LockCall, { outcome, also }: CompletionEvent): readonly number[] {
   if (outcome !== 'unlocked' || call.kind === 'cancel') return NONE
   // An unlock may end a conversion before the unlock itself has ended.
   if (call.kind !== 'unlock') return [call.lock]
-  return call.subtree === 'below' ? also : [call.lock, ...also]
+  if (call.subtree === 'below') return also ?? NONE
+  return also === undefined ? [call.lock] : [call.lock, ...also]
 }
 
 const answerKinds: AnswerKinds = {
@@ -80,12 +78,4 @@ type MovingCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 /** True when a leaving node has not carried out the call, and will not. */
 export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent): boolean {
   return isForAnyNode(call) && (outcome === 'cancelled' || code === 'leaving')
-}
-
-/** True for an unlock without options. The client makes such a call itself, so it needs no check. */
-export function isHot(call: LockCall | PlainCall): boolean {
-  if (call.kind !== 'unlock') return false
-  let fields = 0
-  for (const _ in call) fields += 1
-  return fields === 3
 }

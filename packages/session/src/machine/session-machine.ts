@@ -19,7 +19,7 @@ import { callFault } from '../check-call.ts'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pingPause } from '../limits.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
-import { answersTo, endedLost, endedRefused, isHot, isOfLock, unlockedBy } from './call-ends.ts'
+import { answersTo, endedLost, endedRefused, isOfLock, unlockedBy } from './call-ends.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
 import { Outgoing, type SentCall } from './outgoing.ts'
 import type {
@@ -216,7 +216,7 @@ class OwnedSession implements SessionMachine {
     if (this.#pending.size >= pendingCallsMax && call.kind !== 'unlock') {
       return `more than ${pendingCallsMax} calls wait in this session; let some of them end`
     }
-    return isHot(call) ? undefined : callFault(call)
+    return callFault(call)
   }
 
   #onEvent(event: SessionEvent, now: Instant): void {

@@ -74,7 +74,8 @@ export function createMailbox(keptBytesMax: number): Mailbox {
       if (closed) return true
       if (receiver === undefined) keptBytes += frame.length + FRAME_OVERHEAD_BYTES
       if (keptBytes > keptBytesMax) return false
-      post({ kind: 'frame', frame })
+      if (isLive()) receiver?.onFrame(frame)
+      else kept.push({ kind: 'frame', frame })
       return true
     },
     drain() {

@@ -5,6 +5,8 @@ import type { RefusedReason } from './scan.ts'
 /** For the two halves of a 64-bit value. */
 const eight = new DataView(new ArrayBuffer(8))
 const eightBytes = new Uint8Array(eight.buffer)
+/** A list of character codes for each short length. `Buffer` is faster only for longer texts. */
+const shortTexts = Array.from({ length: 25 }, (_, length) => Array.from({ length }, () => 0))
 
 /**
  * Reads the values that a `ByteWriter` has written, from bytes of any origin. Each value has only one form, so
@@ -113,6 +115,11 @@ export class ByteReader {
     const start = this.#skip(length)
     if (this.fault !== undefined) return ''
     if (this.#isAt(start, length, guess)) return guess
+    const codes = shortTexts[length]
+    if (codes !== undefined) {
+      for (let at = 0; at < length; at += 1) codes[at] = this.#bytes[start + at] as number
+      return String.fromCharCode(...codes)
+    }
     const { buffer, byteOffset, byteLength } = this.#bytes
     this.#text ??= Buffer.from(buffer, byteOffset, byteLength)
     return this.#text.toString('latin1', start, start + length)

@@ -1,53 +1,69 @@
+import { type Epoch, earliestOf, type Instant } from '@holdfast/primitives'
 import { linkLimits } from './limits.ts'
-import type { Link, LinkLimits, LinkSegment } from './link.ts'
-import { createReceiver } from './receiver.ts'
-import { createSender } from './sender.ts'
+import type { Link, LinkLimits, LinkSegment, Sequenced } from './link.ts'
+import { Receiver } from './receiver.ts'
+import { Sender } from './sender.ts'
 
 /** Creates one end of a link. Limits that are not given have their defaults. */
 export function createLink(given: Partial<LinkLimits> = {}): Link {
-  const limits = linkLimits(given)
-  const sender = createSender(limits)
-  const receiver = createReceiver(limits)
-  let ignored = 0
+  return new LinkEnd(linkLimits(given))
+}
 
-  return {
-    push: (epoch, message) => sender.push(epoch, message),
-    receive(segment, now) {
-      receiver.seen(now)
-      if (!isSegment(segment) || !sender.acknowledged(segment.ack, now)) {
-        ignored += 1
-        return
-      }
-      receiver.take(segment, now)
-    },
-    peek: () => receiver.peek(),
-    consume: () => receiver.consume(),
-    flush(now) {
-      receiver.seen(now)
-      const { first, messages } = sender.take(now)
-      const owedAt = receiver.deadline()
-      if (messages.length === 0 && (owedAt === undefined || owedAt > now)) return undefined
-      return { ack: receiver.acknowledge(), first, messages }
-    },
-    reconnected: () => sender.repeatAll(),
-    deadline() {
-      const repeatAt = sender.deadline()
-      const owedAt = receiver.deadline()
-      if (repeatAt === undefined) return owedAt
-      return owedAt === undefined ? repeatAt : Math.min(repeatAt, owedAt)
-    },
-    get pending(): number {
-      return sender.pending
-    },
-    get held(): number {
-      return receiver.held
-    },
-    get broken(): boolean {
-      return sender.broken
-    },
-    get ignored(): number {
-      return ignored
-    },
+class LinkEnd implements Link {
+  readonly #sender: Sender
+  readonly #receiver: Receiver
+  ignored = 0
+
+  constructor(limits: LinkLimits) {
+    this.#sender = new Sender(limits)
+    this.#receiver = new Receiver(limits)
+  }
+
+  push(epoch: Epoch, message: unknown): boolean {
+    return this.#sender.push(epoch, message)
+  }
+
+  receive(segment: LinkSegment, now: Instant): void {
+    this.#receiver.now = now
+    const isGood = isSegment(segment) && this.#sender.acknowledged(segment.ack, now)
+    if (isGood) this.#receiver.take(segment)
+    else this.ignored += 1
+  }
+
+  peek(): Sequenced | undefined {
+    return this.#receiver.peek()
+  }
+
+  consume(): void {
+    this.#receiver.consume()
+  }
+
+  flush(now: Instant): LinkSegment | undefined {
+    this.#receiver.now = now
+    const { first, messages } = this.#sender.take(now)
+    const owedAt = this.#receiver.deadline()
+    if (messages.length === 0 && (owedAt === undefined || owedAt > now)) return undefined
+    return { ack: this.#receiver.acknowledge(), first, messages }
+  }
+
+  reconnected(): void {
+    this.#sender.repeatAll()
+  }
+
+  deadline(): Instant | undefined {
+    return earliestOf(this.#sender.deadline(), this.#receiver.deadline())
+  }
+
+  get pending(): number {
+    return this.#sender.pending
+  }
+
+  get held(): number {
+    return this.#receiver.held
+  }
+
+  get broken(): boolean {
+    return this.#sender.broken
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import { createFifo } from './fifo.ts'
+import { Fifo } from './fifo.ts'
 import { RESEND_FACTOR_MAX } from './limits.ts'
 import type { LinkLimits, Sequenced } from './link.ts'
 
@@ -17,70 +17,66 @@ export interface Batch {
  * The outbox has the messages from `acked + 1` on. One timer serves all of them. A repeat sends the whole
  * window again, oldest first: the receiver keeps messages that come out of order, and drops those that it has.
  */
-export interface Sender {
-  push(epoch: Epoch, message: unknown): boolean
+export class Sender {
+  readonly #limits: LinkLimits
+  readonly #outbox = new Fifo<Sequenced>()
+  #acked = 0
+  #sent = 0
+  #pauseMs: Millis
+  #repeatAt: Instant | undefined
+  #repeatNow = false
+  broken = false
+
+  constructor(limits: LinkLimits) {
+    this.#limits = limits
+    this.#pauseMs = limits.resendMs
+  }
+
+  push(epoch: Epoch, message: unknown): boolean {
+    this.broken ||= this.#outbox.length >= this.#limits.outboxMax
+    if (!this.broken) this.#outbox.push({ epoch, message })
+    return !this.broken
+  }
+
   /** Notes that the other side has consumed everything up to `ack`. `false` when that is impossible. */
-  acknowledged(ack: number, now: Instant): boolean
+  acknowledged(ack: number, now: Instant): boolean {
+    // The other side cannot have consumed a message that was never sent, so the segment is forged or broken.
+    if (ack > this.#sent) return false
+    // A newer acknowledgement has overtaken this one.
+    if (ack <= this.#acked) return true
+    this.#outbox.drop(ack - this.#acked)
+    this.#acked = ack
+    this.#pauseMs = this.#limits.resendMs
+    this.#repeatAt = this.#sent > ack ? now + this.#pauseMs : undefined
+    return true
+  }
+
   /** The messages that are due now; empty when none are. */
-  take(now: Instant): Batch
-  repeatAll(): void
-  deadline(): Instant | undefined
-  readonly pending: number
-  readonly broken: boolean
-}
+  take(now: Instant): Batch {
+    const { resendMs, windowMax } = this.#limits
+    if (this.#repeatAt !== undefined && now >= this.#repeatAt) {
+      this.#pauseMs = Math.min(this.#pauseMs * 2, resendMs * RESEND_FACTOR_MAX)
+      this.#repeatNow = true
+    }
+    const first = this.#repeatNow ? this.#acked + 1 : this.#sent + 1
+    const last = this.#acked + Math.min(windowMax, this.#outbox.length)
+    this.#repeatNow = false
+    if (first > last) return { first: this.#sent + 1, messages: [] }
+    if (first <= this.#sent || this.#repeatAt === undefined) this.#repeatAt = now + this.#pauseMs
+    this.#sent = last
+    return { first, messages: this.#outbox.slice(first - this.#acked - 1, last - this.#acked) }
+  }
 
-export function createSender(limits: LinkLimits): Sender {
-  const outbox = createFifo<Sequenced>()
-  let acked = 0
-  let sent = 0
-  let pauseMs: Millis = limits.resendMs
-  let repeatAt: Instant | undefined
-  let repeatNow = false
-  let broken = false
+  repeatAll(): void {
+    this.#pauseMs = this.#limits.resendMs
+    this.#repeatNow = this.#sent > this.#acked
+  }
 
-  return {
-    push(epoch, message) {
-      if (broken || outbox.length >= limits.outboxMax) {
-        broken = true
-        return false
-      }
-      outbox.push({ epoch, message })
-      return true
-    },
-    acknowledged(ack, now) {
-      // The other side cannot have consumed a message that was never sent, so the segment is forged or broken.
-      if (ack > sent) return false
-      // A newer acknowledgement has overtaken this one.
-      if (ack <= acked) return true
-      outbox.drop(ack - acked)
-      acked = ack
-      pauseMs = limits.resendMs
-      repeatAt = sent > acked ? now + pauseMs : undefined
-      return true
-    },
-    take(now) {
-      if (repeatAt !== undefined && now >= repeatAt) {
-        pauseMs = Math.min(pauseMs * 2, limits.resendMs * RESEND_FACTOR_MAX)
-        repeatNow = true
-      }
-      const first = repeatNow ? acked + 1 : sent + 1
-      const last = acked + Math.min(limits.windowMax, outbox.length)
-      repeatNow = false
-      if (first > last) return { first: sent + 1, messages: [] }
-      if (first <= sent || repeatAt === undefined) repeatAt = now + pauseMs
-      sent = last
-      return { first, messages: outbox.slice(first - acked - 1, last - acked) }
-    },
-    repeatAll() {
-      pauseMs = limits.resendMs
-      repeatNow = sent > acked
-    },
-    deadline: () => repeatAt,
-    get pending(): number {
-      return outbox.length
-    },
-    get broken(): boolean {
-      return broken
-    },
+  deadline(): Instant | undefined {
+    return this.#repeatAt
+  }
+
+  get pending(): number {
+    return this.#outbox.length
   }
 }

@@ -19,7 +19,6 @@ import {
   type NodeId,
 } from '@holdfast/primitives'
 import type { Program, SessionReport } from '@holdfast/session'
-import { earliestOf } from '../earliest.ts'
 import type { SessionNumber } from '../inputs.ts'
 
 /** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
@@ -117,7 +116,7 @@ export class Questions {
   /** All questions have the same time limit, so the oldest one ends next. */
   deadline(): Instant | undefined {
     const [oldest] = this.#pending.values()
-    return earliestOf([oldest?.until])
+    return oldest?.until
   }
 
   #end(ask: number, answer: Answer | undefined, now: Instant): void {

@@ -4,9 +4,9 @@ import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { compare } from './compare.ts'
+import { compare, median } from './compare.ts'
 import { type Echo, openEcho } from './echo.ts'
-import { medianLatency, type Pair, runLanes } from './lanes.ts'
+import { latencies, type Pair, runLanes } from './lanes.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const MANY = 128
@@ -124,7 +124,7 @@ export function rate(pair: Pair, inFlight: number): (forMs: number) => Promise<n
 }
 
 async function compareLatency(ours: Pair, theirs: Pair, forMs: number): Promise<Finding> {
-  const latency = (pair: Pair) => (roundMs: number) => medianLatency(pair, roundMs)
+  const latency = (pair: Pair) => async (roundMs: number) => median(await latencies(pair, roundMs))
   const compared = await compare(latency(ours), latency(theirs), forMs)
   const { ratio } = compared
   return { ratio, detail: `${compared.ours.toFixed(3)} ms, ${compared.theirs.toFixed(3)} ms` }

@@ -1,7 +1,6 @@
 /**
  * Most programs take their locks with code that has hardly run, or not for a while.
- * Here all processes are new in each round, on both sides. A round gives the median of
- * the first hundred locks.
+ * Here all processes are new in each round, on both sides. The client connects without options.
  */
 import { makeFolder, removeFolder } from '../peers/folder.ts'
 import { findFreePort } from '../peers/free-port.ts'
@@ -11,7 +10,7 @@ import { type Side, startSide } from '../sides/start-side.ts'
 import { type Compared, medians } from './compare.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
 
-const ROUNDS = 5
+const ROUNDS = 9
 const QUIET_ROUNDS = 3
 const QUIET_MS = 60_000
 /** A quick run waits for a shorter time, and says so. */
@@ -22,7 +21,7 @@ const APART_MS = 500
 export const coldRows: readonly Row[] = [
   {
     name: 'cold-start',
-    what: 'first 100 locks of a new client that has rehearsed, on a new node, 1 in flight, median',
+    what: 'first second of a new client on a new node, 1 in flight, median',
     against: 'Redis, as new',
     atMost: 3,
     measure: measureStart,
@@ -37,13 +36,16 @@ export const coldRows: readonly Row[] = [
 ]
 
 async function measureStart(): Promise<Finding> {
-  const rounds: Compared[] = []
+  const seconds: Compared[] = []
+  const hundreds: Compared[] = []
   for (let round = 0; round < ROUNDS; round += 1) {
     const [ours, theirs] = [await openHoldfast(), await openRedis()]
-    rounds.push(compared(ours.firstMs, theirs.firstMs))
+    seconds.push(compared(ours.inSecondMs, theirs.inSecondMs))
+    hundreds.push(compared(ours.inHundredMs, theirs.inHundredMs))
     await Promise.all([ours.end(), theirs.end()])
   }
-  return told(rounds)
+  const { ratio, detail } = told(seconds)
+  return { ratio, detail: `${detail}; the first 100 locks ${told(hundreds).ratio.toFixed(2)}` }
 }
 
 async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {
@@ -69,7 +71,9 @@ async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {
 
 /** A new client of a new server. It has taken its first locks, and some more. */
 interface Newcomer {
-  readonly firstMs: number
+  /** The median latency in the first second, and that of the first hundred locks. */
+  readonly inSecondMs: number
+  readonly inHundredMs: number
   readonly side: Side
   end(): Promise<void>
 }
@@ -96,12 +100,13 @@ async function newcomer(
   endServer: () => Promise<void>,
 ): Promise<Newcomer> {
   const side = startSide('newcomer', whose, where)
-  const firstMs = Number(await side.hear())
+  const inSecondMs = Number(await side.hear())
+  const inHundredMs = Number(await side.hear())
   const end = async (): Promise<void> => {
     await side.end()
     await endServer()
   }
-  return { firstMs, side, end }
+  return { inSecondMs, inHundredMs, side, end }
 }
 
 function compared(ours: number, theirs: number): Compared {

@@ -1,6 +1,8 @@
 /** One name that many want, next to advisory locks of PostgreSQL; each client has its own connection. */
+import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
+import { WebSocket } from 'ws'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
@@ -21,6 +23,13 @@ export const contendedRows: readonly Row[] = [
     against: 'PostgreSQL advisory locks',
     atLeast: 2,
     measure: (options) => withBoth(CLIENTS, options, measureGrants),
+  },
+  {
+    name: 'contended-bare',
+    what: 'the same without Holdfast: a bare queue on ws',
+    against: 'PostgreSQL advisory locks',
+    measure: (options) =>
+      withBoth(CLIENTS, options, (_, theirs, forMs) => measureBare(theirs, forMs)),
   },
   {
     name: 'hand-off',
@@ -88,7 +97,43 @@ async function withBoth(
   }
 }
 
+/** Shows what the machine allows for any lock server in Node.js. */
+async function measureBare(theirs: Party, forMs: number): Promise<Finding> {
+  const side = startSide('bare-queue')
+  const address = await side.hear()
+  const clients = await Promise.all(theirs.clients.map(() => openBare(address)))
+  try {
+    return await compareGrants({ clients, owner: [] }, theirs, forMs)
+  } finally {
+    await side.end()
+  }
+}
+
+async function openBare(address: string): Promise<Client> {
+  const socket = new WebSocket(address, { perMessageDeflate: false })
+  await once(socket, 'open')
+  const byte = Buffer.of(0)
+  let answered: (() => void) | undefined
+  socket.on('message', () => answered?.())
+  const call = (): Promise<void> =>
+    new Promise((resolve) => {
+      answered = resolve
+      socket.send(byte)
+    })
+  return () => call().then(() => call)
+}
+
 async function measureGrants(ours: Party, theirs: Party, forMs: number): Promise<Finding> {
+  const { ratio, detail, isInOrder } = await compareGrants(ours, theirs, forMs)
+  // A fast lock that is unfair misses the target.
+  return { ratio: isInOrder ? ratio : 0, detail }
+}
+
+async function compareGrants(
+  ours: Party,
+  theirs: Party,
+  forMs: number,
+): Promise<Finding & { readonly isInOrder: boolean }> {
   const disorder = { ours: 0, theirs: 0 }
   const side = (party: Party, whose: 'ours' | 'theirs') => async (roundMs: number) => {
     const order = await takeTurns(party.clients, roundMs)
@@ -98,9 +143,8 @@ async function measureGrants(ours: Party, theirs: Party, forMs: number): Promise
   const compared = await compare(side(ours, 'ours'), side(theirs, 'theirs'), forMs)
   const figures = `${thousands(compared.ours)}/s, ${thousands(compared.theirs)}/s`
   const order = disorder.ours === 0 ? 'all in order' : `${disorder.ours} grants OUT OF ORDER`
-  // A fast lock that is unfair misses the target.
-  const ratio = disorder.ours === 0 ? compared.ratio : 0
-  return { ratio, detail: `${figures}; ${order} (PostgreSQL: ${disorder.theirs} out of order)` }
+  const detail = `${figures}; ${order} (PostgreSQL: ${disorder.theirs} out of order)`
+  return { ratio: compared.ratio, detail, isInOrder: disorder.ours === 0 }
 }
 
 /** All clients lock and unlock without a pause. Gives who had the lock, in order. */

@@ -1,5 +1,3 @@
-import { median } from './compare.ts'
-
 /** One lock and its unlock, or what the other side has in their place. */
 export type Pair = (lane: number) => Promise<void>
 
@@ -26,15 +24,15 @@ export async function runLanes(pair: Pair, inFlight: number, forMs: number): Pro
   return { pairs, pairsPerSecond: pairs / ((performance.now() - begin) / 1_000) }
 }
 
-/** How long a pair takes when only one is under way: the median, ms. */
-export async function medianLatency(pair: Pair, forMs: number): Promise<number> {
-  const latencies: number[] = []
+/** How long each pair takes when only one is under way, ms. */
+export async function latencies(pair: Pair, forMs: number): Promise<readonly number[]> {
+  const times: number[] = []
   const end = performance.now() + forMs
   for (let from = performance.now(); from < end; ) {
     await pair(0)
     const now = performance.now()
-    latencies.push(now - from)
+    times.push(now - from)
     from = now
   }
-  return median(latencies)
+  return times
 }

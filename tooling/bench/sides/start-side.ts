@@ -5,6 +5,7 @@ import type { Stages } from '../profile.ts'
 
 export type SideName =
   | 'echo'
+  | 'bare-queue'
   | 'node'
   | 'daemon'
   | 'master'

@@ -5,8 +5,15 @@ export { createLockEngine } from './engine.ts'
 export { counterMax } from './fencing-tokens.ts'
 export { flagsMax } from './flags.ts'
 export type { EngineLimits } from './limits.ts'
-export { nameBytesMax, valueBytesMax } from './limits.ts'
-export type { EngineInput, EngineMessage, EngineOutput, LockEngine } from './lock-engine.ts'
+export { defaultLimits, nameBytesMax, valueBytesMax } from './limits.ts'
+export type {
+  EngineInput,
+  EngineMessage,
+  EngineOutput,
+  LockEngine,
+  Portion,
+  Rest,
+} from './lock-engine.ts'
 export type { LockMessage } from './lock-messages.ts'
 export { isLockMessage } from './lock-messages.ts'
 export type { LockMode } from './lock-mode.ts'

@@ -45,6 +45,7 @@ export interface EngineLimits {
   readonly tokensPerView: number
 }
 
+/** The default of each limit. */
 export const defaultLimits: EngineLimits = {
   locksPerSessionMax: 1_000_000,
   locksMax: 2_000_000,

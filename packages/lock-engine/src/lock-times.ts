@@ -32,12 +32,6 @@ export class TimeCounts {
     this.#sums[rank] = (this.#sums[rank] ?? 0) + ms
   }
 
-  /** Takes back one time of 0 ms, because a lock that only got other records was not granted again. */
-  takeBack(mode: LockMode): void {
-    const counts = this.#counts[rankOf(mode)]
-    if (counts !== undefined) counts[0] = (counts[0] ?? 0) - 1
-  }
-
   /** The counts of all modes, from the weakest to the strongest. */
   read(): readonly TimesInMode[] {
     return lockModes.map((mode) => {

@@ -1,16 +1,17 @@
+/** Work that yields after each piece. A piece takes a few microseconds. */
+export type Job<Result = void> = Generator<void, Result>
+
 /**
  * Long work, done in portions, because otherwise the event loop would stand still for too long. An example is
  * freeing the thousands of locks of a session that has ended. The engine serves other calls in between.
  *
- * A job is an iterator that yields after each piece. A piece takes a few microseconds. The tables may change
- * between two pieces, so each piece checks its objects before it changes anything.
+ * The tables may change between two pieces, so each piece checks its objects before it changes anything.
  */
 export class LongWork {
   readonly #portion: number
   readonly #jobs: Iterator<unknown>[] = []
   /** How many pieces may still be done in this turn. */
   #left: number
-  #isRunning = false
 
   constructor(portion: number) {
     this.#portion = portion
@@ -21,10 +22,9 @@ export class LongWork {
     return this.#jobs.length === 0
   }
 
-  /** Begins a job at once. A short job is over when this returns. */
+  /** Begins a job at once. A short job is over when this returns. Other jobs wait for `goOn`. */
   begin(job: Iterator<unknown>): void {
-    this.#jobs.push(job)
-    this.goOn()
+    if (!this.#advance(job, this.#left)) this.#jobs.push(job)
   }
 
   newTurn(): void {
@@ -33,19 +33,16 @@ export class LongWork {
 
   /** Gives each job its turn, so that a short one does not wait for the end of a long one. */
   goOn(): void {
-    if (this.#isRunning) return
-    this.#isRunning = true
     while (this.#left > 0) {
       const job = this.#jobs.shift()
       if (job === undefined) break
-      if (!this.#advance(job)) this.#jobs.push(job)
+      if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
     }
-    this.#isRunning = false
   }
 
   /** Does some pieces of a job. True when the job is over. */
-  #advance(job: Iterator<unknown>): boolean {
-    for (let pieces = 0; pieces < piecesAtATime && this.#left > 0; pieces += 1) {
+  #advance(job: Iterator<unknown>, piecesMax: number): boolean {
+    for (let pieces = 0; pieces < piecesMax && this.#left > 0; pieces += 1) {
       this.#left -= 1
       if (job.next().done === true) return true
     }

@@ -1,4 +1,4 @@
-import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
 import type { DeadlockMessage } from './deadlock/deadlock-messages.ts'
 import { DeadlockSearch, type SearchFact } from './deadlock/deadlock-search.ts'
 import { TablesGraph } from './deadlock/tables-graph.ts'
@@ -75,9 +75,9 @@ export class Tables implements Master, LockTables {
   #candidates: readonly Candidate[] = []
   #outputs: EngineOutput[] = []
   /** Messages of this node to itself, oldest first. */
-  #own: EngineMessage[] = []
+  readonly #own = new Fifo<EngineMessage>()
   /** Events for the engine's own session. Its locks keep lockspaces open. */
-  #internal: EngineEvent[] = []
+  readonly #internal = new Fifo<EngineEvent>()
 
   constructor(limits: EngineLimits, { mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
@@ -202,18 +202,20 @@ export class Tables implements Master, LockTables {
 
   /** Handles the messages of this node to itself, until none is left. */
   settle(): void {
-    const { self, epoch } = this.view
-    while (this.#own.length + this.#internal.length > 0) {
-      const batch = this.#own
-      this.#own = []
-      for (const message of batch) this.#onOwn(self, epoch, message)
-      const events = this.#internal
-      this.#internal = []
-      for (const event of events) this.spaces.onInternalEvent(event)
-    }
+    while (this.settleOne());
   }
 
-  #onOwn(self: NodeId, epoch: Epoch, message: EngineMessage): void {
+  /** Handles one such message. Returns false when there was none. */
+  settleOne(): boolean {
+    const message = this.#own.take()
+    const event = message === undefined ? this.#internal.take() : undefined
+    if (message !== undefined) this.#onOwn(message)
+    else if (event !== undefined) this.spaces.onInternalEvent(event)
+    return message !== undefined || event !== undefined
+  }
+
+  #onOwn(message: EngineMessage): void {
+    const { self, epoch } = this.view
     if (isOf<DeadlockMessage>(message, 'deadlock-')) this.search.onMessage(self, message, this.now)
     else if (isOf<QueryMessage>(message, 'query-', 'purge-')) this.queries.onMessage(self, message)
     else if (isOf<HandoverMessage>(message, 'session-')) this.handovers.onMessage(self, message)

@@ -202,7 +202,7 @@ describe('a tree that is given away', () => {
 
   /** The looks of node 1 while it gives away trees on which the lost node 2 had locks. */
   function visitsToGive(trees: number): number {
-    const engine = createLockEngine()
+    const engine = createLockEngine({ limits: { portion: 1e9 } })
     const members = [member(1), member(2), member(3)]
     engine.install({ epoch: 1, settled: 0, self: 1, members, notes: [] }, 0)
     engine.resume()

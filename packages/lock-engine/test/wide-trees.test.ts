@@ -25,10 +25,14 @@ test('a master can leave with it, and its locks can be unlocked by one call', ()
     const call = { kind: 'request', call: lock, lock, mode: 'NL', ...plain, ...place } as const
     give({ kind: 'call', session: 1, call })
   }
-  engine.install({ epoch: 2, settled: 1, self: 1, members: members(1), notes: [] }, 0)
-  const values = engine
-    .transfers()
-    .transfers.filter(({ record }) => (record as { kind: string }).kind === 'value')
+  Array.from(
+    engine.install({ epoch: 2, settled: 1, self: 1, members: members(1), notes: [] }, 0) ?? [],
+  )
+  const portions = [engine.transfers()]
+  while (portions.at(-1)?.isOver === false) portions.push(engine.transfers())
+  const values = portions
+    .flatMap(({ transfers }) => transfers)
+    .filter(({ record }) => record.kind === 'value')
   expect(values).toHaveLength(width + 1)
   const call = { kind: 'unlock', call: width + 2, lock: 1, subtree: 'with' } as const
   give({ kind: 'call', session: 1, call })

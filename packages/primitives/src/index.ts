@@ -19,6 +19,7 @@ export {
 } from './check.ts'
 export type { Draft } from './defined.ts'
 export { defined } from './defined.ts'
+export { Fifo } from './fifo.ts'
 export type { InboxLimits, LaneRules } from './inbox.ts'
 export { Inbox } from './inbox.ts'
 export type { Instant, Millis } from './instant.ts'

@@ -17,13 +17,13 @@ function ownerTables(held: readonly string[], log: (line: string) => void): Lock
         owner === undefined ? [] : held.map((key) => ({ to: owner.id, record: key }))
       return { transfers, isOver: true }
     },
-    resume: () => log('send pending calls again'),
+    resume: () => void log('send pending calls again'),
     accept: (from, record) => {
       learned.add(String(record))
       log(`node ${from} holds ${record}`)
     },
-    activate: () => log('free what the dead held'),
-    open: () => log(`open ${learned.size} keys`),
+    activate: () => void log('free what the dead held'),
+    open: () => void log(`open ${learned.size} keys`),
   }
 }
 

@@ -27,12 +27,14 @@
  * - R5: A transfer goes to the tables whatever its epoch, because the tables know which takeovers still
  *   hold. A resource that was taken over in an active view keeps its master in the next view, so no node
  *   sends its transfers again. The first ones may arrive after that next view was installed.
+ * - R6: A step may take many turns, and nothing else reaches the tables meanwhile (`isBusy`). Otherwise a call
+ *   would find some locks in the old view and some in the new one.
  *
  * The order of steps 2 to 4 is that of the Linux dlm (`ls_recover`: masters, locks, waiters). R1 replaces
  * its barriers between all nodes, so a node waits only for what it needs.
  */
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
-import { unreachable } from '@holdfast/primitives'
+import { invariant, unreachable } from '@holdfast/primitives'
 import type { RecoveryMessage } from './messages.ts'
 import { decodeRecoveryMessage, transferRecordsMax } from './messages.ts'
 import type { LockTables, RecoveryView, TableTransfer } from './tables.ts'
@@ -44,7 +46,7 @@ export type RecoveryInput =
    * lease is valid.
    */
   | { readonly kind: 'view-activated'; readonly epoch: Epoch }
-  /** The next portion of the transfers is due. */
+  /** The next portion of a step, or of the transfers, is due. */
   | { readonly kind: 'tick' }
   /** A message of a member of the installed view. The caller drops all others. */
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: unknown }
@@ -60,6 +62,11 @@ export type RecoveryOutput =
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
 
 export interface Recovery extends Machine<RecoveryInput, RecoveryOutput> {
+  /**
+   * True between the portions of a long step. Then give recovery only ticks, and the tables nothing (R6). Never
+   * true with tables that return no `Rest` and no `hasMoreLocks`.
+   */
+  isBusy(): boolean
   /** What the recovery waits for, in words; `undefined` when no recovery runs. */
   describe(): string | undefined
 }
@@ -82,54 +89,62 @@ interface Context {
   now: Instant
 }
 
+/** Steps that end a turn with each `yield`. */
+type Script = Generator<void, void, Instant>
+
 /** Creates a recovery that drives these tables, and does nothing before the first view. */
 export function createRecovery(tables: LockTables): Recovery {
   let round: Round | undefined
+  let script: Script | undefined
   let outputs: RecoveryOutput[] = []
   const context: Context = { tables, emit: (output) => void outputs.push(output), now: 0 }
 
   return {
     handle(input: RecoveryInput, now: Instant): void {
+      invariant(script === undefined || input.kind === 'tick', 'a busy recovery gets only ticks') // R6
       context.now = now
-      switch (input.kind) {
-        case 'view-installed':
-          round = onViewInstalled(input.view, context)
-          break
-        case 'tick':
-          if (round !== undefined && hasMoreToSend(round)) sendPortion(round, context)
-          break
-        case 'view-activated':
-          if (round !== undefined) onViewActivated(round, input.epoch, context)
-          break
-        case 'received':
-          if (round !== undefined) onReceived(round, input.from, input.message, context)
-          break
-        default:
-          unreachable(input)
-      }
+      if (input.kind === 'view-installed') round = newRound(input.view)
+      if (round === undefined) return
+      script ??= scriptFor(input, round, context)
+      if (script.next(now).done === true) script = undefined
     },
+    isBusy: () => script !== undefined,
     drain() {
       const drained = outputs
       outputs = []
       return drained
     },
-    deadline: () => (round !== undefined && hasMoreToSend(round) ? context.now : undefined),
+    deadline: () =>
+      script !== undefined || (round !== undefined && hasMoreToSend(round))
+        ? context.now
+        : undefined,
     describe: () => (round === undefined ? undefined : describeRound(round)),
   }
 }
 
-function onViewInstalled(view: RecoveryView, context: Context): Round {
-  const round: Round = {
-    view,
-    rebuilt: new Set(),
-    opened: new Set(),
-    active: false,
-    open: false,
+function newRound(view: RecoveryView): Round {
+  return { view, rebuilt: new Set(), opened: new Set(), active: false, open: false }
+}
+
+function scriptFor(input: RecoveryInput, round: Round, context: Context): Script {
+  switch (input.kind) {
+    case 'view-installed':
+      return onViewInstalled(round, context)
+    case 'tick':
+      return sendPortion(round, context)
+    case 'view-activated':
+      return onViewActivated(round, input.epoch, context)
+    case 'received':
+      return onReceived(round, input.from, input.message, context)
+    default:
+      return unreachable(input)
   }
-  context.tables.install(view, context.now)
-  sendPortion(round, context)
-  context.tables.resume()
-  return round
+}
+
+function* onViewInstalled(round: Round, context: Context): Script {
+  yield* context.tables.install(round.view, context.now) ?? []
+  yield* sendPortion(round, context)
+  yield* context.tables.resume() ?? []
 }
 
 function hasMoreToSend({ view, rebuilt }: Round): boolean {
@@ -137,18 +152,22 @@ function hasMoreToSend({ view, rebuilt }: Round): boolean {
 }
 
 /** Sends the next portion of the transfers, and `rebuilt` to every member after the last one. */
-function sendPortion(round: Round, context: Context): void {
+function* sendPortion(round: Round, context: Context): Script {
   const { view, rebuilt } = round
-  const { transfers, isOver } = context.tables.transfers()
-  sendTransfers(view, transfers, context)
-  if (!isOver) return
+  if (!hasMoreToSend(round)) return
+  let portion = context.tables.transfers()
+  for (; portion.hasMoreLocks === true; portion = context.tables.transfers()) {
+    yield sendTransfers(view, portion.transfers, context)
+  }
+  sendTransfers(view, portion.transfers, context)
+  if (!portion.isOver) return
   for (const member of view.members) {
     if (member.id !== view.self) {
       context.emit({ kind: 'send', to: member.id, message: { kind: 'rebuilt', epoch: view.epoch } })
     }
   }
   rebuilt.add(view.self)
-  tryOpen(round, context)
+  yield* tryOpen(round, context)
 }
 
 function sendTransfers(
@@ -176,14 +195,14 @@ function sendTransfers(
   for (const [to, chunk] of chunks) send(to, chunk)
 }
 
-function onViewActivated(round: Round, epoch: Epoch, context: Context): void {
+function* onViewActivated(round: Round, epoch: Epoch, context: Context): Script {
   if (epoch !== round.view.epoch || round.active) return // R3
   round.active = true
-  context.tables.activate(context.now)
-  tryOpen(round, context)
+  yield* context.tables.activate(context.now) ?? []
+  yield* tryOpen(round, context)
 }
 
-function onReceived(round: Round, from: NodeId, received: unknown, context: Context): void {
+function* onReceived(round: Round, from: NodeId, received: unknown, context: Context): Script {
   const message = decodeRecoveryMessage(received)
   if (message === undefined) {
     context.emit({ kind: 'rejected', from, reason: 'not a recovery message' })
@@ -197,7 +216,7 @@ function onReceived(round: Round, from: NodeId, received: unknown, context: Cont
   switch (message.kind) {
     case 'rebuilt':
       round.rebuilt.add(from)
-      tryOpen(round, context)
+      yield* tryOpen(round, context)
       break
     case 'opened':
       round.opened.add(from)
@@ -208,12 +227,12 @@ function onReceived(round: Round, from: NodeId, received: unknown, context: Cont
   }
 }
 
-function tryOpen(round: Round, context: Context): void {
+function* tryOpen(round: Round, context: Context): Script {
   if (round.open) return
   if (!round.active) return // R2
   if (!everybodyRebuilt(round)) return // R1
+  yield* context.tables.open(context.now) ?? []
   round.open = true
-  context.tables.open(context.now)
   context.emit({ kind: 'recovered', epoch: round.view.epoch })
   for (const member of round.view.members) {
     if (!member.eligible && member.id !== round.view.self) {

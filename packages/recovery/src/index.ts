@@ -6,4 +6,11 @@ export type { Recovery, RecoveryInput, RecoveryOutput } from './coordinator.ts'
 export { createRecovery } from './coordinator.ts'
 export type { RecoveryMessage } from './messages.ts'
 export { decodeRecoveryMessage, isForRecovery, transferRecordsMax } from './messages.ts'
-export type { LockTables, Portion, RecoveryMember, RecoveryView, TableTransfer } from './tables.ts'
+export type {
+  LockTables,
+  Portion,
+  RecoveryMember,
+  RecoveryView,
+  Rest,
+  TableTransfer,
+} from './tables.ts'

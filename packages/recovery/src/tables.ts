@@ -40,9 +40,17 @@ export interface TableTransfer {
 /** Some of the transfers of a node. */
 export interface Portion {
   readonly transfers: readonly TableTransfer[]
+  /** True when more records follow that must be sent before `resume`. Default false. */
+  readonly hasMoreLocks?: boolean
   /** True when this was the last portion in the installed view. */
   readonly isOver: boolean
 }
+
+/**
+ * What is left of a step that is too long for one turn; `undefined` when the step is over. Recovery calls
+ * `next(now)` once in each turn, and nothing else of the tables until the end.
+ */
+export type Rest = Iterable<void, void, Instant> | undefined
 
 /**
  * The lock tables of one node, as recovery drives them. Each call is synchronous and never throws. The lock
@@ -50,22 +58,22 @@ export interface Portion {
  */
 export interface LockTables {
   /** Installs the view: stops the resources that the change touches, and no others. Sends nothing. */
-  install(view: RecoveryView, now: Instant): void
+  install(view: RecoveryView, now: Instant): Rest
   /**
    * The records that other nodes, or this one, need in the installed view. The caller asks for a portion in
-   * each turn until `isOver`, so tables can send millions of names. The first portion has every record
-   * about calls and locks that `resume` may send again.
+   * each turn until `isOver`, so tables can send millions of names. The records about calls and locks
+   * that `resume` may send again come first: see `hasMoreLocks`.
    */
   transfers(): Portion
   /** Sends pending calls again, each to the node that answers for it now. */
-  resume(): void
+  resume(): Rest
   /** Takes one record of the installed view. Taking it twice changes nothing. */
   accept(from: NodeId, record: unknown): void
   /** The view is active: frees the locks of lost members on resources that did not move. */
-  activate(now: Instant): void
+  activate(now: Instant): Rest
   /**
    * The view is active and every member has sent its transfers: opens the resources that this node took
    * over.
    */
-  open(now: Instant): void
+  open(now: Instant): Rest
 }

@@ -21,12 +21,12 @@ function view(
 function node(transfers: readonly TableTransfer[] = []) {
   const done: string[] = []
   const recovery = createRecovery({
-    install: (installed) => done.push(`install ${installed.epoch}`),
+    install: (installed) => void done.push(`install ${installed.epoch}`),
     transfers: () => ({ transfers, isOver: true }),
-    resume: () => done.push('resume'),
+    resume: () => void done.push('resume'),
     accept: (from, record) => done.push(`accept ${from} ${String(record)}`),
-    activate: () => done.push('activate'),
-    open: () => done.push('open'),
+    activate: () => void done.push('activate'),
+    open: () => void done.push('open'),
   })
   const sent: string[] = []
   const other: string[] = []
@@ -102,10 +102,10 @@ describe('the script', () => {
         const transfers = (portions.shift() ?? []).map((record) => ({ to: 2, record }))
         return { transfers, isOver: portions.length === 0 }
       },
-      resume: () => done.push('resume'),
+      resume: () => void done.push('resume'),
       accept: () => undefined,
       activate: () => undefined,
-      open: () => done.push('open'),
+      open: () => void done.push('open'),
     })
     const said = (): readonly string[] =>
       recovery.drain().map((output) => (output.kind === 'send' ? output.message.kind : output.kind))

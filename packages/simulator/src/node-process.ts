@@ -299,14 +299,16 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
   }
 
   #rearm(): void {
-    const deadline = this.machine?.deadline()
-    if (deadline === undefined || this.state !== 'running') return
+    const { machine } = this
+    const deadline = machine?.deadline()
+    if (machine === undefined || deadline === undefined || this.state !== 'running') return
     const { random, timerLateMs } = this.#setup
     const free = Math.max(this.#context.now(), this.#worksUntil)
     const due = this.clock.virtual(deadline)
     // A machine that has more to do waits only for its next turn, and not for a timer.
     const isLate = due <= free
-    const latest = isLate ? free + LOOP_MS : due + timerLateMs
+    const portionMs = this.#context.program.portionMs?.(machine) ?? 0
+    const latest = isLate ? free + LOOP_MS + portionMs : due + timerLateMs
     if (this.#tickAt !== undefined && this.#tickAt <= latest) return
     const at = isLate ? latest : due + drawWithin(random, timerLateMs)
     this.#tickAt = at

@@ -45,6 +45,8 @@ export interface Program<Input, Output, Packet, Subject extends Machine<Input, O
   effect(output: Output, node: NodeName): Effect<Packet>
   /** The input for a deadline that has passed. */
   tick(): Input
+  /** How long the next portion takes when the machine has more to do at once, in virtual ms. Default 0. */
+  portionMs?(machine: Subject): number
   /**
    * The order in which inputs are handled when they come faster than the process works. Default: as they came.
    */

@@ -57,6 +57,8 @@ export function createNodeProgram(
       return effectOf({ ...output, packet: asNextRelease(output.packet) }, path)
     },
     tick: () => ({ kind: 'tick' }),
+    // So views, calls and crashes come in the middle of a step of recovery, as they do with millions of locks.
+    portionMs: ({ recovery }) => (recovery.isBusy() ? options.timerLateMs : 0),
     lanes: nodeLanes,
     received(from, carried, node) {
       addresses.heard(node, from)

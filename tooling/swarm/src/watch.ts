@@ -194,6 +194,8 @@ function inspect(nodes: readonly WorldNode[], tell: Hooks): void {
   for (const node of nodes) {
     const { machine } = node
     if (machine === undefined || machine.stopped) continue
+    // The tables are halfway between two views.
+    if (machine.recovery.isBusy()) continue
     machine.engine.checkInvariants()
     const process = processOf(node)
     tell.onSizes({

@@ -27,7 +27,9 @@ export interface Arrival {
   readonly message: unknown
 }
 
-/** How much later that is. */
+/** A link with so many waiting messages is crowded. The rest of its room is for answers and for recovery. */
+const CROWDED_FROM = LINK_LIMITS.outboxMax / 4
+/** How long transfers wait while a peer has much to read. */
 const PATIENCE_MS = 20
 
 interface Entry {
@@ -41,6 +43,7 @@ export class PeerLinks {
   /** Links that may have something to send, and links that may have arrived messages. */
   readonly #touched = new Set<Entry>()
   readonly #arrived = new Set<Entry>()
+  readonly #crowded = new Set<Entry>()
   #installed: Epoch = 0
   #earliest: Instant | undefined
 
@@ -62,6 +65,7 @@ export class PeerLinks {
     const entry = this.#byId.get(to)
     if (entry === undefined) return true
     this.#touched.add(entry)
+    if (entry.link.pending >= CROWDED_FROM) this.#crowded.add(entry)
     return entry.link.push(this.#installed, message)
   }
 
@@ -69,6 +73,7 @@ export class PeerLinks {
     const entry = this.#byIncarnation.get(from.incarnation)
     if (entry === undefined || entry.peer.node !== from.node) return
     entry.link.receive(segment, now)
+    if (entry.link.pending < CROWDED_FROM) this.#crowded.delete(entry)
     this.#touched.add(entry)
     this.#arrived.add(entry)
   }
@@ -100,6 +105,7 @@ export class PeerLinks {
       for (const entry of this.#byIncarnation.values()) this.#touched.add(entry)
       this.#earliest = undefined
     }
+    if (this.#touched.size + this.#arrived.size === 0) return []
     const sending: { peer: LinkPeer; segment: LinkSegment }[] = []
     for (const entry of this.#touched) {
       const segment = entry.link.flush(now)
@@ -108,11 +114,23 @@ export class PeerLinks {
       if (at !== undefined) this.#earliest = Math.min(at, this.#earliest ?? at)
     }
     this.#touched.clear()
+    this.#passTurn()
     return sending
+  }
+
+  /** The next turn begins with another peer, so that a busy one keeps no other waiting. */
+  #passTurn(): void {
+    if (this.#arrived.size < 2) return
+    const [first] = this.#arrived
+    if (first !== undefined && this.#arrived.delete(first)) this.#arrived.add(first)
   }
 
   deadline(): Instant | undefined {
     return this.#earliest
+  }
+
+  get isCrowded(): boolean {
+    return this.#crowded.size > 0
   }
 
   get pending(): number {
@@ -139,6 +157,7 @@ export class PeerLinks {
     this.#byId.delete(entry.peer.id)
     this.#byIncarnation.delete(entry.peer.incarnation)
     this.#touched.delete(entry)
+    this.#crowded.delete(entry)
     this.#arrived.delete(entry)
   }
 }

@@ -1,14 +1,14 @@
 /**
  * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
- * the node may act.
+ * the lock engine can take them.
  *
  * When the node ends a session, it does not free the locks at once. It waits until the owner has closed the
  * connection, or until all promises of the pongs have ended. An owner that has not heard of the end trusts its
  * locks until its own deadline, which is earlier than that on any clock.
  */
-import type { EngineCall, EngineInput, LockEngine } from '@holdfast/lock-engine'
+import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import { earliestOf } from '@holdfast/primitives'
+import { earliestOf, Inbox } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { REVOKED_MAX, refusalOf } from '@holdfast/session'
 import { lengthForClients } from './client-clocks.ts'
@@ -33,7 +33,8 @@ export interface SessionDeskContext {
   readonly limits: NodeLimits
   readonly engine: LockEngine
   readonly outbox: Outbox
-  isActing(): boolean
+  /** True when the lock engine may get a call now. */
+  takesCalls(): boolean
   /** How long the node may still act, in ms; 0 when it may not. */
   authorityMs(now: Instant): number
   /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
@@ -48,18 +49,20 @@ export interface SessionDeskContext {
 /** A drained node keeps the locks of its sessions for as long as their owners want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
 
-/** The inputs of the lock engine for an open session. */
-type SessionInput = Extract<EngineInput, { readonly kind: 'call' | 'locks-revoked' }>
+/** A call for the lock engine, or the end of its session. */
+interface HeldCall {
+  readonly session: SessionNumber
+  readonly call: EngineCall | Extract<SessionCall, { readonly kind: 'give-up' }> | undefined
+}
+
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
 export class SessionDesk {
   readonly #context: SessionDeskContext
   readonly #sessions: Sessions
-  /**
-   * Sessions and calls that wait until the node may act. Ended sessions come first, then calls, each in order.
-   */
   readonly #endings = new Endings()
-  #calls: SessionInput[] = []
+  /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
+  readonly #held = new Inbox<HeldCall>({ laneOf: ({ session }) => session, overtakes: () => false })
   readonly #promises = new Promises()
   #isDrained = false
 
@@ -160,7 +163,7 @@ export class SessionDesk {
         this.#context.order(session, call, now)
         break
       case 'give-up':
-        this.#giveUp(session, call.locks)
+        this.#hold({ session, call }, now)
         break
       default:
         this.#lockCall(session, call, now)
@@ -254,23 +257,28 @@ export class SessionDesk {
     return now - (this.#sessions.get(session)?.at ?? now) > sessionLeaseMs / 4
   }
 
-  /** Gives the lock engine the calls that waited for authority. Returns false when there were none. */
-  work(now: Instant): boolean {
+  /** True when no call and no end of a session waits for the lock engine. */
+  isAbreast(now: Instant): boolean {
     this.#endings.pass(now)
-    const due = this.#endings.takeDue()
-    if (due.length === 0 && this.#calls.length === 0) return false
-    const calls = this.#calls
-    this.#calls = []
+    for (const session of this.#endings.takeDue()) this.#held.put({ session, call: undefined })
+    return this.#held.size === 0
+  }
+
+  /** Gives the lock engine the next call that had to wait. Returns false when there is none. */
+  giveNext(now: Instant): boolean {
+    const next = this.isAbreast(now) ? undefined : this.#held.take()
+    if (next === undefined) return false
+    const { session, call } = next
     const { engine } = this.#context
-    for (const session of due) engine.handle({ kind: 'session-closed', session }, now)
-    for (const input of calls) {
-      if (this.#sessions.has(input.session)) engine.handle(input, now)
-    }
+    if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
+    else if (call.kind === 'give-up') this.#giveUp(session, call.locks, now)
+    else if (this.#sessions.has(session) || countsAfterEnd(call))
+      engine.handle({ kind: 'call', session, call }, now)
     return true
   }
 
   get quiet(): boolean {
-    return this.#endings.size === 0 && this.#calls.length === 0
+    return this.#endings.size === 0 && this.#held.size === 0
   }
 
   get count(): number {
@@ -311,10 +319,11 @@ export class SessionDesk {
   }
 
   /** The owner has not yet heard of a lock that was granted below these in the meantime. */
-  #giveUp(session: SessionNumber, locks: readonly number[]): void {
+  #giveUp(session: SessionNumber, locks: readonly number[], now: Instant): void {
+    if (!this.#sessions.has(session)) return
     const all = locks.flatMap((lock) => this.#context.engine.subtreeOf(session, lock))
     const isWhole = all.every((lock) => locks.includes(lock))
-    if (isWhole) this.#calls.push({ kind: 'locks-revoked', session, locks })
+    if (isWhole) this.#context.engine.handle({ kind: 'locks-revoked', session, locks }, now)
     else {
       const detail = 'taken with the lock above it'
       this.#context.outbox.tell(session, { kind: 'revoking', locks: all, detail })
@@ -339,17 +348,30 @@ export class SessionDesk {
   }
 
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
-    const { self, limits, engine, outbox } = this.#context
+    const { self, engine, outbox } = this.#context
     if (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined) {
       const reason = `node ${self} is leaving the cluster: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
-    } else if (this.#calls.length >= limits.heldCallsMax) {
-      const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
-      outbox.tell(session, refusalOf(call, reason))
-    } else if (this.quiet && this.#context.isActing())
-      engine.handle({ kind: 'call', session, call }, now) // N1
-    else this.#calls.push({ kind: 'call', session, call })
+    } else if (this.#context.takesCalls() && this.isAbreast(now)) {
+      engine.handle({ kind: 'call', session, call }, now)
+    } else this.#hold({ session, call }, now)
   }
+
+  /** A node that may act will soon take the calls, so only its memory limits them. */
+  #hold(held: HeldCall & { readonly call: object }, now: Instant): void {
+    const { self, limits, engine, outbox } = this.#context
+    const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
+    if (!isLimited || this.#held.size < limits.heldCallsMax) this.#held.put(held)
+    else {
+      const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
+      outbox.tell(held.session, refusalOf(held.call, reason))
+    }
+  }
+}
+
+/** A program may write a value, or unlock a persistent lock, and close its session without waiting for the answer. */
+function countsAfterEnd({ kind }: EngineCall): boolean {
+  return kind === 'unlock' || kind === 'convert' || kind === 'cancel'
 }
 
 /** A session may need a lock below one that it has already, to finish its work. */

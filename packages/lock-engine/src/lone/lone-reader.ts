@@ -1,13 +1,13 @@
 import { invariant } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { MasterTable } from '../master/master-table.ts'
-import { newCopy } from '../master/new-copy.ts'
 import { type MasterCopy, Tree } from '../master/resource.ts'
 import type { AskedFilter } from '../queries/query-messages.ts'
 import { nameOf, type ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
-import { keyOfLone, type LoneLock, modeOf, tokenOfLone } from './lone-lock.ts'
+import { keyOfLone, type LoneLock } from './lone-lock.ts'
 import type { LoneTable } from './lone-table.ts'
+import { masterCopyOf } from './unfolded.ts'
 
 interface OtherTables {
   readonly holders: HolderTable
@@ -97,15 +97,9 @@ export class LoneReader {
 }
 
 /** Shows a lone lock as its master would keep it, for code that only reads. No table has this copy. */
-function copyOfLone({ view }: ClusterView, lone: LoneLock): MasterCopy {
-  const { session, lock: sessionLock, terms: flags, since, counter, common } = lone
+function copyOfLone(engine: ClusterView, lone: LoneLock): MasterCopy {
+  const { counter, common } = lone
   const { takenOver, entryAt } = common
   const fields = { key: keyOfLone(lone), takenOver, counter, entryAt }
-  const { root } = new Tree(fields, { last: 0 })
-  const copy = newCopy(root, view.self, { lock: 0, ask: 0, session, sessionLock, flags }, since)
-  copy.queue = 'granted'
-  copy.granted = modeOf(lone)
-  copy.token = tokenOfLone(view, lone)
-  root.insert(copy)
-  return copy
+  return masterCopyOf(engine, lone, new Tree(fields, { last: 0 }).root, 0)
 }

@@ -50,19 +50,16 @@ export class CopyIndex {
     if (copies.size === 0) this.#byHolder.delete(copy.holder)
   }
 
-  /** Takes out all copies of lost nodes. */
-  takeHolders(holders: ReadonlySet<NodeId>): readonly MasterCopy[] {
-    const taken: MasterCopy[] = []
+  /** Takes out all copies of lost nodes, one by one. */
+  *takeHolders(holders: ReadonlySet<NodeId>): Iterable<MasterCopy> {
     for (const holder of [...holders].sort((a, b) => a - b)) {
-      const copies = this.#byHolder.get(holder)
-      if (copies === undefined) continue
-      for (const copy of copies.values()) {
-        taken.push(copy)
-        this.#forget(copy)
-      }
+      const copies = this.ofHolder(holder)
       this.#byHolder.delete(holder)
+      for (const copy of copies) {
+        this.#forget(copy)
+        yield copy
+      }
     }
-    return taken
   }
 
   #forget(copy: MasterCopy): void {

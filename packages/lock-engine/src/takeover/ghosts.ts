@@ -2,7 +2,9 @@
  * Ghosts: locks of lost nodes. A lost node may not have noticed that it is out of the view, so its locks
  * block others until the view is active. Then the master frees all of them at once.
  */
+
 import { canWriteValue } from '../lock-mode.ts'
+import type { Job } from '../long-work.ts'
 import { isHeldTwice, part } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { invalidated } from '../value-block.ts'
@@ -26,7 +28,7 @@ export function becomeGhost(copy: MasterCopy): boolean {
  * Frees the ghosts. A holder of PW or EX may have been about to write a newer value. So the value block is
  * marked not valid, whether or not the holder used it. It stays valid when the program has a backup of its lock.
  */
-export function freeGhosts(ghosts: readonly MasterCopy[]): ReadonlySet<Resource> {
+export function* freeGhosts(ghosts: readonly MasterCopy[]): Job<ReadonlySet<Resource>> {
   const resources = new Set<Resource>()
   for (const ghost of ghosts) {
     const { resource } = ghost
@@ -36,6 +38,7 @@ export function freeGhosts(ghosts: readonly MasterCopy[]): ReadonlySet<Resource>
     }
     part(ghost)
     resources.add(resource)
+    yield
   }
   return resources
 }

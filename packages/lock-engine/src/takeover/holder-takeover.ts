@@ -2,12 +2,14 @@
  * The holder's part in a change of view. It reports its locks to new masters, and repeats requests without an
  * answer. The README of this folder has the order of the steps.
  */
+
 import { endUnsent } from '../holder/completions.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock, KnownResource } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
+import type { Job } from '../long-work.ts'
 import type { Services } from '../services.ts'
-import { entryOf, finalWritesAgain, finalWritesOf, recordsOf } from './lock-records.ts'
+import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
 import { moveResource } from './moved-resources.ts'
 import type { ViewChange } from './rule.ts'
 import type { Transfer } from './transfer.ts'
@@ -25,7 +27,7 @@ export class HolderTakeover {
     this.#table = table
   }
 
-  install(change: ViewChange): readonly Transfer[] {
+  *install(change: ViewChange): Job<readonly Transfer[]> {
     const { registry } = this.#table
     this.#table.pause()
     this.#moved = []
@@ -35,19 +37,27 @@ export class HolderTakeover {
       if (moveResource(resource, change)) this.#moved.push(resource)
       else for (const write of finalWritesOf(resource, change)) writes.push(write)
       for (const entry of entryOf(resource, change)) entries.push(entry)
+      yield
     }
     this.#finalWrites = writes
-    const { now } = this.#engine
-    return [...entries, ...writes, ...this.#moved.flatMap((resource) => recordsOf(resource, now))]
+    const transfers = entries.concat(writes)
+    for (const { locks } of this.#moved) {
+      for (const lock of locks) {
+        transfers.push(...recordOf(lock, this.#engine.now))
+        yield
+      }
+    }
+    return transfers
   }
 
   /** Sends again what no master will answer any more. The messages follow the transfers. */
-  resume(): void {
+  *resume(): Job {
     for (const resource of this.#moved) {
-      for (const lock of [...resource.locks]) this.#resend(lock)
+      for (const lock of [...resource.locks]) yield this.#resend(lock)
     }
     this.#moved = []
     for (const resource of [...this.#table.registry.resources.values()]) {
+      yield
       if (resource.unsent.size === 0) continue
       for (const lock of [...resource.unsent]) this.#endIfAnswered(lock)
       this.#table.findMaster(resource)

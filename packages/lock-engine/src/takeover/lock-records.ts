@@ -57,13 +57,11 @@ export function finalWritesAgain(
     .map(({ record }) => ({ to: goal(record.key), record: { ...record, takenOver: view.epoch } }))
 }
 
-/** This node's locks on a resource, for the new master. */
-export function recordsOf({ mastery, locks }: KnownResource, now: Instant): readonly Transfer[] {
-  if (mastery === undefined) return []
-  const records = [...locks]
-    .map((lock) => lockRecord(lock, now))
-    .filter((record) => record !== undefined)
-  return records.map((record) => ({ to: mastery.master, record }))
+/** A lock of this node, for the new master. */
+export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
+  const to = lock.resource.mastery?.master
+  const record = lockRecord(lock, now)
+  return to === undefined || record === undefined ? [] : [{ to, record }]
 }
 
 /**

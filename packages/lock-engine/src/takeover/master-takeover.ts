@@ -2,8 +2,10 @@
  * The master's part in a change of view. It keeps trees, gives them up, and takes others over. The README of
  * this folder has the order of the steps.
  */
+
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { lockKey } from '../lock-id.ts'
+import type { Job } from '../long-work.ts'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
@@ -35,26 +37,39 @@ export class MasterTakeover {
   }
 
   /** Returns the values that were handed over, and the entries of names for their directory nodes. */
-  install(change: ViewChange): readonly Transfer[] {
+  *install(change: ViewChange): Job<readonly Transfer[]> {
     const { trees, copies, adoptions } = this.#table
-    const transfers = [...this.movedTrees.install(change)]
+    const transfers = yield* this.movedTrees.install(change)
     this.#finalWrites = this.#finalWrites.filter(
       ({ takenOver }) => !this.#master.isSuperseded(takenOver),
     )
     for (const tree of trees) {
       const mastery = { master: change.view.self, takenOver: tree.takenOver }
       const next = change.apply(tree.key, mastery)
-      const own = next === mastery ? this.#keep(tree, change) : this.#giveUp(tree, next, change)
+      const own =
+        next === mastery ? this.#keep(tree, change) : yield* this.#giveUp(tree, next, change)
       // Push one by one: a tree may have a million resources, too many for the arguments of one call.
       for (const transfer of own) transfers.push(transfer)
+      yield
     }
-    const ghosts = copies.ghosts.filter((ghost) => trees.hasStill(ghost.resource))
-    copies.ghosts = [
-      ...ghosts,
-      ...copies.takeHolders(change.lost).filter((copy) => this.#lose(copy)),
-    ]
+    const ghosts = yield* this.#remainingGhosts()
+    for (const copy of copies.takeHolders(change.lost)) {
+      if (this.#lose(copy)) ghosts.push(copy)
+      yield
+    }
+    copies.ghosts = ghosts
     adoptions.dropReleased(change.lost)
     return transfers
+  }
+
+  /** The ghosts on resources that this node still masters. */
+  *#remainingGhosts(): Job<MasterCopy[]> {
+    const ghosts: MasterCopy[] = []
+    for (const ghost of this.#table.copies.ghosts) {
+      if (this.#table.trees.hasStill(ghost.resource)) ghosts.push(ghost)
+      yield
+    }
+    return ghosts
   }
 
   /** Returns true for a lock that stays as a ghost. An adopted orphan goes at once, because its adopter has the lock. */
@@ -62,7 +77,8 @@ export class MasterTakeover {
     const { passes, adoptions } = this.#table
     const { resource, range } = copy
     if (!adoptions.isAdopted(copy)) {
-      passes.add(resource, [])
+      // A granted lock stays where it is, so it lets no other call through.
+      if (!copy.placed || copy.queue !== 'granted') passes.add(resource, [])
       return becomeGhost(copy)
     }
     resource.remove(copy)
@@ -90,12 +106,13 @@ export class MasterTakeover {
   }
 
   /** Hands over the value blocks of an open tree. The holders report the locks of every tree. */
-  #giveUp(tree: Tree, next: Mastery, change: ViewChange): readonly Transfer[] {
+  *#giveUp(tree: Tree, next: Mastery, change: ViewChange): Job<readonly Transfer[]> {
     const transfers: Transfer[] = []
     const isAdopted = (copy: MasterCopy): boolean => this.#table.adoptions.isAdopted(copy)
     for (const resource of tree.resources) {
       if (tree.state !== 'open' || resource.isEmpty) continue
       transfers.push(...handedOverValue(resource, next, isAdopted))
+      yield
     }
     if (transfers.length > 0) {
       const directory = change.directory(tree.key)
@@ -108,9 +125,12 @@ export class MasterTakeover {
   }
 
   /** Repeats `retire` for trees that are being given up, because the directory node may not have it. */
-  resume(): void {
+  *resume(): Job {
     const { trees } = this.#table
-    for (const tree of trees) if (tree.state === 'retiring') trees.sendRetire(tree)
+    for (const tree of trees) {
+      if (tree.state === 'retiring') trees.sendRetire(tree)
+      yield
+    }
   }
 
   /** Returns the tree, if this record makes it known that the tree is taken over. */
@@ -141,26 +161,30 @@ export class MasterTakeover {
   }
 
   /** The view is active, so lost nodes have stopped. Frees their locks on resources that did not move. */
-  activate(): void {
-    const { trees, copies, adoptions } = this.#table
+  *activate(): Job {
+    const { copies, adoptions } = this.#table
     this.#table.runDuePasses()
-    const ghosts = copies.ghosts.filter((ghost) => trees.hasStill(ghost.resource))
+    const ghosts = yield* this.#remainingGhosts()
     copies.ghosts = []
-    for (const ghost of ghosts) adoptions.onTook(ghost)
-    for (const resource of freeGhosts(ghosts)) {
+    for (const ghost of ghosts) yield adoptions.onTook(ghost)
+    for (const resource of yield* freeGhosts(ghosts)) {
       if (resource.tree.state === 'open') pass(this.#master, resource, [undefined])
       this.#table.noteIdle(resource)
+      yield
     }
   }
 
   /** All transfers have come: opens what this node took over. */
-  open(): void {
+  *open(): Job {
     const writes = Map.groupBy(this.#finalWrites, ({ key }) => key)
-    for (const tree of this.#table.trees) if (tree.state === 'closed') this.#open(tree, writes)
+    for (const tree of this.#table.trees) {
+      if (tree.state === 'closed') yield* this.#open(tree, writes)
+      else yield
+    }
     this.#finalWrites = []
   }
 
-  #open(tree: Tree, writes: ReadonlyMap<ResourceKey, readonly FinalWrite[]>): void {
+  *#open(tree: Tree, writes: ReadonlyMap<ResourceKey, readonly FinalWrite[]>): Job {
     const { early, adoptions } = this.#table
     const messages = early.take(tree)
     tree.state = 'open'
@@ -176,14 +200,17 @@ export class MasterTakeover {
         last.map(({ adopted }) => adopted),
       )
       settleTakenOver(this.#master, resource, last)
+      yield
     }
     for (const { from, message } of messages) {
       if (message.kind === 'request') this.#table.serveRequest(from, tree, message)
       else this.#table.onHolder(from, message)
+      yield
     }
     for (const resource of resources) {
       notifyHolders(this.#master, resource)
       this.#table.noteIdle(resource)
+      yield
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { canWriteValue } from '../lock-mode.ts'
+import type { Job } from '../long-work.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { Mastery } from '../view.ts'
@@ -27,12 +28,13 @@ export class MovedTrees {
   }
 
   /** Returns the entries for the directory of the new view. */
-  install(change: ViewChange): readonly Transfer[] {
+  *install(change: ViewChange): Job<Transfer[]> {
     const transfers: Transfer[] = []
     for (const [key, mastery] of this.#trees) {
       // A tree that moves on leaves the master to which this node handed it over.
       if (change.apply(key, mastery) !== mastery) this.#trees.delete(key)
       else transfers.push(entryFor(change.directory(key), key, mastery))
+      yield
     }
     return transfers
   }

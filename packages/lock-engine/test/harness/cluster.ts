@@ -219,7 +219,9 @@ export class Cluster {
       return
     }
     to.recovery.handle(received, this.now)
-    if (this.#options.repeatsTransfers) to.recovery.handle(received, this.now)
+    this.#drain(to)
+    if (!this.#options.repeatsTransfers) return
+    to.recovery.handle(received, this.now)
     this.#drain(to)
   }
 
@@ -227,7 +229,11 @@ export class Cluster {
     // Transfers go before the calls that the engine sends again behind them.
     for (const output of process.recovery.drain()) this.#recover(process, output)
     for (const output of process.engine.drain()) this.#carryOut(process, output)
-    this.#options.onStep?.(process)
+    if (!process.recovery.isBusy()) this.#options.onStep?.(process)
+    else {
+      process.recovery.handle({ kind: 'tick' }, this.now)
+      this.#drain(process)
+    }
   }
 
   #recover(process: Process, output: RecoveryOutput): void {

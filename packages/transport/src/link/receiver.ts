@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { Fifo } from './fifo.ts'
+import { Fifo } from '@holdfast/primitives'
 import type { LinkLimits, LinkSegment, Sequenced } from './link.ts'
 
 /**

@@ -5,10 +5,12 @@ export class Fifo<Item> {
   #items: (Item | undefined)[] = []
   #head = 0
 
+  /** The number of items. */
   get length(): number {
     return this.#items.length - this.#head
   }
 
+  /** Adds an item behind all others. */
   push(item: Item): void {
     this.#items.push(item)
   }
@@ -16,6 +18,14 @@ export class Fifo<Item> {
   /** The oldest item. */
   get first(): Item | undefined {
     return this.#items[this.#head]
+  }
+
+  /** Removes and returns the oldest item. */
+  take(): Item | undefined {
+    if (this.length === 0) return undefined
+    const { first } = this
+    this.drop(1)
+    return first
   }
 
   /** A copy of the items from `start` up to, but not including, `end`. */

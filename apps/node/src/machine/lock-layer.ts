@@ -1,0 +1,219 @@
+/**
+ * The lock layer of a node: the lock engine and its recovery, between the links and the sessions. This file decides
+ * when the layer works, and for how long. Membership and pings never wait for it.
+ *
+ *   views ────────────► recovery ──► transfers ─────────┐
+ *   messages of links ──┤                               ├──► links
+ *   calls of sessions ──► lock engine ──► messages ─────┘
+ *                              └────────► events ───────────► sessions
+ *
+ * Rules, besides N1 and N3 of the node:
+ * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
+ * - The layer does one portion of the waiting work for each input of the node.
+ * - While a link is crowded, calls and long work wait. They could fill the link, and the peer would be evicted.
+ */
+import {
+  createLockEngine,
+  defaultLimits,
+  type EngineLimits,
+  type EngineOutput,
+  type LockEngine,
+} from '@holdfast/lock-engine'
+import type { Membership, View } from '@holdfast/membership'
+import {
+  type Epoch,
+  earliestOf,
+  type Instant,
+  type NodeId,
+  type NodeName,
+  unreachable,
+} from '@holdfast/primitives'
+import {
+  createRecovery,
+  isForRecovery,
+  type Recovery,
+  type RecoveryOutput,
+  transferRecordsMax,
+} from '@holdfast/recovery'
+import { nameOf, toRecoveryView } from './engine-view.ts'
+import type { Outbox } from './outbox.ts'
+import { PeerLinks } from './peer-links.ts'
+
+/** The outputs of the engine for one session. */
+export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
+
+/** The parts of the node that the layer uses. */
+export interface LockLayerContext {
+  readonly self: NodeName
+  readonly membership: Membership
+  readonly outbox: Outbox
+  isActing(): boolean
+  /** Gives the engine the next call that had to wait. Returns false when there is none. */
+  giveCall(now: Instant): boolean
+  /** Takes a message that is not for this layer. Returns false for any other. */
+  takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
+  onSession(output: SessionOutput, now: Instant): void
+  onHandedOver(): void
+}
+
+export class LockLayer {
+  readonly engine: LockEngine
+  readonly recovery: Recovery
+  readonly links: PeerLinks = new PeerLinks()
+  readonly #node: LockLayerContext
+  readonly #portion: number
+  /** Views that the membership has installed, and this layer has not. */
+  readonly #views: View[] = []
+  /** The newest epoch that recovery knows to be active. */
+  #activated: Epoch = 0
+  /** What is left of the portion. Each call, message, record and output of the engine is a piece. */
+  #piecesLeft = 0
+
+  constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
+    this.#node = node
+    this.#portion = limits.portion ?? defaultLimits.portion
+    this.engine = createLockEngine({ limits })
+    this.recovery = createRecovery(this.engine)
+  }
+
+  get #isInStep(): boolean {
+    return this.recovery.isBusy() || this.#views.length > 0
+  }
+
+  get #takesMessages(): boolean {
+    return this.#node.isActing() && !this.#isInStep // N1, R6
+  }
+
+  /** True when the engine may get a call now. */
+  get takesCalls(): boolean {
+    return this.#takesMessages && !this.links.isCrowded
+  }
+
+  // --- views ------------------------------------------------------------------------------------
+
+  install(view: View, now: Instant): void {
+    this.#views.push(view)
+    this.#installViews(now)
+  }
+
+  #installViews(now: Instant): void {
+    const { self } = this.#node
+    // The outputs of a view enter the links before the next view is installed there.
+    for (this.#drain(now); !this.recovery.isBusy(); this.#drain(now)) {
+      const view = this.#views.shift()
+      if (view === undefined) return
+      const others = view.members.filter(({ node }) => node !== self)
+      this.links.install(others, view.epoch)
+      const forLocks = toRecoveryView(view, self)
+      if (forLocks !== undefined)
+        this.recovery.handle({ kind: 'view-installed', view: forLocks }, now)
+    }
+  }
+
+  #activate(now: Instant): boolean {
+    const { membership } = this.#node
+    const epoch = membership.view?.epoch ?? 0
+    if (epoch === this.#activated || !membership.mayTakeOver(now)) return false // N3
+    this.#activated = epoch
+    this.recovery.handle({ kind: 'view-activated', epoch }, now)
+    return true
+  }
+
+  // --- time -------------------------------------------------------------------------------------
+
+  deadline(now: Instant): Instant | undefined {
+    if (this.#piecesLeft <= 0 && this.#takesMessages) return now
+    return earliestOf(
+      this.takesCalls ? this.engine.deadline() : undefined,
+      this.#recoveryDeadline(),
+      this.links.deadline(),
+    )
+  }
+
+  #recoveryDeadline(): Instant | undefined {
+    const at = this.recovery.deadline()
+    if (!this.recovery.isBusy()) return this.links.isCrowded ? undefined : this.links.patiently(at)
+    return this.#node.isActing() ? at : undefined // N1
+  }
+
+  tick(now: Instant): void {
+    if (this.takesCalls) this.engine.handle({ kind: 'tick' }, now)
+    const at = this.#recoveryDeadline()
+    if (at === undefined || at > now) return
+    this.recovery.handle({ kind: 'tick' }, now)
+    this.#installViews(now)
+  }
+
+  // --- waiting work -----------------------------------------------------------------------------
+
+  /** Does a portion of the waiting work. Calls and messages take turns. */
+  work(now: Instant): void {
+    this.#drain(now)
+    this.#piecesLeft = this.#portion
+    if (this.#takesMessages && this.#activate(now)) this.#drain(now)
+    while (this.#piecesLeft > 0 && this.#takesMessages) {
+      const hadCall = this.takesCalls && this.#node.giveCall(now)
+      const hadMessage = this.#deliver(now)
+      if (!hadCall && !hadMessage) return
+      this.#piecesLeft -= 1
+      this.#drain(now)
+    }
+  }
+
+  #deliver(now: Instant): boolean {
+    const next = this.links.next()
+    if (next === undefined) return false
+    const { from, epoch, message } = next
+    if (isForRecovery(message)) {
+      this.#piecesLeft -= transferRecordsMax
+      this.recovery.handle({ kind: 'received', from, message }, now)
+    } else if (!this.#node.takeQuestion(from, message, now)) {
+      this.engine.handle({ kind: 'received', from, epoch, message }, now)
+    }
+    return true
+  }
+
+  // --- outputs ----------------------------------------------------------------------------------
+
+  /** Recovery comes first, because its transfers must be in the link before the repeated calls. */
+  #drain(now: Instant): void {
+    for (const output of this.recovery.drain()) this.#onRecovery(output, now)
+    for (const output of this.engine.drain()) this.#onEngine(output, now)
+  }
+
+  #onRecovery(output: RecoveryOutput, now: Instant): void {
+    const { outbox, membership } = this.#node
+    switch (output.kind) {
+      case 'send':
+        this.send(output.to, output.message, now)
+        break
+      case 'recovered':
+        outbox.observe(output)
+        break
+      case 'handed-over':
+        this.#node.onHandedOver()
+        break
+      case 'rejected':
+        outbox.observe({ ...output, from: nameOf(membership.view, output.from) })
+        break
+      default:
+        unreachable(output)
+    }
+  }
+
+  #onEngine(output: EngineOutput, now: Instant): void {
+    this.#piecesLeft -= 1
+    if (output.kind === 'send') this.send(output.to, output.message, now)
+    else if (output.kind === 'propose') this.#node.membership.handle(output, now)
+    else if (output.kind === 'observed')
+      this.#node.outbox.observe({ kind: 'locks', fact: output.fact })
+    else this.#node.onSession(output, now)
+  }
+
+  /** A link without room is broken for good, so one of the two nodes has to be evicted. */
+  send(to: NodeId, message: unknown, now: Instant): void {
+    if (this.links.push(to, message)) return
+    const { membership } = this.#node
+    membership.handle({ kind: 'unreachable', node: nameOf(membership.view, to) }, now)
+  }
+}

@@ -1,0 +1,152 @@
+/**
+ * The steps of a change of view, in the order in which recovery calls them. The README of this folder follows one
+ * lock through them.
+ *
+ * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
+ * portion, and returns its `Rest`. Invariant:
+ *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
+ */
+
+import type { Instant, NodeId } from '@holdfast/primitives'
+import type { Portion, Rest } from '../lock-engine.ts'
+import type { Job } from '../long-work.ts'
+import { noView, type Tables } from '../tables.ts'
+import type { EngineView } from '../view.ts'
+import { changeTo, lostWithoutLeaving } from './rule.ts'
+import { isTransferRecord, type Transfer } from './transfer.ts'
+
+/** A piece of a step builds or drops all records of a lock. That takes as long as so many pieces of other work. */
+const pieceWeight = 4
+
+export class TakeoverSteps {
+  readonly #tables: Tables
+  readonly #portion: number
+  #lost: ReadonlySet<NodeId> = new Set()
+  /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
+  #locks: Transfer[] = []
+  /** The entries of all names follow them. */
+  #entries: Iterator<Transfer | undefined, void> | undefined
+  #hasRest = false
+
+  constructor(tables: Tables) {
+    this.#tables = tables
+    this.#portion = Math.ceil(tables.limits.portion / pieceWeight)
+  }
+
+  /** True while the tables are halfway through a step (S1). */
+  get isPaused(): boolean {
+    return this.#hasRest || this.#locks.length > 0
+  }
+
+  *install(view: EngineView): Job {
+    const tables = this.#tables
+    const before = tables.view
+    const change = changeTo(view, before === noView ? undefined : before)
+    yield* tables.lone.install(change)
+    tables.takeovers.install(change)
+    tables.setView(view)
+    tables.activity.install(view, tables.now)
+    const values = yield* tables.masterTakeover.install(change)
+    yield* tables.directory.install(change)
+    const locks = yield* tables.holderTakeover.install(change)
+    tables.search.install(view)
+    tables.queries.install()
+    tables.spaces.onInstalled({
+      epoch: view.epoch,
+      members: view.members.map(({ id }) => id),
+      lost: lostWithoutLeaving(change.lost, view, before),
+    })
+    this.#lost = change.lost
+    this.#locks = values.concat(locks).reverse()
+    this.#entries = chain(tables.directory.entries(), tables.lone.entries(change))
+  }
+
+  transfers(): Portion {
+    const transfers = this.#locks.splice(-this.#portion).reverse()
+    if (this.#locks.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
+    for (
+      let left = this.#tables.limits.portion;
+      left > 0 && this.#entries !== undefined;
+      left -= 1
+    ) {
+      const next = this.#entries.next()
+      if (next.done === true) this.#entries = undefined
+      else if (next.value !== undefined) transfers.push(next.value)
+    }
+    this.#tables.settle()
+    return { transfers, hasMoreLocks: false, isOver: this.#entries === undefined }
+  }
+
+  *resume(): Job {
+    const { handovers, masterTakeover, holderTakeover } = this.#tables
+    handovers.install(this.#lost)
+    yield* masterTakeover.resume()
+    yield* holderTakeover.resume()
+    yield* this.#settle()
+  }
+
+  /**
+   * A record of an older view counts as long as its takeover does, because its sender will not repeat it.
+   * After a superseded takeover the sender reports again.
+   */
+  accept(from: NodeId, record: unknown): void {
+    const { view, directory, takeovers, masterTakeover } = this.#tables
+    if (!isTransferRecord(record)) {
+      this.#tables.observe({ kind: 'rejected', from, reason: 'not a transfer record' })
+      return
+    }
+    const { key, takenOver } = record
+    if (record.kind === 'entry' && record.master !== view.self) {
+      directory.learn(key, record, record.toldIn)
+    } else if (record.kind === 'entry' && from === view.self) {
+      // This node masters the name, and is its directory node from now on (D2).
+      directory.index(key, record)
+    } else if (takeovers.isAwaited(key, takenOver)) {
+      const root = masterTakeover.accept(from, record)
+      if (root !== undefined) directory.index(root, { master: view.self, takenOver })
+    }
+  }
+
+  *activate(): Job {
+    yield* this.#tables.masterTakeover.activate()
+    this.#tables.spaces.onActivated()
+    yield* this.#settle()
+  }
+
+  *open(): Job {
+    const { takeovers, masterTakeover, directory, holders, spaces } = this.#tables
+    takeovers.open()
+    yield* masterTakeover.open()
+    yield* directory.open()
+    holders.open()
+    spaces.onOpened()
+    yield* this.#settle()
+  }
+
+  *#settle(): Job {
+    while (this.#tables.settleOne()) yield
+  }
+
+  // --- portions ---------------------------------------------------------------------------------
+
+  /** Does the first portion of a step. */
+  begin(step: Job, now: Instant): Rest {
+    this.#goOn(step, now)
+    return this.#hasRest ? this.#restOf(step) : undefined
+  }
+
+  *#restOf(step: Job): NonNullable<Rest> {
+    while (this.#hasRest) this.#goOn(step, yield)
+  }
+
+  #goOn(step: Job, now: Instant): void {
+    this.#tables.now = now
+    this.#hasRest = true
+    for (let left = this.#portion; left > 0 && this.#hasRest; left -= 1)
+      this.#hasRest = step.next().done !== true
+  }
+}
+
+function* chain<Item>(...parts: readonly Iterable<Item>[]): Generator<Item, void> {
+  for (const part of parts) yield* part
+}

@@ -241,7 +241,9 @@ export class SessionKeeper {
     })
     this.#search = search
     try {
-      return await search.found
+      // `last` must find this session from the moment at which the search is gone.
+      this.#newest = await search.found
+      return this.#newest
     } finally {
       this.#search = undefined
     }
@@ -288,6 +290,7 @@ export class SessionKeeper {
       ...(this.reconnect ? { machine: this.#survivalOn(port) } : {}),
     }).finally(() => signal.removeEventListener('abort', stop))
     this.#own.add(session)
+    this.#newest ??= session
     this.#open.add(session)
     session.onEnd(() => {
       this.#open.delete(session)

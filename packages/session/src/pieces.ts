@@ -8,8 +8,8 @@ import type { SessionEvent } from './messages.ts'
 
 /** The largest number of list entries in one piece. */
 const PIECE_MAX = { report: 64, completion: 1_024 } as const
-/** The largest number of list entries in a whole event. */
-const WHOLE_MAX = 65_536
+/** The largest number of list entries in a whole event. An unlock may end all locks of a session. */
+const WHOLE_MAX = { report: 65_536, completion: 1_000_000 } as const
 
 /** The event in pieces that fit, in order. An event that fits is returned as it is. */
 export function piecesOf(
@@ -38,7 +38,7 @@ export class Joiner {
     if (list === undefined || !this.#continues(piece)) return false
     this.#first ??= piece
     for (const item of list) this.#list.push(item)
-    return this.#list.length <= WHOLE_MAX
+    return this.#list.length <= (piece.kind === 'report' ? WHOLE_MAX.report : WHOLE_MAX.completion)
   }
 
   /**

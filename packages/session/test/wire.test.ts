@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import { defaultLimits } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'
 import { ByteWriter, createCodec } from '@holdfast/transport'
 import { describe, expect, test } from 'vitest'
@@ -286,7 +287,10 @@ describe('session frames', () => {
   })
 
   test('carry the other locks of an unlock in pieces, as many as a session may have', () => {
-    const also = Array.from({ length: 65_535 }, (_, number) => 2 ** 40 + number)
+    const also = Array.from(
+      { length: defaultLimits.locksPerSessionMax },
+      (_, number) => 2 ** 40 + number,
+    )
     const sent: SessionEvent = { kind: 'completion', call: 1, lock: 1, outcome: 'unlocked', also }
     const [other] = events
     expect(through([sent, other as SessionEvent])).toEqual([sent, other])

@@ -11,7 +11,7 @@ export interface LockQuery {
   readonly scope?: 'node' | 'cluster'
   /** Only for `cluster`. A lock must match every given field. */
   readonly filter?: LockQueryFilter
-  /** The largest number of locks in one page, 1 to 1,000. Default 1,000. */
+  /** The largest number of locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
   readonly pageSize?: number
   /**
    * Called when locks may be missing, at most once for each page. That happens when a node may not act now, or

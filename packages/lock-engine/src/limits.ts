@@ -26,7 +26,7 @@ export interface EngineLimits {
   readonly portion: number
   /**
    * Resources and locks that queries look at from one tick to the next; the rest waits. A lock in an answer counts
-   * as ten more. Default 10,000.
+   * by its size, forty times at least. Default 10,000.
    */
   readonly queryLookMax: number
   /**

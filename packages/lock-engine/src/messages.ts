@@ -231,7 +231,7 @@ export type EngineCall =
       readonly filter?: LockFilter
       /** The `next` of the report before, with the same scope and filter. Works once, and only in the same epoch. */
       readonly after?: string
-      /** Locks in one page, 1 to 1,000. Default 1,000. */
+      /** The most locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
       readonly limit?: number
     }
 

@@ -99,7 +99,7 @@ export class Tables implements Master, LockTables {
       send: (to, message) => this.#push(to, message),
       observe: (fact) => this.observe(fact),
     })
-    this.spaces = new Spaces(spacesPort(this, this.holders))
+    this.spaces = new Spaces(spacesPort(this, this.holders, this.lone))
     this.locks = new LocksHere(this.masters, this.lone.reader)
     this.queries = new Queries(this, this.locks, {
       send: (to, message) => this.#push(to, message),

@@ -156,10 +156,11 @@ describe('a query over the cluster', () => {
     const world = new Watched(2)
     const session = world.session(1)
     const name = nameIndexedBy(1, 2)
-    for (let count = 0; count < 250; count += 1) world.request(session, name, 'NL')
+    for (let count = 0; count < 150; count += 1) world.request(session, name, 'NL')
     expect(ask(world, 1)).toHaveLength(2)
+    world.cluster.goOn(world.node(1))
     // A lock on this name is taken for some 330 bytes: 119 or so fit.
-    expect(ask(world, 2)).toHaveLength(6)
+    expect(ask(world, 2)).toHaveLength(4)
   })
 
   test('and a purge two for each other node', () => {

@@ -80,3 +80,41 @@ test('the locks of a session that has ended are freed in portions, and others ar
   world.cluster.pass(1)
   expect(outcomes(last)).toEqual(['granted EX'])
 })
+
+test('a lone lock of an ended session is free before its turn comes, and its next token is higher', () => {
+  const world = new World({ limits: { portion: 10 } })
+  const [gone, next] = [world.session(1), world.session(1)]
+  for (let count = 0; count < crowd; count += 1) world.request(gone, `r${count}`, 'EX')
+  const { engine } = world.node(1)
+  const before = engine.held().at(-1)?.token ?? 0n
+  world.close(gone)
+  expect(engine.lockCount).toBeGreaterThan(crowd / 2)
+  const last = world.request(next, `r${crowd - 1}`, 'EX', { noQueue: true })
+  expect(outcomes(last)).toEqual(['granted EX'])
+  world.cluster.pass(1)
+  engine.checkInvariants()
+  expect(engine.held()).toMatchObject([{ token: before + 1n }])
+  expect(engine.lockCount).toBe(1)
+})
+
+test.each([
+  ['waiters with owners', { owner: 'writer' }],
+  ['denied calls', { noQueue: true, tellHolders: true }],
+])('a flood of %s notifies each holder of a crowd once, and piles up no work', (_, options) => {
+  let told = 0
+  const world = new World({
+    limits: { portion: 10 },
+    onEvent: (_process, _session, { kind }) => {
+      if (kind === 'blocking') told += 1
+    },
+  })
+  const [readers, writer] = [world.session(1), world.session(1)]
+  for (let count = 0; count < crowd; count += 1) world.request(readers, 'r', 'PR', { notify: true })
+  for (let count = 0; count < 100; count += 1) world.request(writer, 'r', 'EX', options)
+  expect(told).toBeLessThan(100)
+  let turns = 0
+  for (; world.node(1).engine.deadline() === world.cluster.now; turns += 1)
+    world.cluster.goOn(world.node(1))
+  expect(told).toBe(crowd)
+  expect(turns).toBeLessThanOrEqual((2 * crowd) / 10)
+})

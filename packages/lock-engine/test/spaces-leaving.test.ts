@@ -1,14 +1,14 @@
 /** Leaving a lockspace, with each force, and what remains on the node. */
 import { describe, expect, test } from 'vitest'
-import type { SpaceLock } from '../src/spaces/port.ts'
+import type { DeskLock } from './spaces/desk.ts'
 import { Desk } from './spaces/desk.ts'
 
-const waiting: SpaceLock = { lock: 11, level: 0 }
-const idle: SpaceLock = { lock: 12, level: 0, granted: 'NL' }
-const reading: SpaceLock = { lock: 13, level: 0, granted: 'CR' }
+const waiting: DeskLock = { lock: 11, level: 0 }
+const idle: DeskLock = { lock: 12, level: 0, granted: 'NL' }
+const reading: DeskLock = { lock: 13, level: 0, granted: 'CR' }
 const forces = ['unused', 'idle', 'discard'] as const
 
-function deskWith(...locks: readonly SpaceLock[]): Desk {
+function deskWith(...locks: readonly DeskLock[]): Desk {
   const desk = new Desk()
   desk.create(1)
   desk.locks.set(1, [...locks])

@@ -69,6 +69,11 @@ export class Inbox<Input> {
     return this.#first.size > 0
   }
 
+  /** True when an input waits in this lane. */
+  has(lane: number): boolean {
+    return (this.#lanes.get(lane)?.size ?? 0) > 0
+  }
+
   /**
    * Takes an input. `false`: the inbox has taken it, but the sender should
    * hold back until `hasRoom`.

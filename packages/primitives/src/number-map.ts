@@ -106,8 +106,8 @@ export class NumberMap<Value> {
   each(): readonly Value[] {
     if (this.size <= SORTED_MAX) return this.values()
     const values = [...this.#others.values()]
-    for (const [slot, key] of this.#keys.entries()) {
-      if (key !== FREE) values.push(this.#values[slot] as Value)
+    for (let slot = 0; slot < this.#keys.length; slot += 1) {
+      if (this.#keys[slot] !== FREE) values.push(this.#values[slot] as Value)
     }
     return values
   }
@@ -130,6 +130,8 @@ export class NumberMap<Value> {
     this.#values = new Array<Value | undefined>(slots).fill(undefined)
     this.#shift = 32 - Math.log2(slots / SLOTS_OF_KEY)
     this.#size = 0
-    for (const [at, key] of keys.entries()) if (key !== FREE) this.#add(key, values[at] as Value)
+    for (let at = 0; at < keys.length; at += 1) {
+      if (keys[at] !== FREE) this.#add(keys[at] as number, values[at] as Value)
+    }
   }
 }

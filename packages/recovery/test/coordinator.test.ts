@@ -299,3 +299,47 @@ describe('hostile messages', () => {
     expect(one.other).toEqual(hostile.map(() => 'rejected'))
   })
 })
+
+test('long steps take a tick for each portion, keep their order, and let no other input in (R6)', () => {
+  const done: string[] = []
+  function* step(name: string): Generator<void, void, number> {
+    const now = yield
+    done.push(`${name} at ${now}`)
+  }
+  const portions = ['lock', 'entry']
+  const recovery = createRecovery({
+    install: () => step('install'),
+    transfers() {
+      const record = portions.shift()
+      return {
+        transfers: [{ to: 1, record }],
+        hasMoreLocks: record === 'lock',
+        isOver: record !== 'lock',
+      }
+    },
+    resume: () => step('resume'),
+    accept: (_, record) => done.push(String(record)),
+    activate: () => step('activate'),
+    open: () => step('open'),
+  })
+  const activated = { kind: 'view-activated', epoch: 1 } as const
+  let now = 0
+  for (const input of [{ kind: 'view-installed', view: view(1, [1]) } as const, activated]) {
+    recovery.handle(input, now)
+    while (recovery.isBusy() && now < 10) {
+      expect([recovery.deadline(), recovery.drain()]).toEqual([now, []])
+      expect(() => recovery.handle(activated, now)).toThrow('only ticks')
+      now += 1
+      recovery.handle({ kind: 'tick' }, now)
+    }
+  }
+  expect(done).toEqual([
+    'install at 1',
+    'lock',
+    'entry',
+    'resume at 3',
+    'activate at 4',
+    'open at 5',
+  ])
+  expect(recovery.drain()).toEqual([{ kind: 'recovered', epoch: 1 }])
+})

@@ -212,7 +212,8 @@ export class LockLayer {
 
   /** A link without room is broken for good, so one of the two nodes has to be evicted. */
   send(to: NodeId, message: unknown, now: Instant): void {
-    if (this.links.push(to, message)) return
+    // In a newer view the number may stand for another process.
+    if (this.links.push(to, message) || this.#views.length > 0) return
     const { membership } = this.#node
     membership.handle({ kind: 'unreachable', node: nameOf(membership.view, to) }, now)
   }

@@ -62,7 +62,12 @@ export class SessionDesk {
   readonly #sessions: Sessions
   readonly #endings = new Endings()
   /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
-  readonly #held = new Inbox<HeldCall>({ laneOf: ({ session }) => session, overtakes: () => false })
+  readonly #held: Inbox<HeldCall> = new Inbox<HeldCall>({
+    // The end of a session goes first if it can, because its owner may have told others already.
+    laneOf: ({ session, call }) =>
+      call === undefined && !this.#held.has(session) ? undefined : session,
+    overtakes: () => false,
+  })
   readonly #promises = new Promises()
   #isDrained = false
 
@@ -163,7 +168,7 @@ export class SessionDesk {
         this.#context.order(session, call, now)
         break
       case 'give-up':
-        this.#hold({ session, call }, now)
+        this.#held.put({ session, call })
         break
       default:
         this.#lockCall(session, call, now)
@@ -320,10 +325,13 @@ export class SessionDesk {
 
   /** The owner has not yet heard of a lock that was granted below these in the meantime. */
   #giveUp(session: SessionNumber, locks: readonly number[], now: Instant): void {
-    if (!this.#sessions.has(session)) return
-    const all = locks.flatMap((lock) => this.#context.engine.subtreeOf(session, lock))
-    const isWhole = all.every((lock) => locks.includes(lock))
-    if (isWhole) this.#context.engine.handle({ kind: 'locks-revoked', session, locks }, now)
+    const { engine } = this.#context
+    const all = locks.flatMap((lock) => engine.subtreeOf(session, lock))
+    // While the session leaves a lockspace, a request below these locks may still wait in the engine.
+    const isWhole = all.every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
+    if (!this.#sessions.has(session))
+      engine.handle({ kind: 'locks-revoked', session, locks: [...new Set(all)] }, now)
+    else if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
     else {
       const detail = 'taken with the lock above it'
       this.#context.outbox.tell(session, { kind: 'revoking', locks: all, detail })
@@ -358,7 +366,7 @@ export class SessionDesk {
   }
 
   /** A node that may act will soon take the calls, so only its memory limits them. */
-  #hold(held: HeldCall & { readonly call: object }, now: Instant): void {
+  #hold(held: HeldCall & { readonly call: EngineCall }, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
     if (!isLimited || this.#held.size < limits.heldCallsMax) this.#held.put(held)
@@ -371,7 +379,7 @@ export class SessionDesk {
 
 /** A program may write a value, or unlock a persistent lock, and close its session without waiting for the answer. */
 function countsAfterEnd({ kind }: EngineCall): boolean {
-  return kind === 'unlock' || kind === 'convert' || kind === 'cancel'
+  return ['unlock', 'convert', 'cancel', 'leave-space', 'purge'].includes(kind)
 }
 
 /** A session may need a lock below one that it has already, to finish its work. */

@@ -163,10 +163,14 @@ export class MachineCluster {
     return node
   }
 
+  protected dueAt(machine: NodeMachine): number | undefined {
+    return machine.deadline()
+  }
+
   #nextDeadline(): { readonly at: number; readonly name: string } | undefined {
     let next: { at: number; name: string } | undefined
     for (const { name, machine, up } of this.nodes.values()) {
-      const at = up ? machine.deadline() : undefined
+      const at = up ? this.dueAt(machine) : undefined
       if (at !== undefined && (next === undefined || at < next.at)) next = { at, name }
     }
     return next

@@ -62,7 +62,8 @@ export function endPending(
   lock.demoted = false
   if (pending.call === undefined) return
   const told = demoted ? { ...details, demoted } : details
-  complete(engine, lock, { call: pending.call, outcome, details: told })
+  if (pending.isLost === true) complete(engine, lock, { call: pending.call, outcome: 'lost' }, true)
+  else complete(engine, lock, { call: pending.call, outcome, details: told })
 }
 
 /**

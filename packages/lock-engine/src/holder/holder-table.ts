@@ -297,7 +297,8 @@ export class HolderTable {
       this.#paused.delete(resource)
       this.#lookUpFor(resource)
     }
-    for (const lock of this.#clocks.takeDue(this.#engine.now)) this.#timeOut(lock)
+    const { now, limits } = this.#engine
+    for (const lock of this.#clocks.takeDue(now, limits.portion)) this.#timeOut(lock)
   }
 
   #timeOut(lock: HeldLock): void {

@@ -20,6 +20,8 @@ export interface Pending extends Terms {
   order?: number
   /** Since when this node knows that the call is queued. */
   queuedAt?: Instant
+  /** The session leaves the lockspace, so the call ends `lost`, whatever the master answers. */
+  isLost?: boolean
   readonly clock?: WaitClock
   /** The very lock that this request adopts. */
   readonly former?: FormerLock

@@ -48,11 +48,11 @@ export class WaitClocks {
     return this.#ends.next()
   }
 
-  takeDue(now: Instant): readonly HeldLock[] {
+  takeDue(now: Instant, most: number): readonly HeldLock[] {
     const due: HeldLock[] = []
     for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {
       this.#running.delete(end.lock)
-      due.push(end.lock)
+      if (due.push(end.lock) === most) break
     }
     return due
   }

@@ -60,15 +60,18 @@ export class LoneReader {
     const { session, lock } = lone
     const full = holders.registry.lockOf(session, lock)
     if (full !== undefined) return masters.copies.get(this.#engine.view.self, full.number)
-    return holders.registry.sessions.get(session)?.lone.get(lock) === lone
-      ? copyOfLone(this.#engine, lone)
-      : undefined
+    return this.isHeld(lone) ? copyOfLone(this.#engine, lone) : undefined
+  }
+
+  /** False for a name without a lock, and for a lock of a session that has ended. */
+  isHeld(lone: LoneLock): boolean {
+    return this.#tables.holders.registry.sessions.get(lone.session)?.lone.get(lone.lock) === lone
   }
 
   copyAt(key: ResourceKey): MasterCopy | undefined {
     const { space, name, path } = nameOf(key)
     const lone = path === undefined ? this.#locks.get(space, name) : undefined
-    return lone === undefined || lone.session === 0 ? undefined : copyOfLone(this.#engine, lone)
+    return lone === undefined || !this.isHeld(lone) ? undefined : copyOfLone(this.#engine, lone)
   }
 
   /** True while the lone lock exists from which that copy was made. */
@@ -89,8 +92,8 @@ export class LoneReader {
       invariant(!isDouble, 'a name has a lone lock or other records, never both')
       if (lone.session === 0) continue
       held += 1
-      const found = holders.registry.sessions.get(lone.session)?.lone.get(lone.lock)
-      invariant(found === lone, 'a lone lock is found by its session')
+      const isEnded = !holders.registry.sessions.has(lone.session)
+      invariant(isEnded || this.isHeld(lone), 'a lone lock is found by its session')
     }
     invariant(held === holders.registry.loneCount, 'the count of lone locks is right')
   }

@@ -1,8 +1,11 @@
 import { flag, has } from '../flags.ts'
-import { conflictsWith, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
+import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
+import type { Job } from '../long-work.ts'
+import { overlaps } from '../ranges/range.ts'
 import type { Master } from '../services.ts'
 import { isFriend } from './claims.ts'
 import { isBlocking } from './grant-test.ts'
+import type { CrowdCall } from './notices.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 
 /**
@@ -22,13 +25,14 @@ export function notifyHolders(master: Master, resource: Resource): void {
   notices.settle(bits)
 }
 
-function notifyByMode(master: Master, { notices }: Resource, bits: number): void {
+function notifyByMode(master: Master, resource: Resource, bits: number): void {
+  const { notices } = resource
   const { listeners, granted = [] } = notices
   if (bits !== notices.bits && listeners !== undefined) {
     for (const mode of lockModes) {
       const highest = highestByMode(mode, bits)
       if (highest === highestByMode(mode, notices.bits)) continue
-      notifyAll(master, listeners.whole(mode), highest)
+      notifyAll(master, resource, listeners.whole(mode), highest)
     }
   }
   if (bits === 0) return
@@ -37,33 +41,24 @@ function notifyByMode(master: Master, { notices }: Resource, bits: number): void
 
 type Holders = Iterable<MasterCopy> & { readonly size: number }
 
-/** More holders than this are notified in portions. */
-const crowdMin = 64
-
-function notifyAll(master: Master, holders: Holders, mode: LockMode | undefined): void {
-  if (holders.size > crowdMin) master.begin(notifyCrowd(master, [...holders]))
+function notifyAll(
+  master: Master,
+  resource: Resource,
+  holders: Holders,
+  mode: LockMode | undefined,
+): void {
+  if (holders.size >= crowdMin) notifyLater(master, resource, { mode: 'EX', isTry: false })
   else for (const copy of holders) notify(master, copy, mode)
 }
 
-/** Looks at each holder when its turn comes, because its lock may block something else by then. */
-function* notifyCrowd(master: Master, holders: readonly MasterCopy[]): Generator<void, void> {
-  for (const copy of holders) {
-    const { granted = 'NL', resource } = copy
-    // After a change of master, the new master notifies the holders.
-    if (resource.tree.state !== 'open') return
-    const { notices, wants } = resource
-    const highest = notices.isMixed ? highestBlocked(copy) : highestByMode(granted, wants.bits)
-    notifyGranted(master, copy, highest)
-    yield
-  }
-}
-
-function notifyMixed(master: Master, { notices }: Resource): void {
-  const { wants = [], listeners, granted = [] } = notices
+function notifyMixed(master: Master, resource: Resource): void {
+  const { wants = [], listeners, granted = [] } = resource.notices
   for (const { copy: waiter, mode, range } of wants) {
-    for (const copy of listeners?.conflicting(mode, range) ?? []) {
-      if (!isFriend(copy, waiter)) notify(master, copy, highestBlocked(copy))
-    }
+    const holders = listeners?.conflicting(mode, range, crowdMin) ?? []
+    if (holders.length === crowdMin) notifyLater(master, resource, { mode, range, isTry: false })
+    else
+      for (const copy of holders.filter((holder) => !isFriend(holder, waiter)))
+        notify(master, copy, highestBlocked(copy))
   }
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
 }
@@ -104,13 +99,15 @@ function highestBlocked(copy: MasterCopy): LockMode | undefined {
 
 /**
  * Notifies the holders that block a denied call (`tellHolders`), converting ones included. A holder is
- * notified of a mode once, unless its own mode or range changes. All of this is one step.
+ * notified of a mode once, unless its own mode or range changes.
  */
 export function notifyBlockers(master: Master, waiter: MasterCopy): void {
   const { resource, wanted } = waiter
   if (wanted === undefined) return
   const { mode, range } = wanted
-  const listening = resource.notices.listeners?.conflicting(mode, range) ?? []
+  const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
+  if (listening.length === crowdMin)
+    notifyLater(master, resource, { mode, range, owner: waiter.owner, isTry: true })
   for (const copy of [...listening, ...resource.converting]) {
     if (!isHigher(mode, copy.notified) || !isBlocking(copy, waiter)) continue
     if (has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
@@ -138,5 +135,53 @@ export function notifyKeepers(master: Master, { resource, wanted }: MasterCopy):
       looksLeft -= 1
       if (has(copy.traits, flag.keep)) notifyOfTry(master, copy, wanted.mode)
     }
+  }
+}
+
+// --- crowds -------------------------------------------------------------------------------------
+
+/** So many holders are notified in portions. */
+const crowdMin = 65
+/** A resource keeps so many calls for its crowds. A further call counts for all of the resource, and any owner. */
+const crowdCallsMax = 64
+
+/** A resource has one such job, and equal calls share their turn. So a flood of calls piles up no work. */
+function notifyLater(master: Master, resource: Resource, given: CrowdCall): void {
+  const { notices } = resource
+  const calls = notices.crowds ?? new Map<string, CrowdCall>()
+  const { mode, isTry } = given
+  const call = calls.size < crowdCallsMax ? given : { mode, isTry }
+  calls.set([mode, isTry, call.range?.start, call.range?.end, call.owner].join(), call)
+  if (notices.crowds !== undefined) return
+  notices.crowds = calls
+  master.begin(notifyCrowds(master, resource, calls))
+}
+
+function* notifyCrowds(
+  master: Master,
+  { notices, tree }: Resource,
+  calls: Map<string, CrowdCall>,
+): Job {
+  for (const [key, call] of calls) {
+    calls.delete(key)
+    for (const copy of notices.listeners?.conflicting(call.mode, call.range) ?? []) {
+      // After a change of master, the new master notifies the holders.
+      if (tree.state !== 'open') return
+      yield notifyInTurn(master, copy, call)
+    }
+  }
+  notices.crowds = undefined
+}
+
+/** Looks at a holder when its turn comes, because its lock may block something else by then. */
+function notifyInTurn(
+  master: Master,
+  copy: MasterCopy,
+  { mode, range, owner, isTry }: CrowdCall,
+): void {
+  if (!isTry) notifyGranted(master, copy, highestBlocked(copy))
+  else if (copy.placed && isHigher(mode, copy.notified) && !isFriend(copy, { owner })) {
+    const blocks = !isCompatible(copy.granted ?? 'NL', mode) && overlaps(copy.range, range)
+    if (blocks && has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
   }
 }

@@ -2,6 +2,9 @@ import type { Master } from '../services.ts'
 import { pass } from './granting.ts'
 import type { Freed, Resource } from './resource.ts'
 
+/** How many waiting calls the master grants in one step, for a call that must not wait. */
+const finishedMax = 2_000
+
 /**
  * Resources on which a pass is due, for one of two reasons. A lost node had locks there, and the view was
  * installed while this node could not grant. Or an earlier pass had more to grant than one pass does.
@@ -40,9 +43,14 @@ export class DuePasses {
     return resources
   }
 
-  /** Grants all that can be granted on a resource. Call this before a call that must not wait. */
+  /**
+   * Grants what can be granted on a resource. Call this before a call that must not wait. Behind a longer queue
+   * than `finishedMax` that call is denied, because others still wait before it.
+   */
   finish(resource: Resource): void {
-    while (this.#due.has(resource)) this.#runOn(resource)
+    const { portion } = this.#master.limits
+    for (let left = finishedMax; left > 0 && this.#due.has(resource); left -= portion)
+      this.#runOn(resource)
   }
 
   #runOn(resource: Resource): void {

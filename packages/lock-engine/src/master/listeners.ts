@@ -34,12 +34,17 @@ export class Listeners<Item extends object> {
     return this.#whole[rankOf(mode)] ?? new SmallSet()
   }
 
-  /** The locks that conflict with that mode on a part of the range. */
-  conflicting(mode: LockMode, range: LockRange | undefined): readonly Item[] {
+  /** The locks that conflict with that mode on a part of the range, up to `most`. */
+  conflicting(
+    mode: LockMode,
+    range: LockRange | undefined,
+    most: number = Number.POSITIVE_INFINITY,
+  ): readonly Item[] {
     const found: Item[] = []
+    const isLast = (item: Item): boolean => found.push(item) >= most
     for (const other of conflictsWith(mode)) {
-      for (const item of this.whole(other)) found.push(item)
-      for (const item of this.#parts[rankOf(other)]?.overlapping(range) ?? []) found.push(item)
+      for (const item of this.whole(other)) if (isLast(item)) return found
+      if (this.#parts[rankOf(other)]?.some(range, isLast) === true) return found
     }
     return found
   }

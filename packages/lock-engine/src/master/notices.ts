@@ -11,6 +11,14 @@ export interface Want<Item> {
   readonly range: LockRange | undefined
 }
 
+/** A call that concerns too many holders for one step. `isTry`: the call was denied instead of queued. */
+export interface CrowdCall {
+  readonly mode: LockMode
+  readonly range?: LockRange | undefined
+  readonly owner?: string | undefined
+  readonly isTry: boolean
+}
+
 /**
  * Collects the changes on a resource since its holders were last notified. So `blocking.ts` looks only at the
  * holders that a change concerns.
@@ -26,6 +34,8 @@ export class Notices<Item extends CopyFields> {
   granted: Item[] | undefined
   /** Modes that began or ceased to be wanted. */
   wants: Want<Item>[] | undefined
+  /** The calls whose crowds are still to be notified. Present while that work goes on. */
+  crowds: Map<string, CrowdCall> | undefined
   /** Locks and calls that have a part of the resource, or an explicit owner. */
   #particular = 0
   /** Some lock was particular since the last notices. Then modes alone do not tell which holder blocks which call. */

@@ -18,8 +18,8 @@ type Ask = Extract<QueryMessage, { readonly kind: 'query-ask' }>
 /** Questions that wait for their turn. A further one is answered as if its scan had been dropped. */
 const asksMax = 1_024
 
-/** To find a lock is one look. To describe it, and to send that to the session, takes as long as so many. */
-const looksPerTold = 10
+/** To find a lock is one look. To describe it, and to send that to the session, is one more for so many bytes. */
+const bytesPerLook = 8
 
 export class Answering {
   readonly #engine: Services & ClusterView
@@ -47,9 +47,10 @@ export class Answering {
     this.#scans.clear()
   }
 
-  /** There is one tick in a turn of the event loop, so here the count of looks begins anew. */
+  /** There is one tick in a turn of the event loop, which allows new looks. A long answer also uses those of later turns. */
   tick(): void {
-    this.#left = this.#engine.limits.queryLookMax
+    const { queryLookMax } = this.#engine.limits
+    this.#left = Math.min(queryLookMax, this.#left + queryLookMax)
     this.#goOn()
   }
 
@@ -83,11 +84,9 @@ export class Answering {
       this.#giveUp(to, ask)
       return
     }
-    // An answer to this node itself goes into no frame.
-    const bytesMax = to === this.#engine.view.self ? Number.POSITIVE_INFINITY : toldBytesMax
-    const { locks, isOver } = this.#tell(scan, { locks: ask.limit, bytes: bytesMax })
-    // Counted only now, so that an answer which has begun is a whole page if it can be.
-    this.#left -= looksPerTold * locks.length
+    const { locks, isOver } = this.#tell(scan, ask.limit)
+    // Counted only now, so that an answer which has begun is a whole one if it can be.
+    for (const told of locks) this.#left -= sizeOf(told) / bytesPerLook
     this.#send(to, {
       kind: 'query-told',
       ask: ask.ask,
@@ -99,12 +98,12 @@ export class Answering {
 
   #tell(
     scan: Scan,
-    most: { readonly locks: number; readonly bytes: number },
+    locksMax: number,
   ): { readonly locks: readonly ToldLock[]; readonly isOver: boolean } {
     const locks: ToldLock[] = []
     const places = new Places()
     let bytes = 0
-    while (locks.length < most.locks && this.#left > 0) {
+    while (locks.length < locksMax && this.#left > 0) {
       const { value: copy, done } = scan.next()
       if (done === true) return { locks, isOver: true }
       this.#left -= 1
@@ -112,7 +111,7 @@ export class Answering {
         continue
       const told = this.#tellOne(copy, scan.filter, places)
       bytes += sizeOf(told)
-      if (locks.length > 0 && bytes > most.bytes) {
+      if (locks.length > 0 && bytes > toldBytesMax) {
         scan.putBack(copy)
         break
       }

@@ -1,4 +1,5 @@
 /** Makes the queries of this node's sessions. Asks the members one after the other, or this node alone. */
+
 import type { NodeId } from '@holdfast/primitives'
 import { type LockReport, refusalOf } from '../messages.ts'
 import { rootOf } from '../resource-key.ts'
@@ -14,6 +15,7 @@ import {
   writePlace,
 } from './query-call.ts'
 import type { QueryMessage, ToldLock } from './query-messages.ts'
+import { sizeOf } from './told-lock.ts'
 
 type Told = Extract<QueryMessage, { readonly kind: 'query-told' }>
 
@@ -22,12 +24,16 @@ interface Pending {
   readonly call: QueryCall
   readonly wanted: Wanted
   readonly locks: LockReport[]
+  /** An upper bound for the size of these locks. */
+  bytes: number
   member: NodeId
   partial: boolean
   /** How many answers in a row had no lock, and asked to go on. */
   empty: number
 }
 
+/** A page ends when it has reached this size, because the node writes it in one step. */
+const pageBytes = 65_536
 /** After so many answers, an honest node has looked at all its locks. */
 const emptyAnswersMax = 1_000
 const endless =
@@ -80,7 +86,16 @@ export class Asking {
     } else if (member === undefined || (wanted.after && wanted.after.member !== member)) {
       this.#refuse({ session, call }, '`after` is not the `next` of a report')
     } else {
-      const pending = { session, call, wanted, locks: [], member, partial: false, empty: 0 }
+      const pending = {
+        session,
+        call,
+        wanted,
+        locks: [],
+        bytes: 0,
+        member,
+        partial: false,
+        empty: 0,
+      }
       this.#ask(pending, wanted.after?.scan ?? 0)
     }
   }
@@ -122,7 +137,10 @@ export class Asking {
       return
     }
     const room = pending.wanted.limit - pending.locks.length
-    for (const told of locks.slice(0, room)) pending.locks.push(this.#report(from, told))
+    for (const told of locks.slice(0, room)) {
+      pending.locks.push(this.#report(from, told))
+      pending.bytes += sizeOf(told)
+    }
     if (partial === true) pending.partial = true
     this.#goOn(pending, this.#nextPlace(pending, scan))
   }
@@ -136,7 +154,7 @@ export class Asking {
 
   #goOn(pending: Pending, place: Place | undefined): void {
     const { session, call, wanted, locks, partial } = pending
-    if (place !== undefined && locks.length < wanted.limit) {
+    if (place !== undefined && locks.length < wanted.limit && pending.bytes < pageBytes) {
       pending.member = place.member
       this.#ask(pending, place.scan)
       return

@@ -1,19 +1,52 @@
-import type { SpaceLock } from './port.ts'
+import type { Job } from '../long-work.ts'
+import type { SpacesPort } from './port.ts'
 import type { LeaveCall } from './space.ts'
 
-/** Why a session cannot leave a lockspace in this way, in words, or `undefined`. */
-export function leaveFault(
-  force: LeaveCall['force'],
-  locks: readonly SpaceLock[],
-): string | undefined {
-  const used = locks.filter(({ granted }) => granted !== undefined && granted !== 'NL')
+/** Discards the locks of a session that leaves a lockspace. Returns why it cannot leave, in words, or `undefined`. */
+export function* discardLocks(
+  port: SpacesPort,
+  session: number,
+  { space, force }: LeaveCall,
+): Job<string | undefined> {
+  const byLevel: number[][] = []
+  const pending: number[] = []
+  const isUsed = (lock: number): boolean => (port.modeOf(session, lock) ?? 'NL') !== 'NL'
+  let [all, used] = [0, 0]
+  for (const found of port.locksOf(session, space)) {
+    yield
+    if (found === undefined) continue
+    const locks = byLevel[found.level] ?? []
+    byLevel[found.level] = locks
+    locks.push(found.lock)
+    all += 1
+    if (found.isPending === true) pending.push(found.lock)
+    else if (isUsed(found.lock)) used += 1
+  }
+  // A pending call may be granted at any time. So these locks are judged and doomed in one step.
+  const unused = pending.filter((lock) => !isUsed(lock))
+  const fault = leaveFault(force, all, used + pending.length - unused.length)
+  if (fault !== undefined) return fault
+  for (const lock of unused) port.doom(session, lock)
+  // Children go before their parents.
+  for (const locks of byLevel.toReversed()) yield* discard(port, session, locks)
+  return undefined
+}
+
+function* discard(port: SpacesPort, session: number, locks: readonly number[] = []): Job {
+  for (const lock of locks) {
+    if (port.discard(session, lock)) port.event(session, { kind: 'lost', lock })
+    yield
+  }
+}
+
+function leaveFault(force: LeaveCall['force'], all: number, used: number): string | undefined {
   switch (force) {
     case 'unused':
-      return locks.length === 0 ? undefined : `the session has ${count(locks)} in this lockspace`
+      return all === 0 ? undefined : `the session has ${count(all)} in this lockspace`
     case 'idle':
-      return used.length === 0
+      return used === 0
         ? undefined
-        : `the session has ${count(used)} in this lockspace that ${used.length === 1 ? 'is' : 'are'} granted in more than NL`
+        : `the session has ${count(used)} in this lockspace that ${used === 1 ? 'is' : 'are'} granted in more than NL`
     case 'discard':
       return undefined
     default:
@@ -21,11 +54,6 @@ export function leaveFault(
   }
 }
 
-function count({ length }: readonly SpaceLock[]): string {
-  return length === 1 ? '1 lock' : `${length} locks`
-}
-
-/** Children before their parents. */
-export function deepestFirst(locks: readonly SpaceLock[]): readonly SpaceLock[] {
-  return locks.toSorted((a, b) => b.level - a.level)
+function count(locks: number): string {
+  return locks === 1 ? '1 lock' : `${locks} locks`
 }

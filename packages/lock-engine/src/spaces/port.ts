@@ -11,19 +11,23 @@ export interface SpacesPort {
   call(call: LockCall): void
   /** Sends an event to a session, if the session still exists. */
   event(session: number, event: EngineEvent): void
-  /** The locks of a session in a lockspace, without those that are being unlocked. */
-  locksOf(session: number, space: string): readonly SpaceLock[]
+  /** The locks of a session in a lockspace, without those that are being unlocked. `undefined` stands for another lock. */
+  locksOf(session: number, space: string): Iterable<SpaceLock | undefined>
+  /** The granted mode of a lock; `undefined` when it has none. */
+  modeOf(session: number, lock: number): LockMode | undefined
+  /** Makes sure that the session is granted nothing more on this lock. `discard` follows. */
+  doom(session: number, lock: number): void
   /**
    * Frees one of these locks, as the end of its session would. A persistent lock leaves no orphan. Its pending
-   * call ends `lost`. The lockspace itself sends the event `lost`.
+   * call ends `lost`. Returns false when the session does not have the lock any more.
    */
-  discard(session: number, lock: number): void
+  discard(session: number, lock: number): boolean
 }
 
 export interface SpaceLock {
   readonly lock: number
-  /** Absent when the lock was never granted. */
-  readonly granted?: LockMode
+  /** True when a request or a conversion of the lock has not ended. */
+  readonly isPending?: boolean
   /** How many resources are above the lock's own: 0 for a root. */
   readonly level: number
 }

@@ -5,16 +5,12 @@
  * The files: the life of one lockspace in `space.ts`, its attributes in `attributes.ts`, the ways to leave it in
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
+
 import { nameBytesMax } from '../limits.ts'
-import {
-  type EngineCall,
-  type EngineEvent,
-  type LockCall,
-  refusalOf,
-  type SpaceAttributes,
-} from '../messages.ts'
+import type { Job } from '../long-work.ts'
+import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
 import { attributesFault, defaultAttributes } from './attributes.ts'
-import { deepestFirst, leaveFault } from './leaving.ts'
+import { discardLocks } from './leaving.ts'
 import { Lifecycle, type LifecycleNews } from './lifecycle.ts'
 import type { SpacesPort, SpaceView } from './port.ts'
 import { type LeaveCall, type OpenCall, Space, type SpaceHost } from './space.ts'
@@ -31,8 +27,6 @@ const defaultSpaceLimits: SpaceLimits = {
   spacesMax: 1_024,
   openersMax: 4_096,
 }
-
-export type SpaceCall = Extract<EngineCall, { readonly kind: 'open-space' | 'leave-space' }>
 
 export class Spaces {
   readonly #port: SpacesPort
@@ -71,12 +65,7 @@ export class Spaces {
   }
 
   /** Answers with one event, `space` or `refused`, now or later. */
-  call(session: number, call: SpaceCall): void {
-    if (call.kind === 'open-space') this.#open(session, call)
-    else this.#leave(session, call)
-  }
-
-  #open(session: number, call: OpenCall): void {
+  open(session: number, call: OpenCall): void {
     const space = this.#spaces.get(call.space) ?? new Space(call.space, this.#host)
     const fault = openFault(call) ?? this.#roomFault(space)
     if (fault !== undefined) {
@@ -98,24 +87,17 @@ export class Spaces {
     return undefined
   }
 
-  #leave(session: number, call: LeaveCall): void {
+  /** Answers like `open`. Give the tables no other input of the session before the job has ended. */
+  *leave(session: number, call: LeaveCall): Job {
     const space = this.#spaces.get(call.space)
     if (space?.has(session) !== true) {
       const reason = 'the session does not have this lockspace open'
       this.#port.event(session, refusalOf(call, reason))
       return
     }
-    const locks = this.#port.locksOf(session, call.space)
-    const fault = leaveFault(call.force, locks)
-    if (fault !== undefined) {
-      this.#port.event(session, refusalOf(call, fault))
-      return
-    }
-    for (const { lock } of deepestFirst(locks)) {
-      this.#port.discard(session, lock)
-      this.#port.event(session, { kind: 'lost', lock })
-    }
-    space.leave(session, call.call)
+    const fault = yield* discardLocks(this.#port, session, call)
+    if (fault === undefined) space.leave(session, call.call)
+    else this.#port.event(session, refusalOf(call, fault))
   }
 
   /** The session has ended. The holder table frees its locks. */

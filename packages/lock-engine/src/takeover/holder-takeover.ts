@@ -29,7 +29,6 @@ export class HolderTakeover {
 
   *install(change: ViewChange): Job<readonly Transfer[]> {
     const { registry } = this.#table
-    this.#table.pause()
     this.#moved = []
     const entries: Transfer[] = []
     const writes = [...finalWritesAgain(this.#finalWrites, change)]

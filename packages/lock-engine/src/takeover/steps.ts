@@ -42,6 +42,7 @@ export class TakeoverSteps {
     const tables = this.#tables
     const before = tables.view
     const change = changeTo(view, before === noView ? undefined : before)
+    tables.holders.pause()
     yield* tables.lone.install(change)
     tables.takeovers.install(change)
     tables.setView(view)

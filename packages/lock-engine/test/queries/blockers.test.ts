@@ -187,7 +187,8 @@ describe('details', () => {
     expect(first?.moreBlocks).toBeUndefined()
     room.request(room.two, name, 'PR')
     room.settle()
-    const told = room.ask(room.two, { filter: { details: true } })
+    const ends = [{ session: 'n1/1' }, { session: `n2/${room.two.number}`, lock: 65 }]
+    const told = ends.flatMap((end) => room.ask(room.two, { filter: { ...end, details: true } }))
     expect(told[0]?.blocks).toHaveLength(64)
     expect(told[0]?.moreBlocks).toBe(true)
     expect(told.at(-1)?.blockedBy).toHaveLength(64)

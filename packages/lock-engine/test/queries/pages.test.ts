@@ -67,7 +67,7 @@ describe('pages over three nodes', () => {
         comers += 1
       }
     }
-    const pages = pagesOf(world, sessions[1] as Session, { limit: 300 }, between)
+    const pages = pagesOf(world, sessions[1] as Session, { limit: 200 }, between)
     const seen = pages.flat().map(nameOf)
     const stayed = locks.map(heldName).filter((name) => !gone.has(name))
     expect(gone.size).toBeGreaterThan(500)
@@ -75,10 +75,10 @@ describe('pages over three nodes', () => {
     expect(new Set(seen).size).toBe(seen.length)
     const told = new Set(seen)
     expect(stayed.filter((name) => !told.has(name))).toEqual([])
-    expect(pages.slice(0, -1).every(({ length }) => length === 300)).toBe(true)
+    expect(pages.slice(0, -1).every(({ length }) => length === 200)).toBe(true)
   })
 
-  test('are full but for the last one, and cut on what fits into a frame between nodes', () => {
+  test('end at about 64 KiB, and travel in parts that fit into a frame between nodes', () => {
     const told: number[] = []
     const world = new World({
       nodes: 2,
@@ -93,7 +93,10 @@ describe('pages over three nodes', () => {
     }
     world.settle()
     const other = world.session(2)
-    expect(pagesOf(world, other, {}).map(({ length }) => length)).toEqual([1_000, 200])
+    expect(pagesOf(world, other, {}).map(({ length }) => length)).toEqual([
+      ...new Array(10).fill(112),
+      80,
+    ])
     // At most 40,000 bytes each, of 300 and more for one lock.
     expect(Math.max(...told)).toBeLessThan(100)
     expect(Math.min(...told.slice(0, -1))).toBeGreaterThan(10)
@@ -214,17 +217,17 @@ describe('a scan', () => {
   test('in the node that asks itself keeps to that too', () => {
     const { world } = threeHundred({ queryLookMax: 50 })
     const session = world.session(1)
-    const call = world.query(session)
+    const call = world.query(session, { limit: 200 })
     expect(session.answers.has(call)).toBe(false)
     expect(world.node(1).engine.deadline()).toBe(world.cluster.now)
     world.cluster.pass(1)
-    expect(session.answers.get(call)).toMatchObject({ locks: { length: 300 } })
+    expect(session.answers.get(call)).toMatchObject({ locks: { length: 200 } })
   })
 
   test('describes about one page of locks in one turn, whoever else asks', () => {
     const { world } = threeHundred({ queryLookMax: 2_000 })
     const session = world.session(1)
-    const calls = [1, 2, 3].map(() => world.query(session, { scope: 'node' }))
+    const calls = [1, 2, 3].map(() => world.query(session, { scope: 'node', limit: 50 }))
     const countAnswers = (): number => calls.filter((call) => session.answers.has(call)).length
     expect(countAnswers()).toBe(1)
     world.cluster.goOn(world.node(1))
@@ -254,7 +257,7 @@ describe('a scan', () => {
     world.query(session)
     world.close(session)
     const other = world.session(2)
-    expect(page(world, other, {}).locks).toHaveLength(300)
+    expect(pagesOf(world, other, {}).flat()).toHaveLength(300)
   })
 })
 

@@ -1,4 +1,5 @@
 /** The lockspaces of one node over a holder table whose answers the test gives. */
+import type { LockMode } from '../../src/lock-mode.ts'
 import type { EngineCall, EngineEvent, LockCall, SpaceAttributes } from '../../src/messages.ts'
 import type { SpaceLock } from '../../src/spaces/port.ts'
 import { type SpaceLimits, Spaces } from '../../src/spaces/spaces.ts'
@@ -20,7 +21,7 @@ export class Desk {
   readonly calls: LockCall[] = []
   /** The events of sessions, oldest first. */
   readonly heard: { readonly session: number; readonly event: EngineEvent }[] = []
-  readonly locks = new Map<number, SpaceLock[]>()
+  readonly locks = new Map<number, DeskLock[]>()
   readonly discarded: number[] = []
   #calls = 0
 
@@ -34,7 +35,10 @@ export class Desk {
         },
         event: (session, event) => this.heard.push({ session, event }),
         locksOf: (session) => this.locks.get(session) ?? [],
-        discard: (_session, lock) => this.discarded.push(lock),
+        modeOf: (session, number) =>
+          this.locks.get(session)?.find(({ lock }) => lock === number)?.granted,
+        doom: () => undefined,
+        discard: (_session, lock) => this.discarded.push(lock) > 0,
       },
       limits,
     )
@@ -42,14 +46,14 @@ export class Desk {
 
   open(session: number, options: Partial<OpenCall> = {}): number {
     this.#calls += 1
-    this.spaces.call(session, { kind: 'open-space', call: this.#calls, space: 's', ...options })
+    this.spaces.open(session, { kind: 'open-space', call: this.#calls, space: 's', ...options })
     return this.#calls
   }
 
   leave(session: number, options: Partial<LeaveCall> = {}): number {
     this.#calls += 1
     const call = { kind: 'leave-space', call: this.#calls, space: 's', force: 'unused' } as const
-    this.spaces.call(session, { ...call, ...options })
+    Array.from(this.spaces.leave(session, { ...call, ...options }))
     return this.#calls
   }
 
@@ -116,3 +120,5 @@ export function valid(bytes: Uint8Array): NonNullable<Completion['value']> {
 export function notValid(bytes: Uint8Array): NonNullable<Completion['value']> {
   return { bytes, valid: false, sequence: 2 }
 }
+
+export type DeskLock = SpaceLock & { readonly granted?: LockMode }

@@ -1,0 +1,103 @@
+/**
+ * Gives the inputs of sessions to the tables. Leaving a lockspace may take many turns. The later inputs of that
+ * session wait behind it, and other sessions go on.
+ */
+import { Fifo } from '@holdfast/primitives'
+import type { EngineInput } from './lock-engine.ts'
+import type { Job } from './long-work.ts'
+import { type EngineCall, refusalOf } from './messages.ts'
+import type { LeaveCall } from './spaces/space.ts'
+import { noView, type Tables } from './tables.ts'
+
+type SessionInput = Extract<
+  EngineInput,
+  { readonly kind: 'call' | 'session-closed' | 'locks-revoked' }
+>
+
+/** How many calls of a session may wait. The engine refuses a further one. */
+const waitingMax = 10_000
+
+export class SessionInputs {
+  readonly #tables: Tables
+  /** The sessions that are leaving a lockspace, with their later inputs. */
+  readonly #waiting = new Map<number, Fifo<SessionInput>>()
+
+  constructor(tables: Tables) {
+    this.#tables = tables
+  }
+
+  /** True while the inputs of the session have to wait. */
+  isWaiting(session: number): boolean {
+    return this.#waiting.size > 0 && this.#waiting.has(session)
+  }
+
+  take(input: SessionInput): void {
+    if (this.isWaiting(input.session)) {
+      this.#wait(input)
+      return
+    }
+    const job = this.#carryOut(input)
+    if (job === undefined) return
+    const later = new Fifo<SessionInput>()
+    this.#waiting.set(input.session, later)
+    this.#tables.begin(this.#inOrder(input.session, job, later))
+  }
+
+  #wait(input: SessionInput): void {
+    const later = this.#waiting.get(input.session)
+    if (input.kind !== 'call' || (later?.length ?? 0) < waitingMax) later?.push(input)
+    else {
+      const reason = `${waitingMax} calls wait until the session has left a lockspace: try again after that`
+      this.#tables.event(input.session, refusalOf(input.call, reason))
+    }
+  }
+
+  *#inOrder(session: number, first: Job, later: Fifo<SessionInput>): Job {
+    yield* first
+    for (let input = later.take(); input !== undefined; input = later.take()) {
+      yield
+      this.#tables.settle()
+      yield* this.#carryOut(input) ?? []
+    }
+    this.#waiting.delete(session)
+  }
+
+  /** Returns the job of a call that takes long. */
+  #carryOut(input: SessionInput): Job | undefined {
+    const { session } = input
+    if (input.kind === 'session-closed') this.#close(session)
+    else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks)
+    else if (this.#tables.view === noView) {
+      const reason = 'this node has not joined a cluster yet: try again when it has'
+      this.#tables.event(session, refusalOf(input.call, reason))
+    } else if (input.call.kind === 'leave-space')
+      return this.#tables.spaces.leave(session, input.call)
+    else this.#call(session, input.call)
+    return undefined
+  }
+
+  #call(session: number, call: Exclude<EngineCall, LeaveCall>): void {
+    const { lone, holders, spaces, queries, handovers } = this.#tables
+    if ('lock' in call) {
+      if (!lone.call(session, call)) holders.calls.call(session, call)
+    } else if (call.kind === 'continue') handovers.call(session, call)
+    else if (call.kind === 'open-space') spaces.open(session, call)
+    else queries.call(session, call)
+  }
+
+  #revoke(session: number, locks: readonly number[]): void {
+    for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
+    this.#tables.holders.calls.revoke(session, locks)
+  }
+
+  #close(session: number): void {
+    const { lone, holders, spaces, queries, handovers } = this.#tables
+    const entry = holders.registry.sessions.get(session)
+    holders.calls.closeSession(session)
+    if (entry !== undefined && entry.lone.size > 0)
+      this.#tables.begin(lone.freeAll(session, entry.lone))
+    spaces.sessionEnded(session)
+    queries.sessionEnded(session)
+    handovers.sessionEnded(session)
+  }
+}

@@ -1,3 +1,4 @@
+import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
 import { contendedRows } from './contended.ts'
@@ -18,4 +19,5 @@ export const rows: readonly Row[] = [
   ...memoryRows,
   ...scaleRows,
   ...turnRows,
+  ...burdenRows,
 ]

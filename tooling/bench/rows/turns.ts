@@ -3,7 +3,7 @@ import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
 
-const BOUND_MS = 20
+export const BOUND_MS = 20
 
 export const turnRows: readonly Row[] = [
   {

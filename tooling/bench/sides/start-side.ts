@@ -6,6 +6,8 @@ import type { Stages } from '../profile.ts'
 export type SideName =
   | 'echo'
   | 'bare-queue'
+  | 'member'
+  | 'modest'
   | 'node'
   | 'daemon'
   | 'master'

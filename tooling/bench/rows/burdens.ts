@@ -1,0 +1,162 @@
+/** What one client or one failure costs a node, and a modest client of that node. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Cluster, connect, type Lockspace } from '@holdfast/client'
+import { findFreePort } from '../peers/free-port.ts'
+import { type Side, startSide } from '../sides/start-side.ts'
+import { CLIENT_TOKEN } from '../sides/tokens.ts'
+import type { Finding, Row } from './row.ts'
+import { BOUND_MS } from './turns.ts'
+
+/** The first client is on the first node, and the second client on the last one, which is measured. */
+interface Scene {
+  readonly cluster: Cluster
+  readonly first: Lockspace
+  readonly second: Lockspace
+  /** Sends the first node a signal, and waits for the recovery of the others. */
+  stopFirst(signal: NodeJS.Signals): Promise<void>
+}
+
+interface Burden {
+  readonly what: string
+  readonly nodes?: number
+  /** Takes the locks, and returns the action that is measured. */
+  prepare(scene: Scene): Promise<() => unknown>
+}
+
+/** The node goes on working for a moment after the last answer. */
+const AFTER_MS = 2_000
+const RECOVERY_MS = 12_000
+const shared = { mode: 'PR' } as const
+
+const burdens: Readonly<Record<string, Burden>> = {
+  flood: {
+    what: '100,000 requests come in one `Promise.all`',
+    prepare:
+      async ({ first }) =>
+      () =>
+        atOnce(100_000, (name) => first.request(name, () => 0)),
+  },
+  close: {
+    what: 'a session with 500,000 locks closes',
+    async prepare({ cluster, first }) {
+      await inTurn(500_000, (name) => first.acquire(name))
+      return () => cluster.close()
+    },
+  },
+  discard: {
+    what: 'a session discards 200,000 locks with their lockspace',
+    async prepare({ cluster }) {
+      const space = await cluster.openLockspace('opened')
+      await inTurn(200_000, (name) => space.acquire(name))
+      return () => space.leave({ force: 'discard' })
+    },
+  },
+  notify: {
+    what: '64 denied requests notify 20,000 holders',
+    async prepare({ first, second }) {
+      await inTurn(20_000, () => first.acquire('one', shared))
+      const call = { name: 'one', mode: 'EX', noQueue: true, tellHolders: true } as const
+      return () => atOnce(64, () => second.enqueue(call).completion)
+    },
+  },
+  search: {
+    what: 'the deadlock search reads 10,000 holders and 1,000 waiters',
+    async prepare({ first, second }) {
+      await inTurn(10_000, () => first.enqueue({ name: 'one', ...shared }).completion)
+      return () => atOnce(1_000, () => second.enqueue({ name: 'one', mode: 'EX' }))
+    },
+  },
+  details: {
+    what: 'four queries list 1,500 waiters with details',
+    async prepare({ cluster, first }) {
+      await atOnce(1_501, () => first.enqueue({ name: 'one', mode: 'EX', alone: true }))
+      return () =>
+        atOnce(4, async () => {
+          for await (const _ of cluster.locks({ filter: { details: true } }));
+        })
+    },
+  },
+  takeover: {
+    what: 'the master of 200,000 locks of this node is killed',
+    nodes: 3,
+    async prepare({ first, second, stopFirst }) {
+      for (const space of [first, second])
+        await inTurn(200_000, (name) => space.acquire(name, shared))
+      return () => stopFirst('SIGKILL')
+    },
+  },
+  leave: {
+    what: 'another node leaves with 200,000 locks',
+    nodes: 3,
+    async prepare({ first, stopFirst }) {
+      await inTurn(200_000, (name) => first.acquire(name))
+      return () => stopFirst('SIGTERM')
+    },
+  },
+}
+
+export const burdenRows: readonly Row[] = Object.entries(burdens).map(([name, burden]) => ({
+  name: `turns-${name}`,
+  what: `the same while ${burden.what}`,
+  against: `${BOUND_MS} ms`,
+  atMost: 1,
+  measure: () => measure(burden),
+}))
+
+async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
+  const ports = await atOnce(nodes, findFreePort)
+  const members = ports.map((port) => startSide('member', port, ...ports))
+  const addresses = await Promise.all(members.map((member) => member.hear()))
+  const [cluster, other] = [await open(addresses[0]), await open(addresses.at(-1))]
+  const [firstNode, lastNode] = [members[0], members.at(-1)] as [Side, Side]
+  const act = await prepare({
+    cluster,
+    first: cluster.lockspace('bench'),
+    second: other.lockspace('bench'),
+    async stopFirst(signal) {
+      process.kill(firstNode.pid, signal)
+      await delay(RECOVERY_MS)
+    },
+  })
+  const modest = startSide('modest', addresses.at(-1) ?? '')
+  try {
+    await modest.hear()
+    lastNode.say('measure')
+    await act()
+    await delay(AFTER_MS)
+    return await findingOf(lastNode, modest)
+  } finally {
+    await Promise.all([cluster.close(), other.close()])
+    await Promise.all([modest, ...members].map((side) => side.end()))
+  }
+}
+
+async function findingOf(node: Side, modest: Side): Promise<Finding> {
+  for (const side of [node, modest]) side.say('tell')
+  const { p999, longest } = JSON.parse(await node.hear()) as Record<'p999' | 'longest', number>
+  const { isKept, waitedMs } = JSON.parse(await modest.hear()) as {
+    isKept: boolean
+    waitedMs: number
+  }
+  const other = isKept ? `waited up to ${waitedMs.toFixed(0)} ms` : 'LOST ITS LOCK'
+  const detail = `${p999.toFixed(1)} ms, the longest ${longest.toFixed(1)} ms; another client ${other}`
+  return { ratio: isKept ? p999 / BOUND_MS : Number.POSITIVE_INFINITY, detail }
+}
+
+async function open(address = ''): Promise<Cluster> {
+  const cluster = await connect(address, { token: CLIENT_TOKEN })
+  await cluster.ready()
+  return cluster
+}
+
+function atOnce<Result>(
+  count: number,
+  call: (name: string) => Result,
+  from = 0,
+): Promise<Awaited<Result>[]> {
+  return Promise.all(Array.from({ length: count }, (_, at) => call(`order/${from + at}`)))
+}
+
+async function inTurn(count: number, call: (name: string) => unknown): Promise<void> {
+  for (let from = 0; from < count; from += 1_000) await atOnce(1_000, call, from)
+}

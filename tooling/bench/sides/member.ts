@@ -1,0 +1,26 @@
+/**
+ * A node that tells how long its turns of the event loop are, from `measure` to the next message.
+ * Arguments: its port, and those of all nodes. It leaves the cluster on SIGTERM.
+ */
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { createNode } from '@holdfast/node'
+import { hear, tell } from './this-side.ts'
+import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
+
+const [own, ...ports] = process.argv.slice(2)
+const node = await createNode({
+  name: `n${own}`,
+  listen: { port: Number(own) },
+  clientToken: CLIENT_TOKEN,
+  peerToken: PEER_TOKEN,
+  peers: ports
+    .filter((port) => port !== own)
+    .map((port) => ({ node: `n${port}`, address: `ws://127.0.0.1:${port}` })),
+})
+process.once('SIGTERM', () => void node.leave())
+tell(node.address)
+await hear()
+const turns = monitorEventLoopDelay({ resolution: 1 })
+turns.enable()
+await hear()
+tell(JSON.stringify({ p999: turns.percentile(99.9) / 1e6, longest: turns.max / 1e6 }))

@@ -1,0 +1,22 @@
+/**
+ * A client that holds one lock, and takes another one now and then. At the next message it tells whether it has kept
+ * the first, and its longest wait for the second. Argument: the address.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { connect } from '@holdfast/client'
+import { hear, tell } from './this-side.ts'
+import { CLIENT_TOKEN } from './tokens.ts'
+
+const cluster = await connect(process.argv[2] ?? '', { token: CLIENT_TOKEN })
+const space = cluster.lockspace('modest')
+const kept = await space.acquire('kept')
+tell('held')
+const asked = hear()
+let waitedMs = 0
+while ((await Promise.race([asked, delay(10)])) === undefined && kept.held) {
+  const from = performance.now()
+  // A lost session shows in `kept`.
+  await space.request('mine', () => undefined).catch(() => undefined)
+  waitedMs = Math.max(waitedMs, performance.now() - from)
+}
+tell(JSON.stringify({ isKept: kept.held, waitedMs }))

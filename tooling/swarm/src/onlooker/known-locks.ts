@@ -29,6 +29,7 @@ export class KnownLocks {
   readonly #newest = new Map<NodeName, Incarnation>()
   /** Which sessions each session continues, by their names: `n1/3`. */
   readonly #formers = new Map<string, string[]>()
+  readonly #tickets = new Map<string, string>()
   /** Calls without a completion, oldest first. */
   readonly #open = new Map<string, number>()
 
@@ -54,7 +55,9 @@ export class KnownLocks {
   onCall({ at, process, session, call }: CallFact): void {
     const { incarnation } = process
     this.#newest.set(process.node, incarnation)
-    if (call.kind === 'continue') {
+    if (call.kind === 'ticket') this.#tickets.set(`${process.node}/${session}`, call.ticket)
+    // A thief names a session of another program, whose locks may have the same numbers as its own.
+    if (call.kind === 'continue' && this.#tickets.get(call.session) === call.ticket) {
       const key = `${incarnation}/${session}`
       this.#formers.set(key, [call.session, ...(this.#formers.get(key) ?? [])])
     }

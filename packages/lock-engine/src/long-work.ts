@@ -24,30 +24,45 @@ export class LongWork {
 
   /** Begins a job at once. A short job is over when this returns. Other jobs wait for `goOn`. */
   begin(job: Iterator<unknown>): void {
-    if (!this.#advance(job, this.#left)) this.#jobs.push(job)
+    if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
+  }
+
+  /** True when the portion of this turn is used up. */
+  get isSpent(): boolean {
+    return this.#left <= 0
+  }
+
+  /** Counts the looks at a long queue against the portion, because such a piece is no short one. */
+  spend(looks: number): void {
+    this.#left -= Math.floor(looks / looksPerPiece)
   }
 
   newTurn(): void {
     this.#left = this.#portion
   }
 
-  /** Gives each job its turn, so that a short one does not wait for the end of a long one. */
-  goOn(): void {
+  /**
+   * Gives each job its turn, so that a short one does not wait for the end of a long one. `settle` handles the
+   * effects of a piece, so that their cost counts before the next piece.
+   */
+  goOn(settle: () => void): void {
     while (this.#left > 0) {
       const job = this.#jobs.shift()
       if (job === undefined) break
-      if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
+      if (!this.#advance(job, piecesAtATime, settle)) this.#jobs.push(job)
     }
   }
 
   /** Does some pieces of a job. True when the job is over. */
-  #advance(job: Iterator<unknown>, piecesMax: number): boolean {
+  #advance(job: Iterator<unknown>, piecesMax: number, settle?: () => void): boolean {
     for (let pieces = 0; pieces < piecesMax && this.#left > 0; pieces += 1) {
       this.#left -= 1
       if (job.next().done === true) return true
+      settle?.()
     }
     return false
   }
 }
 
 const piecesAtATime = 64
+const looksPerPiece = 16

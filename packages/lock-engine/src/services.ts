@@ -25,7 +25,7 @@ export interface Services {
   readonly room: Room
   readonly times: LockTimes
   readonly now: Instant
-  /** Does long work in portions. The first portion is done at once. */
+  /** Does long work in portions. The first pieces are done at once. */
   begin(job: Iterator<unknown>): void
   /** Sends to a node. A message to this node itself is handled after the present one. */
   send(to: NodeId, message: LockMessage): void
@@ -46,12 +46,14 @@ export interface ClusterView {
   attributesOf(key: ResourceKey): SpaceAttributes
 }
 
-/** The services for the functions of the master. The last five calls report to other tables. */
+/** The services for the functions of the master. These calls report to other tables. */
 export interface Master extends Services, ClusterView {
   /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
   watch(copy: MasterCopy): void
   /** To the master table: one pass could not grant everything. `freed`: what was given up. */
   passAgain(resource: Resource, freed: readonly Freed[]): void
+  /** To the long work: a pass has looked at so many queued calls. */
+  looked(calls: number): void
   /** To the master table: a request was refused during a pass, so its copy is gone. */
   ended(copy: MasterCopy): void
   /** To `remastering/`: a node used a tree that this node masters. */

@@ -56,7 +56,6 @@ export class SessionInputs {
     yield* first
     for (let input = later.take(); input !== undefined; input = later.take()) {
       yield
-      this.#tables.settle()
       yield* this.#carryOut(input) ?? []
     }
     this.#waiting.delete(session)

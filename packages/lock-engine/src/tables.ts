@@ -164,6 +164,10 @@ export class Tables implements Master, LockTables {
     this.masters.passes.add(resource, freed)
   }
 
+  looked(calls: number): void {
+    this.longWork.spend(calls)
+  }
+
   ended(copy: MasterCopy): void {
     this.masters.copies.delete(copy)
   }

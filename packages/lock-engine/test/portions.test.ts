@@ -112,9 +112,37 @@ test.each([
   for (let count = 0; count < crowd; count += 1) world.request(readers, 'r', 'PR', { notify: true })
   for (let count = 0; count < 100; count += 1) world.request(writer, 'r', 'EX', options)
   expect(told).toBeLessThan(100)
+  const turns = finish(world)
+  expect(told).toBe(crowd)
+  expect(turns).toBeLessThanOrEqual((2 * crowd) / 10)
+})
+
+/** Lets the engine finish its long work, and returns how many turns that took. */
+function finish(world: World): number {
   let turns = 0
   for (; world.node(1).engine.deadline() === world.cluster.now; turns += 1)
     world.cluster.goOn(world.node(1))
-  expect(told).toBe(crowd)
-  expect(turns).toBeLessThanOrEqual((2 * crowd) / 10)
+  return turns
+}
+
+test('thousands of conversions are granted in several turns, and all before a request', () => {
+  const world = new World()
+  const writer = world.request(world.session(1), 'r', 'EX')
+  const session = world.session(1)
+  const locks = Array.from({ length: 5_000 }, () => world.request(session, 'r', 'NL'))
+  for (const lock of locks) world.convert(lock, 'PR')
+  const last = world.request(world.session(1), 'r', 'PR', { anyOrder: true })
+  world.unlock(writer)
+  expect(outcomes(last)).toEqual([])
+  expect(finish(world)).toBeGreaterThan(1)
+  expect([...locks, last].every((lock) => outcomes(lock).at(-1) === 'granted PR')).toBe(true)
+})
+
+test('a turn frees fewer locks of an ended session when each unlock looks at a long queue', () => {
+  const world = new World()
+  const [gone, other] = [world.session(1), world.session(1)]
+  for (let count = 0; count < crowd; count += 1) world.request(gone, 'r', 'PR')
+  for (let count = 0; count < 1_600; count += 1) world.request(other, 'r', 'EX', { anyOrder: true })
+  world.close(gone)
+  expect(finish(world)).toBeGreaterThan(40)
 })

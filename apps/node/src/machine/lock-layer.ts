@@ -155,7 +155,7 @@ export class LockLayer {
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
       if (!hadCall && !hadMessage) return
-      this.#piecesLeft -= 1
+      this.#piecesLeft -= this.engine.isSpent ? this.#portion : 1
       this.#drain(now)
     }
   }

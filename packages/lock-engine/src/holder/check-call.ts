@@ -70,7 +70,8 @@ function termsFault(terms: TermsWithMode): string | undefined {
   }
   if (atHead === true && noQueue) return 'atHead: nothing is queued with noQueue'
   if (timeoutMs !== undefined && noQueue) return 'timeoutMs: nothing waits with noQueue'
-  if (timeoutMs !== undefined && !isPositive(timeoutMs)) return 'timeoutMs: a number of ms above 0'
+  if (timeoutMs !== undefined && !isPositive(timeoutMs))
+    return 'timeoutMs: a number of ms above 0; to give up at once, use tryAcquire or noQueue'
   const fault = rangeFault(range)
   return choiceFault(terms) ?? (fault === undefined ? undefined : `range: ${fault}`)
 }

@@ -21,7 +21,10 @@ export function notifyHolders(master: Master, resource: Resource): void {
   const { bits } = wants
   if (notices.isMixed) notifyMixed(master, resource)
   else notifyByMode(master, resource, bits)
-  if (notices.hasCeased) for (const copy of resource.converting) lower(copy)
+  if (notices.hasCeased && notices.converting !== undefined) {
+    for (const copy of notices.converting) lower(copy)
+    master.looked(notices.converting.size)
+  }
   notices.settle(bits)
 }
 
@@ -108,6 +111,7 @@ export function notifyBlockers(master: Master, waiter: MasterCopy): void {
   const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
   if (listening.length === crowdMin)
     notifyLater(master, resource, { mode, range, owner: waiter.owner, isTry: true })
+  master.looked(resource.converting.size)
   for (const copy of [...listening, ...resource.converting]) {
     if (!isHigher(mode, copy.notified) || !isBlocking(copy, waiter)) continue
     if (has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)

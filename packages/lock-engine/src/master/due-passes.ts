@@ -1,9 +1,6 @@
 import type { Master } from '../services.ts'
-import { pass } from './granting.ts'
+import { grantsMax, pass } from './granting.ts'
 import type { Freed, Resource } from './resource.ts'
-
-/** How many waiting calls the master grants in one step, for a call that must not wait. */
-const finishedMax = 2_000
 
 /**
  * Resources on which a pass is due, for one of two reasons. A lost node had locks there, and the view was
@@ -29,7 +26,7 @@ export class DuePasses {
   add(resource: Resource, freed: readonly Freed[]): void {
     const known = this.#due.get(resource)
     if (known === undefined) this.#due.set(resource, [...freed])
-    else known.push(...freed)
+    else for (const part of freed) known.push(part)
   }
 
   forget(resource: Resource): void {
@@ -45,11 +42,11 @@ export class DuePasses {
 
   /**
    * Grants what can be granted on a resource. Call this before a call that must not wait. Behind a longer queue
-   * than `finishedMax` that call is denied, because others still wait before it.
+   * than `grantsMax` that call is denied, because others still wait before it.
    */
   finish(resource: Resource): void {
     const { portion } = this.#master.limits
-    for (let left = finishedMax; left > 0 && this.#due.has(resource); left -= portion)
+    for (let left = grantsMax; left > 0 && this.#due.has(resource); left -= portion)
       this.#runOn(resource)
   }
 

@@ -200,23 +200,31 @@ export function pass(
   freed: Freed[],
   occasion: Occasion = 'queued',
 ): void {
-  grantConversions(master, resource, freed, occasion)
-  const isOver = grantAll(master, resource, 'waiting', freed)
+  const isOver =
+    grantConversions(master, resource, freed, occasion) &&
+    grantAll(master, resource, 'waiting', freed)
   if (!isOver) master.passAgain(resource, freed)
   notifyHolders(master, resource)
 }
 
+/** The most calls that one step grants where the rules ask for all of them. Later passes grant the others. */
+export const grantsMax = 2_000
+
+/** Returns false when there may be more to grant. */
 export function grantConversions(
   master: Master,
   resource: Resource,
   freed: Freed[],
   occasion: Occasion,
-): void {
+): boolean {
   if (occasion === 'taken-over') {
     for (const copy of resource.converting) grantIfPossible(master, copy, occasion, freed)
   }
   // Repeat until no conversion can be granted, because requests come after all conversions.
-  while (!grantAll(master, resource, 'converting', freed));
+  for (let left = grantsMax; left > 0; left -= master.limits.portion) {
+    if (grantAll(master, resource, 'converting', freed)) return true
+  }
+  return false
 }
 
 /** Returns false when there may be more to grant. */
@@ -227,8 +235,11 @@ function grantAll(
   freed: Freed[],
 ): boolean {
   for (let left = master.limits.portion; left > 0; left -= 1) {
-    const isGranted = grantHead(master, resource, queue, freed)
-    if (!isGranted && !grantLoose(master, resource, queue, freed)) return true
+    if (grantHead(master, resource, queue, freed)) continue
+    const { isGranted, looks } = grantLoose(master, resource, queue, freed)
+    if (!isGranted) return true
+    // The next look at a long queue belongs to the next pass.
+    if (looks >= grantsMax) break
   }
   return false
 }
@@ -252,19 +263,21 @@ function grantLoose(
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
-): boolean {
+): { readonly isGranted: boolean; readonly looks: number } {
   const loose = resource.loose?.[queue]
-  if (loose === undefined || loose.size === 0) return false
+  if (loose === undefined || loose.size === 0) return { isGranted: false, looks: 0 }
   const found = new Set<MasterCopy>()
   for (const part of freed) {
     if (part !== 'nothing') for (const copy of loose.overlapping(part)) found.add(copy)
   }
-  let granted = false
+  master.looked(found.size)
+  const most = queue === 'converting' ? 1 : grantsMax
+  let grants = 0
   for (const copy of [...found].sort((a, b) => a.order - b.order)) {
-    granted = grantIfPossible(master, copy, 'queued', freed) || granted
-    if (granted && queue === 'converting') return true
+    if (grantIfPossible(master, copy, 'queued', freed)) grants += 1
+    if (grants === most) break
   }
-  return granted
+  return { isGranted: grants > 0, looks: found.size }
 }
 
 function grantIfPossible(
@@ -277,6 +290,8 @@ function grantIfPossible(
   if (mode === undefined) return false
   const { granted, range } = copy
   grant(master, copy, mode)
-  if (granted !== undefined) freed.push(range)
+  // Once all of the resource is freed, further parts add nothing.
+  const isAll = freed.length > 0 && freed.at(-1) === undefined
+  if (granted !== undefined && !isAll) freed.push(range)
   return true
 }

@@ -26,6 +26,8 @@ export interface CrowdCall {
 export class Notices<Item extends CopyFields> {
   /** The granted locks whose holders want to be notified. */
   listeners: Listeners<Item> | undefined
+  /** The converting locks whose holders were notified before the conversion. */
+  converting: Set<Item> | undefined
   /** The modes that were wanted when holders were last notified, as bits. */
   bits = 0
   /** Some call has stopped wanting its mode. */
@@ -50,12 +52,17 @@ export class Notices<Item extends CopyFields> {
       this.listeners ??= new Listeners()
       this.listeners.add(copy, copy.granted, copy.range)
     }
+    if (copy.queue === 'converting' && copy.notified !== undefined) {
+      this.converting ??= new Set()
+      this.converting.add(copy)
+    }
     this.#noteWant(copy)
   }
 
   removed(copy: Item): void {
     if (isParticular(copy)) this.#particular -= 1
     this.stopListening(copy)
+    this.converting?.delete(copy)
     if (copy.wanted !== undefined) this.hasCeased = true
     this.#noteWant(copy)
   }

@@ -219,6 +219,7 @@ function enqueue(master: Master, copy: MasterCopy, queue: 'converting' | 'waitin
  */
 function judgeBehind(master: Master, head: MasterCopy): readonly Freed[] {
   const freed: Freed[] = []
+  master.looked(head.resource.converting.size)
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
     const { flags } = copy.wanted as Terms

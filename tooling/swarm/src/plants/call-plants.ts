@@ -42,8 +42,8 @@ export const callPlants: readonly Bug[] = [
   {
     name: 'loose-waiters-skipped',
     file: 'packages/lock-engine/src/master/granting.ts',
-    find: '  if (loose === undefined || loose.size === 0) return false\n',
-    replace: '  if (loose === undefined || loose.size < 2) return false\n',
+    find: '  if (loose === undefined || loose.size === 0) return { isGranted: false, looks: 0 }\n',
+    replace: '  if (loose === undefined || loose.size < 2) return { isGranted: false, looks: 0 }\n',
     note: 'a waiter that keeps to no order is passed over at wake-up when it is the only one',
   },
   {

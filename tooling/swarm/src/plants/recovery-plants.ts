@@ -68,6 +68,20 @@ export const recoveryPlants: readonly Bug[] = [
     note: 'N1: a node without authority grants',
   },
   {
+    name: 'view-skipped-during-a-step',
+    file: 'apps/node/src/machine/lock-layer.ts',
+    find: 'this.#views.push(view)',
+    replace: 'if (!this.recovery.isBusy()) this.#views.push(view)',
+    note: 'a view that comes in the middle of a long step never reaches the lock tables',
+  },
+  {
+    name: 'calls-during-a-step',
+    file: 'apps/node/src/machine/lock-layer.ts',
+    find: 'return this.#takesMessages && !this.links.isCrowded',
+    replace: 'return this.#node.isActing()',
+    note: 'R6: a call finds the tables halfway between two views',
+  },
+  {
     name: 'sessions-not-told',
     file: 'apps/node/src/machine/node-machine.ts',
     find: "    if (!may) this.#desk.closeAll('authority-lost', now) // N2\n",

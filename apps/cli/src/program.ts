@@ -179,7 +179,9 @@ function addStory(program: Command, command: string, onExitCode: OnExitCode): vo
 }
 
 /** True when a command has `--json`, so that its errors are objects, too. */
-export function wantsJson({ commands }: Command): boolean {
+export function wantsJson({ commands, args }: Command): boolean {
+  // An unknown command has no options that could be read.
+  if (commands.every((command) => command.name() !== args[0])) return args.includes('--json')
   return commands.some((command) => command.opts<GlobalOptions>().json === true)
 }
 

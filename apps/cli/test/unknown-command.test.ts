@@ -1,0 +1,13 @@
+import { spawnSync } from 'node:child_process'
+import { expect, test } from 'vitest'
+import { command } from './play-cluster.ts'
+
+test('an unknown command with --json is reported as an object', () => {
+  const words = ['--conditions=@holdfast/source', command, 'frob', '--json']
+  const { stderr, status } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+  expect(JSON.parse(stderr)).toEqual({
+    event: 'error',
+    message: "unknown command 'frob'",
+    exitCode: status,
+  })
+})

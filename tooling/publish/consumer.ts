@@ -21,9 +21,10 @@ export interface Consumer {
 export async function createConsumer(
   ours: readonly string[],
   others: Readonly<Record<string, string>> = {},
+  sources: string = repository,
 ): Promise<Consumer> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-consumer-'))
-  const packed = await packAll(join(folder, 'packed'))
+  const packed = await packAll(sources, join(folder, 'packed'))
   await cp(programs, folder, { recursive: true })
   const dependencies = {
     ...Object.fromEntries(ours.map((name) => [name, packed[name]])),
@@ -45,13 +46,32 @@ export async function createConsumer(
   }
 }
 
+/** This commit stands for the last release until `changeset publish` has tagged one. */
+const BEFORE_FIRST_RELEASE = '1c5dce87cb5e783f3e2eba54695ef29207dbd9e8'
+
+/** A project with packages of the last release, which are packed from the history of this repository. */
+export async function createLastRelease(ours: readonly string[]): Promise<Consumer> {
+  const cwd = await mkdtemp(join(tmpdir(), 'holdfast-release-'))
+  try {
+    await run('git', ['clone', '--quiet', repository, cwd])
+    const tags = await run('git', ['tag', '--list', '--sort=-version:refname', '@holdfast/cli@*'], {
+      cwd,
+    })
+    await run('git', ['checkout', tags.stdout.split('\n')[0] || BEFORE_FIRST_RELEASE], { cwd })
+    await run('npx', ['-y', 'pnpm@12', 'install', '--frozen-lockfile'], { cwd })
+    return await createConsumer(ours, {}, cwd)
+  } finally {
+    await rm(cwd, { recursive: true })
+  }
+}
+
 /** Gives for each package the address of its tarball. */
-async function packAll(folder: string): Promise<Readonly<Record<string, string>>> {
+async function packAll(sources: string, folder: string): Promise<Readonly<Record<string, string>>> {
   await mkdir(folder)
-  await run('tsc', ['-b', 'tooling/typescript'], { cwd: repository })
+  await run('tsc', ['-b', 'tooling/typescript'], { cwd: sources })
   const filters = ['./packages/*', './apps/node', './apps/cli'].flatMap((one) => ['--filter', one])
   const pack = ['-r', ...filters, 'pack', '--pack-destination', folder]
-  await run('npx', ['-y', 'pnpm@12', ...pack], { cwd: repository })
+  await run('npx', ['-y', 'pnpm@12', ...pack], { cwd: sources })
   const files = await readdir(folder)
   return Object.fromEntries(
     files.map((file) => [

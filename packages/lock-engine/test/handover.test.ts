@@ -217,3 +217,16 @@ test('the question of an earlier session comes late, and frees nothing', () => {
     expect([seed, lastOutcome(waiter), ...inherited(third)]).toEqual([seed, undefined, '1 EX'])
   }
 })
+
+test('a request that is queued and then granted before its cancel goes to the heir (F2)', () => {
+  const world = new World({ nodes: 2 })
+  world.request(world.session(2), 'a', 'NL')
+  world.settle()
+  const [former, heir] = [open(world, 1), world.session(1)]
+  const first = world.request(world.session(1), 'a', 'EX')
+  world.settle()
+  const second = world.request(former, 'a', 'EX')
+  world.unlock(first)
+  handOver(world, heir, former)
+  expect(inherited(heir)).toEqual([`${second.number} EX`])
+})

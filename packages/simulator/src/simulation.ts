@@ -149,8 +149,14 @@ interface End {
   readonly isOver: (() => boolean) | undefined
 }
 
+/** With more events at one instant, some of them cause each other for ever. */
+const AT_ONCE_MAX = 1_000_000
+
 function runEvents(queue: EventQueue, time: VirtualTime, { until, isOver }: End): void {
+  let atOnce = 0
   for (let event = queue.popUntil(until); event !== undefined; event = queue.popUntil(until)) {
+    atOnce = event.at === time.now ? atOnce + 1 : 0
+    invariant(atOnce < AT_ONCE_MAX, 'virtual time goes on')
     time.now = event.at
     time.events += 1
     event.run()

@@ -115,6 +115,13 @@ describe('time', () => {
       simulation.run(10_000)
     }).toThrow(/ticks without end/)
   })
+
+  test('a task that repeats itself at one instant is found', () => {
+    const simulation = world()
+    const again = (): void => simulation.after(0, again)
+    again()
+    expect(() => simulation.run(1)).toThrow(/time goes on/)
+  })
 })
 
 describe('network', () => {

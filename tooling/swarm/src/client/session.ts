@@ -156,7 +156,9 @@ export class VirtualSession {
       this.#machine.handle({ kind: 'clock-jumped' }, now)
     }
     this.#catchUp()
+    const { trustedUntil } = this.#machine
     this.#machine.handle(input, now)
+    this.#assertPromised(input, trustedUntil)
     const isOver = this.hasEnded || this.#machine.former.freedBy !== undefined
     if (this.#mustEnd && !isOver && input.kind !== 'call') {
       throw new Violation('client-session', `${client} slept, and went on to trust its locks`)
@@ -176,6 +178,17 @@ export class VirtualSession {
   cut(tellAfterMs: number | undefined): void {
     this.connection?.cut(tellAfterMs)
     this.connection = undefined
+  }
+
+  /** The node may have read the ping as soon as it was sent, so its promise may count from then. */
+  #assertPromised(input: SessionInput, before: number): void {
+    if (input.kind !== 'event' || input.event.kind !== 'pong') return
+    const { sent, authorityMs } = input.event
+    if (this.#machine.trustedUntil <= Math.max(before, sent + authorityMs)) return
+    throw new Violation(
+      'client-session',
+      `${this.#setup.client} trusts for longer than its node has promised`,
+    )
   }
 
   #assertToldInTime(): void {

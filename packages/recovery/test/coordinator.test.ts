@@ -343,3 +343,10 @@ test('long steps take a tick for each portion, keep their order, and let no othe
   ])
   expect(recovery.drain()).toEqual([{ kind: 'recovered', epoch: 1 }])
 })
+
+test('a tick after the last portion sends no second `rebuilt` (R4)', () => {
+  const one = node()
+  one.install(view(2, [1, 2]))
+  one.recovery.handle({ kind: 'tick' }, 1)
+  expect(one.recovery.drain()).toEqual([])
+})

@@ -329,12 +329,10 @@ export class SessionDesk {
     const all = locks.flatMap((lock) => engine.subtreeOf(session, lock))
     // While the session leaves a lockspace, a request below these locks may still wait in the engine.
     const isWhole = all.every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
-    if (!this.#sessions.has(session))
-      engine.handle({ kind: 'locks-revoked', session, locks: [...new Set(all)] }, now)
-    else if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
+    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
     else {
       const detail = 'taken with the lock above it'
-      this.#context.outbox.tell(session, { kind: 'revoking', locks: all, detail })
+      this.tell(session, { kind: 'revoking', locks: all, detail }, now)
     }
   }
 

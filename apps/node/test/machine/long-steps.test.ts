@@ -48,10 +48,14 @@ class SlowCluster extends MachineCluster {
 function inStep(): { readonly cluster: SlowCluster; readonly session: number } {
   const cluster = new SlowCluster()
   const session = cluster.hold('n1', { persistent: true })
+  beginStep(cluster)
+  return { cluster, session }
+}
+
+function beginStep(cluster: SlowCluster): void {
   cluster.portionMs = 100
   cluster.crash('n5')
   cluster.runUntil(() => cluster.machine('n1').recovery.isBusy())
-  return { cluster, session }
 }
 
 function finishStep(cluster: SlowCluster): void {
@@ -81,6 +85,22 @@ describe('during a long step of recovery', () => {
     cluster.call('n1', session, { kind: 'close' })
     finishStep(cluster)
     expect(cluster.machine('n1').engine.lockCount).toBe(LOCKS - 1)
+  })
+
+  test('a late give-up frees no lock below it that the owner of an ended session may still trust', () => {
+    const cluster = new SlowCluster()
+    cluster.hold('n1', { persistent: true })
+    const session = cluster.session('n1')
+    cluster.call('n1', session, { kind: 'ticket', ticket: 'a'.repeat(16), outliveMs: 3_000 })
+    cluster.request('n1', session, 1, 'parent')
+    cluster.run(50)
+    cluster.call('n1', session, { ...plain, ...named('child'), lock: 2, parent: 1, mode: 'EX' })
+    beginStep(cluster)
+    cluster.call('n1', session, { kind: 'ping', sent: 0 })
+    cluster.call('n1', session, { kind: 'give-up', locks: [1] })
+    cluster.give('n1', { kind: 'session-gone', session })
+    finishStep(cluster)
+    expect(cluster.machine('n1').engine.subtreeOf(session, 1)).toEqual([1, 2])
   })
 
   test('a newer view waits, and all locks survive both', () => {

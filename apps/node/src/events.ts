@@ -21,6 +21,8 @@ export type NodeEvent =
       readonly usedMiB: number
       readonly ofMiB: number
     }
+  /** Nodes vote that this node's options do not list. With an empty folder, it could found a cluster without them. */
+  | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
   /** A fact of the machine. */
   | NodeFact
   /** A peer cannot be reached, or can be reached again. Each comes once. */

@@ -1,5 +1,5 @@
 import { PEER_LIMITS } from '@holdfast/driver'
-import { TIMING_DEFAULT } from '@holdfast/membership'
+import { TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
@@ -14,4 +14,15 @@ export function listenMsOf(options: NodeOptions): Millis {
   const { heartbeatMs } = timingOf(options) ?? TIMING_DEFAULT
   const canBeCalled = peers.length > 0 || peerToken !== undefined || transport !== undefined
   return canBeCalled ? Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs) : 0
+}
+
+/**
+ * The voters without whom this node would found a cluster. Listening does not help while the node is cut off
+ * from them. With an empty folder it cannot tell that from its very first start, so only `join` is safe.
+ */
+export function unlistedVoters(options: NodeOptions, view: View | undefined): readonly string[] {
+  const { name, peers = [], join = false } = options
+  if (join || view === undefined) return []
+  const listed = new Set([name, ...peers.map(({ node }) => node)])
+  return view.voters.map(({ node }) => node).filter((node) => !listed.has(node))
 }

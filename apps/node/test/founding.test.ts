@@ -35,8 +35,9 @@ async function membersAt(node: Node): Promise<string> {
 const patiently = { timeout: 300_000, interval: 100 }
 
 test('the first node of a grown cluster joins it again after a restart without a disk', async () => {
-  await start('n1')
-  await start('n2', { join: true, peers: peersOf('n1') })
+  const onEvent = vi.fn()
+  await start('n1', { onEvent })
+  await start('n2', { join: true, peers: peersOf('n1'), onEvent })
   await start('n3', { join: true, peers: peersOf('n1') })
   const everybody = 'n1 n2 n3'
   for (const node of running.values()) {
@@ -47,6 +48,8 @@ test('the first node of a grown cluster joins it again after a restart without a
     const { members } = await (running.get('n2') as Node).status()
     expect(members.every(({ votes }) => votes === 1)).toBe(true)
   }, patiently)
+  const warnings = onEvent.mock.calls.flat().filter(({ kind }) => kind === 'outgrown')
+  expect(warnings).toEqual([{ kind: 'outgrown', voters: ['n2', 'n3'] }])
   await running.get('n1')?.close()
   const first = await start('n1')
   const seen = new Set<string>()

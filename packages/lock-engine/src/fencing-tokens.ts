@@ -1,4 +1,3 @@
-import type { Epoch } from '@holdfast/primitives'
 import type { EngineView } from './view.ts'
 
 /**
@@ -23,9 +22,9 @@ export const eraMax: number = 2 ** 35 - 1
 /** With fewer eras left the log warns. At eight views a second, that is eight years before the end. */
 export const erasToWarnOf: number = 2 ** 31
 
-/** The token of a grant in this view, or in an older view with the given epoch. */
-export function tokenOf(view: EngineView, counter: number, epoch: Epoch = view.epoch): bigint {
-  return (BigInt(eraOf(view, epoch)) << counterBits) | BigInt(counter)
+/** The token of a grant in a view of that era. */
+export function tokenOf(era: number, counter: number): bigint {
+  return (BigInt(era) << counterBits) | BigInt(counter)
 }
 
 /** False when the next grant would need a token beyond the last one. */
@@ -35,10 +34,10 @@ export function hasTokenLeft(view: EngineView, counter: number): boolean {
 
 /** How many views may follow until there are no tokens left; below 0 there are none. */
 export function erasAfter(view: EngineView): number {
-  return eraMax - eraOf(view, view.epoch)
+  return eraMax - eraOf(view)
 }
 
-function eraOf({ founded = 0 }: EngineView, epoch: Epoch): number {
+export function eraOf({ founded = 0, epoch }: EngineView): number {
   return founded + epoch
 }
 

@@ -16,10 +16,8 @@ import { factsOf } from './queries/told-lock.ts'
 import { intersection } from './ranges/range.ts'
 import { nameOf, showKey } from './resource-key.ts'
 import { conversionInFlight } from './takeover/lock-records.ts'
-import type { EngineView } from './view.ts'
 
 interface AllLocks extends LockTables {
-  readonly view: EngineView
   readonly lone: LoneLocks
   readonly locks: LocksHere
 }
@@ -96,7 +94,7 @@ function reportOf(copy: MasterCopy): EngineLockReport {
   }
 }
 
-export function heldReports({ view, holders, lone }: AllLocks): readonly HeldReport[] {
+export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] {
   const full = [...holders.locks].map((lock): HeldReport => {
     const { key, session, sessionLock, pending, token, unlock, owner, orphan } = lock
     // Nobody relies on a lock whose session has ended, or goes on as another one.
@@ -107,12 +105,12 @@ export function heldReports({ view, holders, lone }: AllLocks): readonly HeldRep
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }
     return defined<HeldReport>({ resource: nameOf(key), session, lock: sessionLock, ...facts })
   })
-  return [...full, ...lone.reader.locks().map((lock) => heldLone(view, lock))]
+  return [...full, ...lone.reader.locks().map(heldLone)]
 }
 
-function heldLone(view: EngineView, lone: LoneLock): HeldReport {
+function heldLone(lone: LoneLock): HeldReport {
   const { name, common, session, lock } = lone
-  const facts = { granted: modeOf(lone), token: tokenOfLone(view, lone) }
+  const facts = { granted: modeOf(lone), token: tokenOfLone(lone) }
   const marks = { orphan: false, unlocking: false }
   return defined<HeldReport>({
     resource: { space: common.space, name },

@@ -4,7 +4,7 @@ import type { Epoch, NodeId, NodeName } from '@holdfast/primitives'
 export interface EngineView {
   readonly epoch: Epoch
   /**
-   * The same in all views of a cluster, and higher in a cluster that was founded later under the same name.
+   * Never falls from view to view, and is higher in a cluster that was founded later under the same name.
    * Fencing tokens begin there. Default 0.
    */
   readonly founded?: number

@@ -50,6 +50,7 @@ function ask(state: State, node: NodeName): void {
     weight: weightOf(state.options),
     speaks: protocolsOf(state).newest,
     unheard: unheard(state),
+    formerEra: state.memory.formerEra ?? 0,
   })
 }
 
@@ -122,6 +123,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     storageId: message.storageId,
     address: message.address,
     unheard: message.epoch === view.epoch ? message.unheard : view.members.map(({ node }) => node),
+    formerEra: message.formerEra ?? 0,
     askedAt: state.now,
     since,
   })

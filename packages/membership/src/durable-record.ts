@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Ballot } from './ballot.ts'
 import type { AcceptedView } from './messages.ts'
 import type { View } from './view.ts'
-import { acceptedSchema, ballotSchema, viewSchema } from './view-schema.ts'
+import { acceptedSchema, ballotSchema, epochSchema, viewSchema } from './view-schema.ts'
 
 /**
  * What a voter must remember over a restart. The disk replaces the previous record atomically. A message
@@ -23,6 +23,8 @@ export interface DurableRecord {
   readonly accepted?: AcceptedView
   /** The newest decided view. */
   readonly view?: View
+  /** The highest `founded + epoch` of the clusters that this node has given up for a twin. */
+  readonly formerEra?: number
 }
 
 const recordSchema: z.ZodType<DurableRecord> = z.object({
@@ -33,6 +35,7 @@ const recordSchema: z.ZodType<DurableRecord> = z.object({
   promised: ballotSchema.exactOptional(),
   accepted: acceptedSchema.exactOptional(),
   view: viewSchema.exactOptional(),
+  formerEra: epochSchema.exactOptional(),
 })
 
 export type LoadedRecord =

@@ -22,7 +22,7 @@ import { byNode, memberOf, type View, type ViewMember, type ViewVoter } from './
  *
  * No choice here can harm a lock. A quorum of the present voters decides each change, and the next view
  * needs a quorum of the new voters. A bad choice only costs availability, so the leader must hear a quorum
- * of the voters that it chooses.
+ * of the voters that it chooses (`roll-call.ts`).
  *
  * Windows failover clusters ("dynamic quorum") also shrink after crashes, and then need the right disk
  * after a power cut. Consul's autopilot removes a dead server when the rest has a quorum without it. As

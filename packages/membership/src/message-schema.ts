@@ -117,6 +117,7 @@ const messages = [
     weight: weightSchema,
     speaks: protocolSchema,
     unheard: peers,
+    formerEra: epochSchema.exactOptional(),
   }),
   z.object({
     kind: z.literal('join-answer'),

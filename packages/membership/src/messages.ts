@@ -104,6 +104,8 @@ export type MessageBody =
       readonly speaks: number
       /** Members that the sender has not heard since it began to ask. */
       readonly unheard: readonly NodeName[]
+      /** As in the sender's record. The view that admits the sender has a higher `founded + epoch`. */
+      readonly formerEra?: number
     }
   | {
       readonly kind: 'join-answer'

@@ -1,7 +1,7 @@
 import type { NodeName } from '@holdfast/primitives'
 import { keptTiming } from './agreed-timing.ts'
 import { electorate } from './electorate.ts'
-import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.ts'
+import { FOUNDED_MAX, GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { orderedView } from './orders/ordered-view.ts'
 import { inSharedProtocol } from './protocol.ts'
@@ -36,7 +36,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   const plain: View = {
     clusterId: base.clusterId,
     epoch: base.epoch + 1,
-    founded: base.founded,
+    founded: foundedAfter(state, base),
     settled,
     ...withNewcomers(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
@@ -58,6 +58,15 @@ export function nextView(state: State, base: View, change: Change): View | undef
   if (isActive) tellWhoSettled(base, reasons)
   if (reasons.length === 0) return undefined
   return { ...view, reason: reasons.join('; ').slice(0, REASON_LENGTH_MAX) }
+}
+
+/**
+ * A twin that was founded later has given out higher fencing tokens, and stores refuse all lower ones from then
+ * on. So when a node of the twin joins, the tokens of this cluster leap above those of the twin.
+ */
+function foundedAfter({ pendingJoins }: State, { founded, epoch }: View): number {
+  const needed = [...pendingJoins.values()].map(({ formerEra }) => formerEra - epoch)
+  return Math.min(FOUNDED_MAX, Math.max(founded, ...needed))
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   onPromise,
 } from './paxos/leadership.ts'
 import { onAccepted } from './paxos/proposer.ts'
+import { noteDisk } from './roll-call.ts'
 import { judgePeers } from './self-watch.ts'
 import { catchUp, onActivate, onView, sendView } from './spread.ts'
 import { isVoterMessage, learnAddress, mayTell, type State } from './state.ts'
@@ -47,6 +48,7 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
   learnAddress(state, from.node, message.address)
   noteAlive(state, from, message)
   noteHeard(state, from)
+  noteDisk(state, message.storageId)
   catchUp(state, from.node, message)
   dispatch(state, from, message)
 }

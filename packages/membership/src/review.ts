@@ -5,9 +5,10 @@ import { forgetLeader, stepDown } from './leader-contact.ts'
 import { nextView } from './next-view.ts'
 import { isFounding, propose } from './paxos/proposer.ts'
 import { isQuorum, votesOf } from './quorum.ts'
+import { hasAnsweredRollCall } from './roll-call.ts'
 import { electorateOf, type State } from './state.ts'
 import { successor } from './succession.ts'
-import { isVoterOf, memberOf, type View } from './view.ts'
+import { isSameElectorate, isVoterOf, memberOf, type View } from './view.ts'
 
 /**
  * Lets the leader look for a reason to change the view. The first reason opens a batch window, in which
@@ -22,13 +23,15 @@ export function review(state: State): void {
 export function onBatch(state: State): void {
   const { view } = state.memory
   const next = planned(state)
-  if (view === undefined || next === undefined) return
+  const { current } = state.role
+  if (view === undefined || next === undefined || current.kind !== 'leader') return
   const evict = membersToEvict(state, view)
   if (evict.size > 0 && isHalfSure(state, view, evict)) {
     state.timers.set('batch', state.now + state.timing.retryMs)
     return
   }
-  propose(state, next)
+  if (isSameElectorate(view, next) || hasAnsweredRollCall(state, current, next))
+    propose(state, next)
 }
 
 function planned(state: State): View | undefined {

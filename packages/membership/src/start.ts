@@ -125,8 +125,8 @@ function checkNumbers(options: MembershipOptions): string[] {
 
 function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): Memory {
   if (loaded.kind === 'record') {
-    const { storageId, promised, accepted, view } = loaded.record
-    return { storageId, promised, accepted, view }
+    const { storageId, promised, accepted, view, formerEra } = loaded.record
+    return { storageId, promised, accepted, view, formerEra }
   }
   // A new disk gets a new identity. A node without votes needs none.
   const id = `${options.inMemory === true ? IN_MEMORY : ''}${options.random.hex16()}`

@@ -1,4 +1,5 @@
 import {
+  defined,
   type Epoch,
   fnv1a,
   type Incarnation,
@@ -63,7 +64,15 @@ export type Role =
   | { readonly kind: 'follower' }
   | { readonly kind: 'pre-candidate'; readonly ballot: Ballot; readonly granted: Voice[] }
   | { readonly kind: 'candidate'; readonly ballot: Ballot; readonly promises: Reply[] }
-  | { readonly kind: 'leader'; readonly ballot: Ballot; proposal: Proposal | undefined }
+  | Leadership
+
+export interface Leadership {
+  readonly kind: 'leader'
+  readonly ballot: Ballot
+  proposal: Proposal | undefined
+  /** The disks that have answered, and until when their answers count: see `roll-call.ts`. */
+  rollCall?: { readonly disks: Set<string | undefined>; readonly until: Instant }
+}
 
 /**
  * The newest view on its way to activation. The process that decided the view has this state, and so has a
@@ -94,6 +103,7 @@ export interface PendingJoin {
   readonly storageId: string | undefined
   readonly address: string
   readonly unheard: readonly NodeName[]
+  readonly formerEra: number
   readonly askedAt: Instant
   readonly since: Instant
 }
@@ -144,6 +154,7 @@ export interface Memory {
   promised: Ballot | undefined
   accepted: AcceptedView | undefined
   view: View | undefined
+  formerEra?: number | undefined
 }
 
 export interface State {
@@ -334,18 +345,10 @@ export function sendWhenStored(state: State, node: NodeName, body: MessageBody):
 
 /** Saves what a voter must remember over a restart. */
 export function save(state: State): void {
-  const { storageId, promised, accepted, view } = state.memory
+  const { storageId, ...rest } = state.memory
   if (storageId === undefined) return
-  const record: DurableRecord = {
-    format: 1,
-    cluster: state.options.cluster,
-    node: state.self.node,
-    storageId,
-    ...(promised === undefined ? {} : { promised }),
-    ...(accepted === undefined ? {} : { accepted }),
-    ...(view === undefined ? {} : { view }),
-  }
-  state.out.save(record, state.now)
+  const owner = { cluster: state.options.cluster, node: state.self.node, storageId }
+  state.out.save(defined<DurableRecord>({ format: 1, ...owner, ...rest }), state.now)
 }
 
 /** Limits repeated messages: returns false when `what` was sent or reported less than `retryMs` ago. */

@@ -60,6 +60,8 @@ export function moveTo(state: State, view: View): void {
   const { memory, options } = state
   const reason = `its cluster ${memory.view?.clusterId} gave way to ${view.clusterId}, also called ${options.cluster}`
   end(state)
+  const { founded, epoch } = memory.view ?? view
+  memory.formerEra = Math.max(memory.formerEra ?? 0, founded + epoch)
   memory.view = view
   memory.accepted = undefined
   save(state)

@@ -68,8 +68,8 @@ export interface View {
   readonly clusterId: string
   readonly epoch: Epoch
   /**
-   * The `founded` of the node that proposed the first view, the same in all views of a cluster. `founded +
-   * epoch` rises even over the loss of every disk.
+   * The `founded` of the node that proposed the first view. It rises when a node of a younger twin joins.
+   * `founded + epoch` rises even over the loss of every disk.
    */
   readonly founded: number
   /**

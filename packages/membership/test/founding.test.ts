@@ -64,6 +64,25 @@ describe('a node whose disk is lost', () => {
     expect(serving(world)).toEqual(['a b c'])
   })
 
+  it('raises the fencing tokens of the old cluster above those of its second one', () => {
+    const world = grown(['a', 'b', 'c'], true)
+    const eraAt = (node: string): number => {
+      const { founded = 0, epoch = 0 } = world.process(node).machine.view ?? {}
+      return founded + epoch
+    }
+    world.crash('a')
+    world.isolate('a')
+    world.start('a', { disk: 'lost' })
+    runOn(world, 10_000)
+    const second = eraAt('a')
+    expect(second).toBeGreaterThan(eraAt('b') + 50)
+    world.healAll()
+    runOn(world, 10_000)
+    const [first] = world.process('a').views
+    expect((first?.founded ?? 0) + (first?.epoch ?? 0)).toBe(second + 1)
+    expect(eraAt('b')).toBeGreaterThan(second + 1)
+  })
+
   it('takes along everybody who joined its second cluster', () => {
     const world = grown(['a', 'b', 'c', 'd'], true)
     world.addHost('x', { votes: 1, genesis: ['a'], peers: ['a'] })

@@ -78,6 +78,25 @@ describe('the vote of a voter that is gone', () => {
   })
 })
 
+describe('a member that has died, and is not suspected yet,', () => {
+  it('is not left as the only voter when another one leaves for good', () => {
+    const world = settled({ genesis: ['a', 'b'] })
+    world.crash('b')
+    world.input('a', { kind: 'leave', permanent: true })
+    world.run(6000)
+    expect(votersOf(world, 'a')).toBe('a')
+    expect(isServing(world, 'a')).toBe(true)
+  })
+
+  it('does not become the tie breaker that each quorum would need', () => {
+    const world = settled({ genesis: ['a', 'b'], tieBreaker: 'a' })
+    world.crash('b')
+    world.input('a', { kind: 'order', number: 1, order: 'tie-breaker b' })
+    world.run(10_000)
+    expect(isServing(world, 'a')).toBe(true)
+  })
+})
+
 describe('a witness that starts beside a cluster', () => {
   const witness = { votes: 1, joinAs: 'witness' } as const
 

@@ -29,11 +29,12 @@ export function createNodeProgram(
           !isSingle(record) &&
           (startsAtMs < Number.POSITIVE_INFINITY || addresses.isKnown(name)),
       )
+      const joins = options.joinsLater && isFounded && viewIn(record) === undefined
       return createNodeMachine({
         membership: {
           cluster: 'swarm',
           self: { node, incarnation, address: addresses.of(node), votes: own?.votes ?? 0 },
-          genesis: options.genesis,
+          genesis: joins ? [] : options.genesis,
           listenMs: 2 * options.timing.heartbeatMs,
           inMemory: options.inMemory,
           seeds: others.map(({ name }) => ({ node: name, address: addresses.of(name) })),
@@ -69,10 +70,14 @@ export function createNodeProgram(
   }
 }
 
+function viewIn(record: unknown): View | undefined {
+  return (record as { readonly view?: View } | undefined)?.view
+}
+
 /** True for a node whose cluster nobody else has joined. */
 function isSingle(record: unknown): boolean {
-  const { view } = (record ?? {}) as { readonly view?: View }
-  return view?.members.length === 1 && view.voters.length === 1
+  const view = viewIn(record)
+  return view?.lastId === 1 && view.voters.length === 1
 }
 
 /**

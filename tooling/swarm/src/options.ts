@@ -50,6 +50,8 @@ export interface SwarmOptions {
   readonly tieBreaker: NodeName | undefined
   /** True when the nodes keep no record, so that each start has an empty disk. */
   readonly inMemory: boolean
+  /** Once the cluster exists, a node without a record is started with `join`. */
+  readonly joinsLater?: true
   readonly timing: MembershipTiming
   readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs'>
   /** How many pieces of a long task a lock engine does in one turn. */

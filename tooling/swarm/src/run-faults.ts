@@ -20,7 +20,7 @@ export function runFaults(world: World): () => void {
   const { schedule } = world.options
   const script = schedule === undefined ? undefined : findSchedule(schedule)
   const endScript = script?.run(world, world.simulation.random(`schedule ${schedule}`))
-  if (script === undefined) {
+  if (script === undefined || script.hasDrawnFaults) {
     for (const window of world.options.faults) {
       world.simulation.after(window.atMs, () => begin(window))
     }

@@ -73,6 +73,10 @@ const words: WordsByKind = {
         `finds two nodes called ${node}, at ${addresses.join(' and ')}: stop one, or give it another name`,
     ),
   ),
+  outgrown: warn(
+    ({ voters }) =>
+      `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
+  ),
   away: warn(({ forMs }) => `stood still for ${seconds(forMs)}`),
   'clock-jumped': warn(() => 'was suspended, or its clock was set, and asks for a new lease'),
   refused: standing(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),

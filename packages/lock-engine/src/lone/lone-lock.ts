@@ -1,5 +1,5 @@
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import { tokenOf } from '../fencing-tokens.ts'
+import { eraOf, tokenOf } from '../fencing-tokens.ts'
 import { flag, has } from '../flags.ts'
 import { canWrite, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
 import { keyOf, type ResourceKey } from '../resource-key.ts'
@@ -27,8 +27,8 @@ export interface LoneLock {
 /** What a name has in common with many others. They share one record of it. */
 export interface Common {
   readonly space: string
-  /** The view in which the newest token was drawn. */
-  readonly epoch: Epoch
+  /** The era in which the newest token was drawn. */
+  readonly era: number
   readonly takenOver: Epoch
   /** The directory node that knows the master of the name. */
   readonly entryAt: NodeId
@@ -45,8 +45,8 @@ export function termsOf(mode: LockMode, notify: boolean, alone: boolean): number
 }
 
 /** Tokens of a newer view are above all others, so the counter begins again in each view. */
-export function counterOf({ epoch }: EngineView, { counter, common }: LoneLock): number {
-  return common.epoch === epoch ? counter : 0
+export function counterOf(view: EngineView, { counter, common }: LoneLock): number {
+  return common.era === eraOf(view) ? counter : 0
 }
 
 export function modeOf({ terms }: LoneLock): LockMode {
@@ -62,6 +62,6 @@ export function isAlone({ terms }: LoneLock): boolean {
 }
 
 /** The token of the present grant; `undefined` in a mode that cannot write. */
-export function tokenOfLone(view: EngineView, lone: LoneLock): bigint | undefined {
-  return canWrite(modeOf(lone)) ? tokenOf(view, lone.counter, lone.common.epoch) : undefined
+export function tokenOfLone(lone: LoneLock): bigint | undefined {
+  return canWrite(modeOf(lone)) ? tokenOf(lone.common.era, lone.counter) : undefined
 }

@@ -1,3 +1,4 @@
+import { eraOf } from '../fencing-tokens.ts'
 import type { EngineView } from '../view.ts'
 import { type Common, counterOf, type LoneLock } from './lone-lock.ts'
 
@@ -38,23 +39,23 @@ export class LoneTable {
 
   /** Gives the lock the next token of its name. Returns the counter of the token. */
   drawToken(view: EngineView, lone: LoneLock): number {
-    const { epoch } = view
+    const era = eraOf(view)
     lone.counter = counterOf(view, lone) + 1
-    if (lone.common.epoch !== epoch) lone.common = this.share({ ...lone.common, epoch })
+    if (lone.common.era !== era) lone.common = this.share({ ...lone.common, era })
     return lone.counter
   }
 
   /** Returns the record with these fields that all names share. */
   share(common: Common): Common {
-    const { space, epoch, takenOver, entryAt } = common
+    const { space, era, takenOver, entryAt } = common
     const last = this.#common
     const isLast =
       last?.space === space &&
       last.entryAt === entryAt &&
-      last.epoch === epoch &&
+      last.era === era &&
       last.takenOver === takenOver
     if (last !== undefined && isLast) return last
-    const key = `${epoch}/${takenOver}/${entryAt}/${space}`
+    const key = `${era}/${takenOver}/${entryAt}/${space}`
     const shared = this.#commons.get(key) ?? common
     this.#commons.set(key, shared)
     this.#common = shared

@@ -38,7 +38,7 @@ export function heldLockOf(
   held.asks = ask
   held.pending = undefined
   held.granted = call.mode
-  held.token = tokenOfLone(view, lone)
+  held.token = tokenOfLone(lone)
   return held
 }
 
@@ -53,7 +53,7 @@ export function masterCopyOf(
   const copy = newCopy(resource, view.self, { lock, ask, session, sessionLock, flags }, since)
   copy.queue = 'granted'
   copy.granted = modeOf(lone)
-  copy.token = tokenOfLone(view, lone)
+  copy.token = tokenOfLone(lone)
   resource.insert(copy)
   return copy
 }

@@ -1,7 +1,7 @@
 /** Grants and denials, and the pass that looks for what can be granted. */
 import type { Draft } from '@holdfast/primitives'
 import { forgetsWhatItBlocks } from '../conversion.ts'
-import { hasTokenLeft, tokenOf, usesFrom } from '../fencing-tokens.ts'
+import { eraOf, hasTokenLeft, tokenOf, usesFrom } from '../fencing-tokens.ts'
 import { flag, has, traits } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'
 import type { DenialReason, Held, MasterMessage, Terms } from '../lock-messages.ts'
@@ -74,7 +74,7 @@ export function lacksToken({ view }: Master, mode: LockMode, { tree }: Resource)
 /** A tree has one counter. So a name below the root can come and go without repeating a token. */
 export function nextToken(master: Master, { tree }: Resource, flags: number): bigint {
   tree.counter += 1
-  const token = tokenOf(master.view, tree.counter)
+  const token = tokenOf(eraOf(master.view), tree.counter)
   if (has(flags, flag.keep)) tree.counter += usesFrom(token) - 1
   master.drewToken(tree.counter)
   return token

@@ -290,7 +290,9 @@ export class World {
       ...(given === 'none' ? {} : { timing: given }),
       ...(protocols === undefined ? {} : { protocols }),
       // Whoever forgets everything needs a clock that does not.
-      ...(own.inMemory === true ? { founded: Math.floor(this.now / 125) } : {}),
+      ...(own.inMemory === true || isUnchecked === true
+        ? { founded: Math.floor(this.now / 125) }
+        : {}),
       record,
       random,
     }

@@ -8,8 +8,8 @@ import type { FaultWindow } from '../options.ts'
 export function drawFaults(
   random: Random,
   world: { readonly timing: MembershipTiming; readonly lengthMs: Millis },
+  names: readonly FaultName[] = drawNames(random),
 ): readonly FaultWindow[] {
-  const names = drawNames(random)
   if (names.length === 0) return []
   const { promiseMs } = world.timing
   const meanGapMs = promiseMs * random.pick([0.3, 1, 1, 3])

@@ -5,6 +5,8 @@ import type { World } from '../world.ts'
 /** A hand-written script of faults that tests one rule of the protocol. Chance decides its details. */
 export interface Schedule {
   readonly name: string
+  /** True when the faults in the options happen, too. */
+  readonly hasDrawnFaults?: true
   /** Changes the options of a world to fit the script. */
   prepare(options: SwarmOptions): SwarmOptions
   /** Plays the script again and again until the faults end. Returns a function that ends it earlier. */

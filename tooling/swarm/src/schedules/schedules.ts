@@ -1,4 +1,5 @@
 import { acceptorRestarts } from './acceptor-restarts.ts'
+import { busyOperator } from './busy-operator.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'
 import { deafToViews } from './deaf-to-views.ts'
 import { electorateMoves } from './electorate-moves.ts'
@@ -50,6 +51,7 @@ export const schedules: readonly Schedule[] = [
   loopersWithDisks,
   tieBreakerMoves,
   supportGoesAstray,
+  busyOperator,
 ]
 
 export function findSchedule(name: string): Schedule {

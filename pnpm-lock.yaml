@@ -30,6 +30,9 @@ catalogs:
     '@types/node':
       specifier: ^24.19.2
       version: 24.19.2
+    '@types/node-zookeeper-client':
+      specifier: 1.1.0
+      version: 1.1.0
     '@types/pg':
       specifier: 8.23.1
       version: 8.23.1
@@ -54,6 +57,9 @@ catalogs:
     node:
       specifier: 24.21.0
       version: 24.21.0
+    node-zookeeper-client:
+      specifier: 1.1.3
+      version: 1.1.3
     pg:
       specifier: 8.23.1
       version: 8.23.1
@@ -340,6 +346,9 @@ importers:
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
+      node-zookeeper-client:
+        specifier: 'catalog:'
+        version: 1.1.3
       pg:
         specifier: 'catalog:'
         version: 8.23.1
@@ -347,6 +356,9 @@ importers:
         specifier: 'catalog:'
         version: 8.23.3
     devDependencies:
+      '@types/node-zookeeper-client':
+        specifier: 'catalog:'
+        version: 1.1.0
       '@types/pg':
         specifier: 'catalog:'
         version: 8.23.1
@@ -1486,6 +1498,9 @@ packages:
   '@types/jsesc@3.0.3':
     resolution: {integrity: sha512-YZZ9ZOAiiSVC6KApWd/fTCDTdTOOMiRU4Lq3/VSmXNPse8IvCVOn5kYRRLu900Ub1lTPurVZFI5unEqLDJR7wg==}
 
+  '@types/node-zookeeper-client@1.1.0':
+    resolution: {integrity: sha512-rnYaOk7Y02rUEwNLpZsrSf5DqAtzJpmDbNufG9NG47JH12GqZ9fK9SPaDMifrZSK61jVn+7dpw5XQP4zSqEQfQ==}
+
   '@types/node@24.19.2':
     resolution: {integrity: sha512-93d49wCWJkCyN87MxLpNN6KXPCwFw7bVUg79mGUV1OS40JGWwVCr8n61DXCSqz7CV6/VfPkb7xec7uP2M+QHWQ==}
 
@@ -1678,6 +1693,9 @@ packages:
 
   async-mutex@0.5.0:
     resolution: {integrity: sha512-1A94B18jkJ3DYq284ohPxoXbfTA5HsQ7/Mf4DEhcyLx3Bz27Rh59iScbB6EPiP+B+joue6YCxcMXSbFC1tZKwA==}
+
+  async@3.2.6:
+    resolution: {integrity: sha512-htCUDlxyyCLMgaM3xXg0C0LW2xqfuQ6p05pCEIsXuyQ+a1koYKTuBMzRNwmybfLgvJDMd0r1LTn4+E0Ti6C2AA==}
 
   balanced-match@4.0.4:
     resolution: {integrity: sha512-BLrgEcRTwX2o6gGxGOCNyMvGSp35YofuYzw9h1IMTRmKqttAZZVU67bdb9Pr2vUHA8+j3i2tJfjO6C6+4myGTA==}
@@ -2220,6 +2238,10 @@ packages:
   node-releases@2.0.69:
     resolution: {integrity: sha512-d5F42lBs2joQkGNrIMVwWvM9wfSqvU/a3Lg+1GJMbNhflgOE6riYjwjkfCyNzNpvblWPeLIUn5Z78Rx6mAGXBg==}
     engines: {node: '>=18'}
+
+  node-zookeeper-client@1.1.3:
+    resolution: {integrity: sha512-S7DWrIpr16E03LSTbiuahcHvE/Aj3AJEh2X7+bL8sx/PoR8YNwUQlVspX1QslkD5Pk9RsC8ZTMN2GapS8IrOYQ==}
+    engines: {node: '>=8.10.0'}
 
   node@24.21.0:
     resolution: {integrity: sha512-GquwdXTr1CyRzrHsP+GVYnKj/yxIX7kUpyGMKu30fKJa9Hqtp9GP/Zu4BXY3gLIQVc/H5eWdMQmBgMBx5veCbw==}
@@ -3748,6 +3770,10 @@ snapshots:
 
   '@types/jsesc@3.0.3': {}
 
+  '@types/node-zookeeper-client@1.1.0':
+    dependencies:
+      '@types/node': 26.6.6
+
   '@types/node@24.19.2':
     dependencies:
       undici-types: 7.24.6
@@ -3873,6 +3899,8 @@ snapshots:
   async-mutex@0.5.0:
     dependencies:
       tslib: 2.9.1
+
+  async@3.2.6: {}
 
   balanced-match@4.0.4: {}
 
@@ -4344,6 +4372,11 @@ snapshots:
       skin-tone: 2.0.0
 
   node-releases@2.0.69: {}
+
+  node-zookeeper-client@1.1.3:
+    dependencies:
+      async: 3.2.6
+      underscore: 1.13.8
 
   node@24.21.0:
     dependencies:

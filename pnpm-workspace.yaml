@@ -12,6 +12,7 @@ catalog:
   '@stryker-mutator/api': 10.1.1
   '@stryker-mutator/core': 10.1.1
   '@types/node': ^24.19.2
+  '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1
   '@types/ws': 8.18.2
   async-mutex: 0.5.0
@@ -20,6 +21,7 @@ catalog:
   ioredis: 6.2.0
   knip: 6.44.2
   node: 24.21.0
+  node-zookeeper-client: 1.1.3
   pg: 8.23.1
   picocolors: 1.1.1
   prom-client: 15.1.3

@@ -1,6 +1,5 @@
 import { Etcd3 } from 'etcd3'
-import type { Pair } from '../rows/lanes.ts'
-import { findProgram, type Server, startServer } from './server.ts'
+import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
 
 const LEASE_SECONDS = 30
 
@@ -18,13 +17,8 @@ export function startEtcd(): Promise<Server> {
   })
 }
 
-export interface EtcdLocks {
-  readonly pair: Pair
-  close(): void
-}
-
 /** Puts a key that does not exist yet, under the lease of the client, and then deletes it. */
-export async function openEtcdLocks(port: number): Promise<EtcdLocks> {
+export async function openEtcdLocks(port: number): Promise<PeerLocks> {
   const client = new Etcd3({ hosts: `http://127.0.0.1:${port}` })
   const lease = await client.lease(LEASE_SECONDS).grant()
   return {

@@ -2,6 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Pair } from '../rows/lanes.ts'
 import { NotMeasured } from '../rows/row.ts'
 import { makeFolder, removeFolder } from './folder.ts'
 import { findFreePort } from './free-port.ts'
@@ -9,6 +10,11 @@ import { findFreePort } from './free-port.ts'
 export interface Server {
   readonly port: number
   end(): Promise<void>
+}
+
+export interface PeerLocks {
+  readonly pair: Pair
+  close(): void
 }
 
 export interface ServerOptions {
@@ -19,7 +25,7 @@ export interface ServerOptions {
   /** The signal that ends the program and its own processes. Default `SIGKILL`. */
   readonly endWith?: NodeJS.Signals
   /** Runs before the start, in the folder of the server. */
-  prepare?(folder: string): void
+  prepare?(folder: string, port: number): void
   args(port: number, folder: string): readonly string[]
 }
 
@@ -37,7 +43,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const folder = makeFolder()
   if (user !== undefined) execFileSync('chown', [user, folder])
   const port = await findFreePort()
-  options.prepare?.(folder)
+  options.prepare?.(folder, port)
   // The kernel ends the program with this process, even when this process is killed.
   const command = [
     ...asUser(user),

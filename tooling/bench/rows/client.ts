@@ -1,7 +1,9 @@
-/** A client and a daemon, each a process of its own, next to Redis and etcd with a client each. */
+/** A client and a daemon, each a process of its own, next to Redis, etcd and ZooKeeper with a client each. */
 import { type Cluster, connect, type Lockspace } from '@holdfast/client'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
+import type { PeerLocks, Server } from '../peers/server.ts'
+import { openZooKeeperLocks, startZooKeeper } from '../peers/zookeeper.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { compare, median } from './compare.ts'
@@ -55,7 +57,13 @@ export const clientRows: readonly Row[] = [
     name: 'etcd-128',
     what: 'client and daemon, 128 in flight, pairs per second',
     against: 'etcd, a key under a lease',
-    measure: measureEtcd,
+    measure: async ({ forMs }) => measureStore(await startEtcd(), openEtcdLocks, forMs),
+  },
+  {
+    name: 'zookeeper-128',
+    what: 'client and daemon, 128 in flight, pairs per second',
+    against: 'ZooKeeper, an ephemeral node',
+    measure: async ({ forMs }) => measureStore(await startZooKeeper(), openZooKeeperLocks, forMs),
   },
 ]
 
@@ -158,20 +166,24 @@ function costOf(pair: Pair, other: Pick<Echo, 'cpuMs'>): (forMs: number) => Prom
   }
 }
 
-async function measureEtcd({ forMs }: MeasureOptions): Promise<Finding> {
-  const server = await startEtcd()
+/** Such a store writes each lock to its disk, and Holdfast does not. */
+async function measureStore(
+  server: Server,
+  open: (port: number) => Promise<PeerLocks>,
+  forMs: number,
+): Promise<Finding> {
   const daemon = await openDaemon()
-  const etcd = await openEtcdLocks(server.port)
+  const store = await open(server.port)
   try {
     const compared = await compare(
       rate(unlocking(daemon.space), MANY),
-      rate(etcd.pair, MANY),
+      rate(store.pair, MANY),
       forMs,
     )
     const { ours, theirs, ratio } = compared
     return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
   } finally {
-    etcd.close()
+    store.close()
     await daemon.close()
     await server.end()
   }

@@ -24,6 +24,7 @@ export type {
   SessionInput,
   SessionOutput,
   StandInNews,
+  Trusted,
 } from './machine/session-words.ts'
 export { StandIn, type StandInLimits } from './machine/stand-in.ts'
 export type {

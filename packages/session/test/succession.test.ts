@@ -222,6 +222,42 @@ describe('when the node leaves', () => {
   })
 })
 
+describe('a lock on its way, which either node may have,', () => {
+  test('stays trusted for as long as both nodes answer', () => {
+    const { former, next } = pair()
+    next.continue(former, 20)
+    for (let now = 200; now < 5_000; now += 200) {
+      for (const session of [former, next]) {
+        expect(kinds([...session.tick(now), ...session.pong(now)])).toContain('send ping')
+      }
+    }
+    expect(former.trusts(5_000)).toBe(true)
+  })
+
+  test('is lost when the promise of the next node ends first', () => {
+    const { former, next } = pair()
+    former.tick(500)
+    former.pong(500)
+    next.continue(former, 510)
+    expect(former.machine.trustedUntil).toBe(worth)
+    expect(kinds(former.tick(worth))).toContain('lost')
+  })
+
+  test('is lost at once when the next session ends', () => {
+    const { former, next } = pair()
+    next.continue(former, 20)
+    expect(kinds(next.event({ kind: 'closed', reason: 'revoked' }, 30))).toContain('continued')
+    expect(kinds(former.tick(30))).toContain('lost')
+  })
+
+  test('waits for a third session when the connection of the next one breaks', () => {
+    const { former, next } = pair()
+    next.continue(former, 20)
+    expect(kinds(next.disconnect(30))).toContain('adrift')
+    expect(former.trusts(31)).toBe(true)
+  })
+})
+
 describe('with three sessions, each of which continues the one before', () => {
   /** The second session has asked for the lock of the first one, and the third session for those of both. */
   function three(meanwhile?: (second: Bench, lock: number) => void) {

@@ -41,7 +41,7 @@ spec:
     spec:
       # Kubernetes would add variables such as HOLDFAST_PORT, which mean something else to a node.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 90
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       containers:
         - name: node

@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { defined } from '@holdfast/primitives'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
@@ -18,7 +17,8 @@ export interface DaemonOptions {
 
 /**
  * Runs one node until it is told to stop. At the first SIGTERM or SIGINT the node leaves in order, within
- * `leaveMs`. A second one stops it at once. Resolves with the exit code.
+ * `leaveMs` unless many locks are still moving. A second one stops it at once.
+ * Resolves with the exit code.
  */
 export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Promise<number> {
   const log = createLog({
@@ -29,7 +29,8 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
     now: () => new Date(),
   })
   const stop = stopOrders(endWithStdin)
-  const node = await startNode(settings, log)
+  let leaveTimer: NodeJS.Timeout | undefined
+  const node = await startNode(settings, log, () => leaveTimer?.refresh())
   if (node === undefined) {
     stop.forget()
     return 1
@@ -41,10 +42,12 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
   endWatch()
   if (first === 'leave') {
     const { leaveMs: withinMs } = settings
-    const message = `hands over its work and leaves, within ${withinMs} ms at most`
+    const message = `hands over its work and leaves, within ${withinMs} ms`
     log.write('info', 'leaving', { message, fields: { withinMs } })
     const left = node.leave({ permanent: settings.permanent }).then(() => 'left' as const)
-    const limit = delay(settings.leaveMs, 'late' as const, { ref: false })
+    const limit = new Promise<'late'>((resolve) => {
+      leaveTimer = setTimeout(() => resolve('late'), withinMs).unref()
+    })
     const how = await Promise.race([left, limit, stop.second])
     if (how !== 'left') {
       const why = how === 'late' ? 'its time was over' : 'it was told to stop again'
@@ -59,10 +62,20 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
   return why === 'halted' ? 1 : 0
 }
 
-async function startNode(settings: NodeSettings, log: Log): Promise<Node | undefined> {
+async function startNode(
+  settings: NodeSettings,
+  log: Log,
+  onMoreTime: () => void,
+): Promise<Node | undefined> {
   try {
     const options = await optionsOf(settings)
-    return await createNode({ ...options, onEvent: (event) => log.event(event) })
+    return await createNode({
+      ...options,
+      onEvent(event) {
+        log.event(event)
+        if (event.kind === 'handing-over') onMoreTime()
+      },
+    })
   } catch (error) {
     if (!NodeError.is(error)) throw error
     const { code, message: reason } = error

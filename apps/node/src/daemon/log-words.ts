@@ -73,6 +73,9 @@ const words: WordsByKind = {
         `finds two nodes called ${node}, at ${addresses.join(' and ')}: stop one, or give it another name`,
     ),
   ),
+  'handing-over': info(
+    ({ locks }) => `needs more time to hand over its work: ${locks} locks are left`,
+  ),
   outgrown: warn(
     ({ voters }) =>
       `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,

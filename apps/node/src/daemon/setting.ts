@@ -198,7 +198,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'leaveMs',
-    about: 'how long an orderly stop may take, ms (default 5000)',
+    about: 'how long an orderly stop may take unless locks are still moving, ms (default 5000)',
     ...usually(5_000, whole(0, 600_000)),
   },
   {

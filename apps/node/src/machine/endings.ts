@@ -1,9 +1,12 @@
-import type { Instant } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from './inputs.ts'
+
+/** How long the locks of a session may take to reach the session that continues it. */
+export const HANDOVER_MS_MAX: Millis = 60_000
 
 /** A session that has ended, while its owner may still trust its locks. */
 interface Ending {
-  readonly until: Instant
+  until: Instant
   /** True when the owner may live on after the end of its connection, and continue the session elsewhere. */
   readonly outlives: boolean
 }
@@ -14,6 +17,30 @@ export class Endings {
   #nextAt: Instant = Number.POSITIVE_INFINITY
   /** Sessions whose locks no owner trusts any more. */
   #due: SessionNumber[] = []
+  /** Sessions whose locks are moving to another session while the connection lasts, and since when. */
+  readonly #moving = new Map<SessionNumber, Instant>()
+  readonly #onMoved: (session: SessionNumber) => void
+
+  /** `onMoved`: a session whose locks were moving needs its connection no more. */
+  constructor(onMoved: (session: SessionNumber) => void) {
+    this.#onMoved = onMoved
+  }
+
+  get isAnyMoving(): boolean {
+    return this.#moving.size > 0
+  }
+
+  beginMove(session: SessionNumber, now: Instant): void {
+    this.#moving.set(session, now)
+  }
+
+  /** Keeps the locks of a moving session for so long. Returns false for any other session. */
+  prolong(session: SessionNumber, forMs: Millis, now: Instant): boolean {
+    const [ending, since] = [this.#trusted.get(session), this.#moving.get(session)]
+    if (ending === undefined || since === undefined || now - since > HANDOVER_MS_MAX) return false
+    ending.until = Math.max(ending.until, now + forMs)
+    return true
+  }
 
   /**
    * Adds a session. `trustedUntil` is the instant at which its owner stops trusting the locks, if it does not
@@ -26,12 +53,14 @@ export class Endings {
 
   /** The connection of the session has ended. */
   gone(session: SessionNumber): void {
+    this.#moving.delete(session)
     if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
   }
 
   /** The owner does not trust the remaining locks of the session any more. */
   confirm(session: SessionNumber): void {
     if (this.#trusted.delete(session)) this.#due.push(session)
+    if (this.#moving.delete(session)) this.#onMoved(session)
   }
 
   /** Notes that time has passed. */

@@ -28,6 +28,12 @@ export function isDrained({ members }: View, self: NodeName): boolean {
   return members.some(({ node, drained }) => node === self && drained === true)
 }
 
+/** True when the view lets the node leave, and other members stay to take its resources. */
+export function hasHeirs(view: View | undefined, self: NodeName): boolean {
+  const staying = view?.members.filter(({ leaving }) => !leaving) ?? []
+  return staying.length > 0 && staying.every(({ node }) => node !== self)
+}
+
 /** The small number of a node; empty when the cluster has forgotten the name. */
 function idOf({ names }: View, node: NodeName): readonly NodeId[] {
   const name = names.find((known) => known.node === node)

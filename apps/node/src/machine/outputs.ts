@@ -29,6 +29,8 @@ export type NodeFact =
   | { readonly kind: 'installed'; readonly epoch: Epoch; readonly members: readonly string[] }
   | { readonly kind: 'activated'; readonly epoch: Epoch }
   | { readonly kind: 'recovered'; readonly epoch: Epoch }
+  /** The time of a departure begins again, because locks are still moving. `locks`: how many its sessions have. */
+  | { readonly kind: 'handing-over'; readonly locks: number }
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }

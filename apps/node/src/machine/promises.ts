@@ -1,23 +1,25 @@
-import type { Instant } from '@holdfast/primitives'
+import { type Instant, Schedule } from '@holdfast/primitives'
 import type { SessionNumber } from './inputs.ts'
+
+interface Made {
+  readonly session: SessionNumber
+  readonly until: Instant
+}
 
 /**
  * The instants until which the owners of sessions may trust their locks, as the node's pongs promised. An owner
  * counts from the sending of its ping, so its trust ends before the promise does.
- *
- * Each promise ends with the authority of the node, or after the lease of a session. Both ends only move on. So
- * promises end in the order in which they were made, and the first one ends next.
  */
 export class Promises {
-  /** The promises, in the order of the last pong. */
   readonly #untils = new Map<SessionNumber, Instant>()
+  readonly #ends = new Schedule<Made>(({ session, until }) => this.until(session) === until)
   /** Sessions whose last promise has ended, so that their owners trust no lock. */
   readonly #over = new Set<SessionNumber>()
 
   make(session: SessionNumber, until: Instant): void {
-    const before = this.#untils.get(session) ?? until
-    this.#untils.delete(session)
-    this.#untils.set(session, Math.max(until, before))
+    if (until <= (this.until(session) ?? Number.NEGATIVE_INFINITY)) return
+    this.#untils.set(session, until)
+    this.#ends.add({ session, until }, until)
     this.#over.delete(session)
   }
 
@@ -33,8 +35,8 @@ export class Promises {
   /** The sessions whose promises have ended since the last call. */
   pass(now: Instant): readonly SessionNumber[] {
     const passed: SessionNumber[] = []
-    for (const [session, until] of this.#untils) {
-      if (until > now) break
+    for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {
+      const { session } = end
       passed.push(session)
       this.#untils.delete(session)
       this.#over.add(session)
@@ -48,7 +50,6 @@ export class Promises {
   }
 
   deadline(): Instant | undefined {
-    for (const until of this.#untils.values()) return until
-    return undefined
+    return this.#ends.next()
   }
 }

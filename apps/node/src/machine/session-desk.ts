@@ -11,6 +11,7 @@ import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { earliestOf, Inbox } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { REVOKED_MAX, refusalOf } from '@holdfast/session'
+import { countsAfterEnd, isForThoseWhoStay, statusFault } from './call-rules.ts'
 import { lengthForClients } from './client-clocks.ts'
 import { Endings } from './endings.ts'
 import type { NodeInput, SessionNumber } from './inputs.ts'
@@ -23,6 +24,7 @@ import { type KnownSession, Sessions } from './sessions.ts'
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** The calls with which an operator changes something. */
 export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
+type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
@@ -60,7 +62,9 @@ type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 export class SessionDesk {
   readonly #context: SessionDeskContext
   readonly #sessions: Sessions
-  readonly #endings = new Endings()
+  readonly #endings = new Endings((session) =>
+    this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' }),
+  )
   /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
   readonly #held: Inbox<HeldCall> = new Inbox<HeldCall>({
     // The end of a session goes first if it can, because its owner may have told others already.
@@ -135,19 +139,12 @@ export class SessionDesk {
   }
 
   call(session: SessionNumber, call: SessionCall, now: Instant): void {
-    if (!this.#sessions.heard(session, now)) return
+    const isOpen = this.#sessions.heard(session, now)
+    if (!isOpen && call.kind !== 'ping') return
     switch (call.kind) {
-      case 'ping': {
-        const authorityMs = this.#context.authorityMs(now)
-        const { call: number, sent } = call
-        const outliveMs = this.#sessions.outlivesFor(session) || Number.POSITIVE_INFINITY
-        const leaseMs = Math.min(outliveMs, this.#context.limits.sessionLeaseMs)
-        const trustedMs = Math.min(authorityMs, leaseMs)
-        if (trustedMs > 0) this.#promises.make(session, now + trustedMs)
-        const told = lengthForClients(trustedMs, this.#context.rho())
-        this.#context.outbox.tell(session, { kind: 'pong', call: number, sent, authorityMs: told })
+      case 'ping':
+        this.#pong(session, call, now)
         break
-      }
       case 'close':
         this.#close(session, now)
         break
@@ -175,6 +172,17 @@ export class SessionDesk {
     }
   }
 
+  #pong(session: SessionNumber, { call, sent }: Ping, now: Instant): void {
+    const { limits, outbox } = this.#context
+    const outliveMs = this.#sessions.outlivesFor(session) || Number.POSITIVE_INFINITY
+    const trustedMs = Math.min(this.#context.authorityMs(now), outliveMs, limits.sessionLeaseMs)
+    const isOpen = this.#sessions.has(session)
+    if (!isOpen && !this.#endings.prolong(session, trustedMs, now)) return
+    if (isOpen && trustedMs > 0) this.#promises.make(session, now + trustedMs)
+    const authorityMs = lengthForClients(trustedMs, this.#context.rho())
+    outbox.tell(session, { kind: 'pong', call, sent, authorityMs })
+  }
+
   /**
    * Handles the end of a connection. Either its owner has ended, and no program trusts a lock of the session.
    * Or the owner may live on and continue the session. Then the locks are kept for as long as it may trust
@@ -187,11 +195,16 @@ export class SessionDesk {
     this.#endings.gone(session)
   }
 
-  /** Another session continues this one, and takes its locks one by one. */
+  /** Another session continues this one, and takes its locks one by one. Only pings get an answer meanwhile. */
   continued(session: SessionNumber, now: Instant): void {
-    if (!this.#sessions.has(session)) return
-    this.#sessions.outlive(session, Number.POSITIVE_INFINITY)
-    this.#endByNode(session, 'continued', now)
+    if (!this.#sessions.end(session)) return
+    this.#free(session, this.#promises.until(session) ?? now, true)
+    this.#endings.beginMove(session, now)
+  }
+
+  /** True while locks move to sessions that continue those of this node. */
+  get isHandingOver(): boolean {
+    return this.#endings.isAnyMoving
   }
 
   /** The other session has all locks of this one. */
@@ -373,27 +386,4 @@ export class SessionDesk {
       outbox.tell(held.session, refusalOf(held.call, reason))
     }
   }
-}
-
-/** A program may write a value, or unlock a persistent lock, and close its session without waiting for the answer. */
-function countsAfterEnd({ kind }: EngineCall): boolean {
-  return ['unlock', 'convert', 'cancel', 'leave-space', 'purge'].includes(kind)
-}
-
-/** A session may need a lock below one that it has already, to finish its work. */
-function isForThoseWhoStay(call: EngineCall): boolean {
-  return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
-}
-
-/** Filters are only for locks. In a query for the status they would be ignored, so they are refused. */
-function statusFault({ what, scope, filter, after, limit }: SessionQuery): string | undefined {
-  if (what === 'locks') return undefined
-  const isPlain = filter === undefined && limit === undefined
-  if (what === 'sessions') {
-    return isPlain && scope === undefined
-      ? undefined
-      : '`scope`, `filter` and `limit` are for locks'
-  }
-  if (isPlain && after === undefined && scope !== 'cluster') return undefined
-  return 'a status is that of one node: `scope` cluster, `filter`, `after` and `limit` are for locks'
 }

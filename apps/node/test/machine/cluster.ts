@@ -28,6 +28,7 @@ type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 
 export class MachineCluster {
   now = 0
+  latencyMs = 1
   readonly nodes = new Map<string, Running>()
   readonly #names: readonly string[]
   readonly #weights: Readonly<Record<string, number>>
@@ -181,7 +182,9 @@ export class MachineCluster {
       const { packet, to } = output
       if (this.#cut.has(from.name) || this.#cut.has(to.node)) return
       const source = { node: from.name, incarnation: from.incarnation }
-      this.#later(1, () => this.give(to.node, { kind: 'packet', from: source, packet }))
+      this.#later(this.latencyMs, () =>
+        this.give(to.node, { kind: 'packet', from: source, packet }),
+      )
     } else if (output.kind === 'store') {
       const { write } = output
       this.#later(0, () => this.give(from.name, { kind: 'stored', write }))

@@ -84,6 +84,44 @@ test('a node leaves as soon as its sessions are continued, and no lock is lost',
   ])
 })
 
+test('a lock whose backup was still on its way becomes an ordinary lock', () => {
+  const { cluster, holder } = held(2_000)
+  const heir = cluster.session('n2')
+  const claim = { kind: 'continue', session: `n1/${holder}`, ticket } as const
+  cluster.call('n2', heir, { ...claim, locks: [1] })
+  cluster.call('n2', heir, claim)
+  cluster.run(100)
+  expect(cluster.nodes.get('n2')?.machine.engine.held()).toMatchObject([{ granted: 'EX' }])
+})
+
+test('a node stays, and answers pings, for as long as locks move to the next session', () => {
+  const cluster = new MachineCluster(names, { n2: 0 })
+  cluster.run(3_000)
+  const holder = cluster.session('n1')
+  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 0 })
+  cluster.request('n1', holder, 1, 'job')
+  // Each level of the tree takes a round trip of its own.
+  for (let lock = 2; lock <= 15; lock += 1) {
+    cluster.run(10)
+    const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+    const place = { lock, parent: lock - 1, resource: { space: 'test', name: 'below' } }
+    cluster.call('n1', holder, { kind: 'request', ...place, ...terms })
+  }
+  cluster.latencyMs = 200
+  cluster.give('n1', { kind: 'leave' })
+  const heir = continueOn(cluster, 'n2', holder)
+  const movedMs = cluster.runUntil(() => {
+    cluster.call('n2', heir, { kind: 'ping', sent: 0 })
+    const call = cluster.call('n1', holder, { kind: 'ping', sent: 0 })
+    expect(cluster.heard('n1', holder).at(-1)).toMatchObject({ kind: 'pong', call })
+    return kindsHeard(cluster, 'n2', heir).includes('continued')
+  })
+  expect(movedMs).toBeGreaterThan(5_000)
+  expect(kindsHeard(cluster, 'n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(15)
+  expect(cluster.nodes.get('n1')?.facts.map(({ fact }) => fact.kind)).toContain('handing-over')
+  cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 3_000)
+})
+
 test('a node that died hands over nothing, and says so when it is out of the cluster', () => {
   const { cluster, holder } = held(2_000)
   cluster.crash('n1')

@@ -59,3 +59,14 @@ test('a client that holds nothing keeps its session', () => {
   cluster.run(3_000)
   expect(cluster.heard('n1', idle).at(-1)).toMatchObject({ reason: 'session-expired' })
 })
+
+test('a short promise ends in time behind a longer one', () => {
+  const cluster = started()
+  const [other, vanishing] = [cluster.session('n1'), cluster.session('n1')]
+  cluster.call('n1', vanishing, { kind: 'ticket', ticket: 'a-ticket', outliveMs: 500 })
+  cluster.request('n1', vanishing, 1, 'job')
+  const asked = cluster.request('n1', other, 1, 'job')
+  for (const session of [other, vanishing]) ping(cluster, session)
+  const tookMs = cluster.runUntil(() => cluster.completion('n1', other, asked) !== undefined)
+  expect(tookMs).toBeLessThan(520)
+})

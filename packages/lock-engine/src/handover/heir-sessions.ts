@@ -37,6 +37,8 @@ interface Continuation {
   readonly session: number
   /** The former session goes on, and this one gets backups. */
   readonly backups: boolean
+  /** True when the session wants no more backups, because it takes over all locks. */
+  isOvertaken?: boolean
   readonly call: number
   /** The node of the former session; `undefined` when it is lost. */
   node: NodeId | undefined
@@ -45,9 +47,10 @@ interface Continuation {
   readonly adopting: Map<number, HeldLock>
   /**
    * Locks that cannot be adopted yet. A session that breaks while it continues another one has handed on what it
-   * had got already. So a lock may come before the lock above it, or from both at once.
+   * had got already. So a lock may come before the lock above it, or from both at once. The key is the number
+   * of the lock whose adoption they wait for.
    */
-  readonly offered: Set<HandedLock>
+  readonly offered: Map<number, HandedLock[]>
   /** The final answer of the former node; `undefined` until it comes. */
   isKnown: boolean | undefined
 }
@@ -67,7 +70,7 @@ export class HeirSessions {
   }
 
   call(session: number, { call, session: name, ticket, locks }: ContinueCall): void {
-    if (locks === undefined) this.#orders.useBackups(session)
+    if (locks === undefined) this.#useBackups(session)
     const place = this.#find(name)
     if (place === undefined) {
       this.#engine.event(session, { kind: 'continued', call, isKnown: false })
@@ -83,11 +86,17 @@ export class HeirSessions {
       node,
       former,
       adopting: new Map(),
-      offered: new Set(),
+      offered: new Map(),
       isKnown: undefined,
     })
     const named = locks === undefined ? {} : { locks }
     this.#orders.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
+  }
+
+  /** A backup that came after this would stay one for ever. The handover brings those locks instead. */
+  #useBackups(session: number): void {
+    this.#orders.useBackups(session)
+    for (const one of this.#underWay.get(session) ?? []) one.isOvertaken = one.backups
   }
 
   /** Finds a session by the name in its `opened` event, as `n1/3`. */
@@ -108,9 +117,7 @@ export class HeirSessions {
 
   onLock(from: NodeId, handed: HandedLock): void {
     const continuation = this.#of(from, handed)
-    if (continuation === undefined) return
-    continuation.offered.add(handed)
-    this.#goOn(handed.heir)
+    if (continuation !== undefined && !continuation.isOvertaken) this.#offer(continuation, handed)
   }
 
   onTold(from: NodeId, message: Told): void {
@@ -128,16 +135,18 @@ export class HeirSessions {
     if (by === undefined) return
     by.adopting.delete(lock.sessionLock)
     this.#tell(lock)
+    for (const continuation of all) this.#offerAgain(continuation, lock.sessionLock)
     this.#goOn(lock.session)
   }
 
-  /** Adopts what can be adopted now, and ends what is done. */
+  /** Ends the continuations that are done. */
   #goOn(session: number): void {
     const all = [...(this.#underWay.get(session) ?? [])]
-    for (const continuation of all) this.#adoptOffered(continuation, all)
-    const isLast = all.every(
-      ({ isKnown, adopting }) => isKnown !== undefined && adopting.size === 0,
-    )
+    // The session may have got the lock above by a request of its own.
+    for (const one of all.every(isAnswered) ? all : []) {
+      for (const awaited of [...one.offered.keys()]) this.#offerAgain(one, awaited)
+    }
+    const isLast = all.every(isAnswered)
     for (const continuation of all) {
       // The lock above these is lost. The former node frees them.
       if (isLast) continuation.offered.clear()
@@ -145,14 +154,26 @@ export class HeirSessions {
     }
   }
 
-  #adoptOffered({ session, node, adopting, offered }: Continuation, all: Continuation[]): void {
-    for (const handed of offered) {
-      const isUnderWay = all.some((one) => one.adopting.has(handed.sessionLock))
-      if (isUnderWay || !this.#orders.hasParent(session, handed)) continue
-      offered.delete(handed)
-      const lock = node === undefined ? undefined : this.#orders.adopt(session, node, handed)
-      if (lock !== undefined) adopting.set(handed.sessionLock, lock)
+  /** Adopts the lock, or keeps it until that is possible. */
+  #offer({ session, node, adopting, offered }: Continuation, handed: HandedLock): void {
+    const { sessionLock, parent = sessionLock } = handed
+    const all = [...(this.#underWay.get(session) ?? [])]
+    const isUnderWay = all.some((one) => one.adopting.has(sessionLock))
+    if (isUnderWay || !this.#orders.hasParent(session, handed)) {
+      const awaited = isUnderWay ? sessionLock : parent
+      const waiting = offered.get(awaited) ?? []
+      waiting.push(handed)
+      offered.set(awaited, waiting)
+      return
     }
+    const lock = node === undefined ? undefined : this.#orders.adopt(session, node, handed)
+    if (lock !== undefined) adopting.set(sessionLock, lock)
+  }
+
+  #offerAgain(continuation: Continuation, awaited: number): void {
+    const waiting = continuation.offered.get(awaited) ?? []
+    continuation.offered.delete(awaited)
+    for (const handed of waiting) this.#offer(continuation, handed)
   }
 
   #tell({ session, sessionLock, granted: mode, token, range, value, unlock }: HeldLock): void {
@@ -195,4 +216,9 @@ export class HeirSessions {
       this.#goOn(session)
     }
   }
+}
+
+/** True when the former node and all masters have answered. */
+function isAnswered({ isKnown, adopting }: Continuation): boolean {
+  return isKnown !== undefined && adopting.size === 0
 }

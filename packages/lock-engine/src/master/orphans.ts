@@ -1,5 +1,5 @@
+import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
-import { Schedule } from '../schedule.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable {

@@ -8,6 +8,7 @@ import { type LockCall, type PlainCall, refusalOf } from '../messages.ts'
 import type {
   Answer,
   AnswerKinds,
+  Asked,
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
@@ -78,4 +79,31 @@ type MovingCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 /** True when a leaving node has not carried out the call, and will not. */
 export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent): boolean {
   return isForAnyNode(call) && (outcome === 'cancelled' || code === 'leaving')
+}
+
+/**
+ * The locks that their owner has given up, and how requests for them end. Nobody waits for such a request any
+ * more, so the next session must not make it again.
+ */
+export function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked' | 'cancelled'> {
+  const given = new Map<number, 'unlocked' | 'cancelled'>()
+  for (const { call } of pending) {
+    if (call.kind === 'unlock' && call.subtree !== 'below') given.set(call.lock, 'unlocked')
+    else if (call.kind === 'cancel' && !given.has(call.lock)) given.set(call.lock, 'cancelled')
+  }
+  return given
+}
+
+/** How a call ends whose lock did not come; `again`: the next session makes it. `undefined`: with the session. */
+export function endOf(
+  call: LockCall | PlainCall,
+  given: ReturnType<typeof givenUp>,
+): 'again' | 'unlocked' | 'cancelled' | undefined {
+  if (isForAnyNode(call)) return given.get(call.lock) ?? 'again'
+  if (call.kind === 'query') return 'again'
+  return call.kind === 'unlock' ? 'unlocked' : undefined
+}
+
+export function endsTree(call: LockCall): boolean {
+  return call.kind === 'unlock' && call.subtree !== undefined
 }

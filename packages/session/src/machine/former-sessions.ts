@@ -22,10 +22,13 @@ export class FormerSessions {
     this.#waiting.set(call, former)
   }
 
+  get all(): readonly FormerSession[] {
+    return [...this.#waiting.values(), ...this.#answered.map(({ former }) => former)]
+  }
+
   /** Takes a lock from the former session that has it. */
   take(lock: number): MovedLock | undefined {
-    const answered = this.#answered.map(({ former }) => former)
-    for (const former of [...this.#waiting.values(), ...answered]) {
+    for (const former of this.all) {
       const moved = former.take(lock)
       if (moved !== undefined) return moved
     }

@@ -98,7 +98,7 @@ class OwnedSession implements SessionMachine {
       call: (asked, now) => this.#onCall(asked, now),
       settle: (completion) => this.#settle(completion),
       end: (end) => this.#end(end),
-      distrust: (now) => this.#trust.forget(now),
+      trust: this.#trust,
     }
   }
 
@@ -131,7 +131,7 @@ class OwnedSession implements SessionMachine {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
     const { leaseUntil } = this.#trust
-    const next = this.#succession.isAdrift ? leaseUntil : Math.min(this.#pingAt, leaseUntil)
+    const next = this.#succession.pings ? Math.min(this.#pingAt, leaseUntil) : leaseUntil
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
 
@@ -141,7 +141,7 @@ class OwnedSession implements SessionMachine {
   }
 
   get trustedUntil(): Instant {
-    return this.#ended === undefined ? this.#trust.until : Number.NEGATIVE_INFINITY
+    return this.#trust.until
   }
 
   get ended(): SessionEnd | undefined {
@@ -177,7 +177,7 @@ class OwnedSession implements SessionMachine {
     if (isTooLate || now >= this.#trust.leaseUntil) {
       const end = this.#succession.whyLost ?? this.#trust.whyOver(now)
       if (!this.#succession.useBackups(end, now)) this.#stop(end)
-    } else if (now >= this.#pingAt && !this.#succession.isAdrift) {
+    } else if (now >= this.#pingAt && this.#succession.pings) {
       this.#unanswered += 1
       if (this.#isCutOff) this.#succession.onDisconnected('the node answers no more', now)
       else this.#ping(now)
@@ -294,7 +294,7 @@ class OwnedSession implements SessionMachine {
     this.#unanswered = 0
     const wasCrowded = this.#outgoing.isCrowded
     this.#outgoing.read(ping.after)
-    if (wasCrowded) this.#sendWaiting(now)
+    if (wasCrowded && !this.#succession.isAdrift) this.#sendWaiting(now)
     const isTrusted = now < this.#trust.until
     if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true

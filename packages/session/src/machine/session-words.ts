@@ -66,8 +66,8 @@ export interface FormerSession {
   readonly claim: Claim | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */
   readonly freedBy: SessionEnd | undefined
-  /** Stops the session: it sends nothing more, and keeps its calls for the next session. */
-  release(): void
+  /** Stops the session: it sends only pings, and keeps its calls for the next session, which has that trust. */
+  release(heir: Trusted): void
   /** Gives a lock to the next session. `undefined` when this session has no lock of that number. */
   take(lock: number): MovedLock | undefined
   /** Gives the next session the requests that need not wait for an answer of the former node. */
@@ -77,6 +77,12 @@ export interface FormerSession {
    * again. `isKnown`: the node has answered for all locks, so the remaining ones were unlocked.
    */
   leave(isKnown: boolean): readonly Asked[]
+}
+
+/** Until when the locks of a session may be trusted. The instant changes with each pong. */
+export interface Trusted {
+  /** By the clock of the owner. */
+  readonly until: Instant
 }
 
 /** What a stand-in has done and heard for its owner, by the clock of the owner. */
@@ -138,9 +144,9 @@ export type SessionOutput =
   | DropBackups
   /** From the second session, for the first one. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
-  /** This session has all locks and calls of the former one, which has ended. */
+  /** This session takes nothing more from the former one. Give that one a tick, so that its owner hears the rest. */
   | { readonly kind: 'continued'; readonly former: FormerSession }
-  /** The node leaves the cluster. It grants no new locks, and ends the session after `forMs` at most. */
+  /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /** The node has read enough calls, so the program may ask for new locks. */
   | { readonly kind: 'room' }

@@ -3,14 +3,13 @@
  * the restart of a node. Each session has this part for both ends: as the former session, and as the next
  * one.
  *
- *   former session    disconnected, or its node leaves ──► adrift: it sends nothing, and its calls wait
+ *   former session    disconnected, or its node leaves ──► adrift: it only pings, and its calls wait
  *   next session      continue ──► inherited, for each lock ──► continued: the former session has ended
  *
  * Invariants:
  *
- * - S1: Before its `inherited` event a lock is trusted because of the last answer to the former session.
- *   Afterwards the answers to the next session count. When the first trust ends too early, the owner hears
- *   that the lock is lost.
+ * - S1: Between `continue` and its `inherited` event, either node may have a lock. So the lock is trusted only
+ *   while both sessions are. Both nodes answer pings meanwhile, so any number of locks has time to move.
  * - S2: A call is settled once: by the former session, or by the next one that took it over.
  * - S3: Without `outliveMs` the node frees the locks when the connection ends. Then the session ends, too.
  */
@@ -19,7 +18,15 @@ import type { SessionEnd } from '../ends.ts'
 import type { LockCall, LockMode, PlainCall } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
 import { Backups } from './backups.ts'
-import { isForAnyNode, isOfLock, isWithdrawn, toEnd } from './call-ends.ts'
+import {
+  endOf,
+  endsTree,
+  givenUp,
+  isForAnyNode,
+  isOfLock,
+  isWithdrawn,
+  toEnd,
+} from './call-ends.ts'
 import { FormerSessions, outcomeBy } from './former-sessions.ts'
 import type { Survival } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
@@ -34,12 +41,15 @@ import type {
   MovedLock,
   SessionInput,
   SessionOutput,
+  Trusted,
 } from './session-words.ts'
+import type { Trust } from './trust.ts'
 
 /** The parts of the session that the succession uses. */
 export interface SuccessionServices {
   readonly held: NumberMap<LockListener | undefined>
   readonly pending: NumberMap<Asked>
+  readonly trust: Trust
   nextNumber(): number
   put(output: SessionOutput): void
   /** Sends a call, behind those that wait to be sent. */
@@ -48,8 +58,6 @@ export interface SuccessionServices {
   call(asked: Asked, now: Instant): void
   settle(completion: CompletionEvent): void
   end(end: SessionEnd): void
-  /** The program must not trust the locks of this session any more, unless they have a backup. */
-  distrust(now: Instant): void
 }
 
 export interface SuccessionOptions {
@@ -82,6 +90,7 @@ export class Succession implements FormerSession {
   #early: Asked[] = []
   #session: string | undefined
   #isLeaving = false
+  #isConnected = true
 
   constructor(services: SuccessionServices, { survival, backUpAfterMs }: SuccessionOptions) {
     this.#services = services
@@ -115,6 +124,10 @@ export class Succession implements FormerSession {
     return this.#survival !== undefined && this.#survival.outliveMs > 0
   }
 
+  get pings(): boolean {
+    return !this.isAdrift || (this.#isConnected && this.#services.held.size > 0)
+  }
+
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
     this.#backed?.look(now)
@@ -129,6 +142,8 @@ export class Succession implements FormerSession {
   /** The session has ended. */
   end(): void {
     this.#backed?.end()
+    this.#services.trust.forget(Number.POSITIVE_INFINITY)
+    for (const former of this.#formers.all) this.#services.put({ kind: 'continued', former }) // S1
   }
 
   onBlocking(lock: number, mode: LockMode): void {
@@ -210,7 +225,8 @@ export class Succession implements FormerSession {
 
   onDisconnected(reason: string, now: Instant): void {
     const { held, pending } = this.#services
-    if (this.outlives && held.size + pending.size > 0) this.#drift(reason)
+    const mayHaveLocks = held.size + pending.size > 0 || this.#formers.isWaiting
+    if (this.outlives && mayHaveLocks) this.#drift(reason)
     else this.#endOrUseBackups({ reason: 'connection-lost', detail: reason }, now)
   }
 
@@ -225,17 +241,19 @@ export class Succession implements FormerSession {
   useBackups(end: SessionEnd, now: Instant): boolean {
     if (this.isAdrift || this.#backed?.isEmpty !== false) return false
     this.freedBy = end
-    this.#services.distrust(now)
+    this.#services.trust.forget(now)
     this.#drift(end.detail ?? end.reason)
     return true
   }
 
   #drift(reason: string): void {
+    this.#isConnected = false
     this.release()
     this.#services.put({ kind: 'adrift', reason })
   }
 
-  release(): void {
+  release(heir?: Trusted): void {
+    if (heir !== undefined) this.#services.trust.limitBy(heir) // S1
     this.isAdrift = true
     this.#services.put({ kind: 'room' })
   }
@@ -274,7 +292,7 @@ export class Succession implements FormerSession {
   #continue(former: FormerSession, now: Instant): void {
     const { claim } = former
     if (claim === undefined) return
-    former.release()
+    former.release(this.#services.trust)
     for (const { lock, listener, calls, blocked } of this.#backups.use(former)) {
       this.#services.held.set(lock, listener)
       this.#services.put({ kind: 'moved', lock, listener })
@@ -355,31 +373,4 @@ export class Succession implements FormerSession {
 const NOT_CONTINUED: SessionEnd = {
   reason: 'connection-lost',
   detail: 'no other connection took over in time',
-}
-
-/**
- * The locks that their owner has given up, and how requests for them end. Nobody waits for such a request any
- * more, so the next session must not make it again.
- */
-function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked' | 'cancelled'> {
-  const given = new Map<number, 'unlocked' | 'cancelled'>()
-  for (const { call } of pending) {
-    if (call.kind === 'unlock' && call.subtree !== 'below') given.set(call.lock, 'unlocked')
-    else if (call.kind === 'cancel' && !given.has(call.lock)) given.set(call.lock, 'cancelled')
-  }
-  return given
-}
-
-/** How a call ends whose lock did not come; `again`: the next session makes it. `undefined`: with the session. */
-function endOf(
-  call: LockCall | PlainCall,
-  given: ReturnType<typeof givenUp>,
-): 'again' | 'unlocked' | 'cancelled' | undefined {
-  if (isForAnyNode(call)) return given.get(call.lock) ?? 'again'
-  if (call.kind === 'query') return 'again'
-  return call.kind === 'unlock' ? 'unlocked' : undefined
-}
-
-function endsTree(call: LockCall): boolean {
-  return call.kind === 'unlock' && call.subtree !== undefined
 }

@@ -1,6 +1,6 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
-import type { StandInNews } from './session-words.ts'
+import type { StandInNews, Trusted } from './session-words.ts'
 
 /**
  * How much the rates of two clocks may differ: one second in a hundred. Quartz clocks are better by more
@@ -33,7 +33,9 @@ export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis):
 
 /** Until when the owner of a session may trust its locks, by its own clock, and why no longer. */
 export class Trust {
-  until: Instant = Number.NEGATIVE_INFINITY
+  #until: Instant = Number.NEGATIVE_INFINITY
+  /** The trust of each session that continues this one. */
+  readonly #heirs: Trusted[] = []
   readonly #guardMs: Millis
   readonly #pings = new Map<number, Ping>()
   #leaseMs: Millis = 0
@@ -53,6 +55,17 @@ export class Trust {
   /** `guardMs`: as in `ClientLimits`. */
   constructor(guardMs: Millis) {
     this.#guardMs = guardMs
+  }
+
+  get until(): Instant {
+    let until = this.#until
+    for (const heir of this.#heirs) until = Math.min(until, heir.until)
+    return until
+  }
+
+  /** From now on the node of that session may have any of the locks, so its promise is needed, too. */
+  limitBy(heir: Trusted): void {
+    this.#heirs.push(heir)
   }
 
   begin(leaseMs: Millis, now: Instant): void {
@@ -101,15 +114,15 @@ export class Trust {
 
   #confirm(askedAt: Instant, until: Instant): void {
     const trusted = until - this.#guardMs
-    if (trusted <= this.until) return
-    this.until = trusted
+    if (trusted <= this.#until) return
+    this.#until = trusted
     this.#confirmedAt = askedAt
     this.#pauseMs = 0
   }
 
-  /** The clock lost time. A length that spans lost time is wrong, and so is the answer to an earlier ping. */
+  /** Ends the trust, because the clock lost time or the session has ended. No earlier ping counts any more. */
   forget(now: Instant): void {
-    this.until = Number.NEGATIVE_INFINITY
+    this.#until = Number.NEGATIVE_INFINITY
     this.#pings.clear()
     this.#jumpedAt = now
   }

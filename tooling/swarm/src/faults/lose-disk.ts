@@ -17,6 +17,10 @@ interface RecordShape {
 export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   if (world.votersShrinkUntil > world.simulation.now) return false
   const views = [...knownViews(world)]
+  // A tie breaker without a vote may get one at any moment, and each quorum may need it then.
+  const isDue = ({ tieBreaker, voters }: View): boolean =>
+    tieBreaker === victim.name && voters.every(({ node }) => node !== tieBreaker)
+  if (views.some(isDue)) return false
   return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
 }
 

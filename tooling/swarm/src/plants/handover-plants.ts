@@ -33,6 +33,20 @@ export const handoverPlants: readonly Bug[] = [
     note: 'a node frees the locks of a broken connection while their owner trusts them',
   },
   {
+    name: 'moving-locks-not-kept',
+    file: 'apps/node/src/machine/endings.ts',
+    find: '    ending.until = Math.max(ending.until, now + forMs)\n',
+    replace: '',
+    note: 'a node answers the pings of a continued session, and frees its locks all the same',
+  },
+  {
+    name: 'next-promise-ignored',
+    file: 'packages/session/src/machine/trust.ts',
+    find: '    this.#heirs.push(heir)\n',
+    replace: '',
+    note: 'a program trusts its former node for a lock that the next node has already',
+  },
+  {
     name: 'trust-of-the-next-session',
     file: 'packages/session/src/machine/session-machine.ts',
     find: 'const isTooLate = this.#held.size > 0 && now >= this.#trust.until',

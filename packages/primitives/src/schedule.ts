@@ -1,4 +1,4 @@
-import type { Instant } from '@holdfast/primitives'
+import type { Instant } from './instant.ts'
 
 interface Entry<Item> {
   readonly at: Instant
@@ -27,11 +27,13 @@ export class Schedule<Item> {
     return this.#heap.length
   }
 
+  /** Adds an item that is due at that instant. */
   add(item: Item, at: Instant): void {
     if (this.#heap.length >= this.#sweepAt) this.#sweep()
     this.#rise({ at, item })
   }
 
+  /** Forgets all items. */
   clear(): void {
     this.#heap = []
     this.#sweepAt = sweptFrom
@@ -44,14 +46,17 @@ export class Schedule<Item> {
     this.#sweepAt = Math.max(sweptFrom, 2 * current.length)
   }
 
+  /** When the earliest item is due. */
   next(): Instant | undefined {
     return this.#first()?.at
   }
 
+  /** The earliest item. It stays in the schedule. */
   peek(): Item | undefined {
     return this.#first()?.item
   }
 
+  /** Takes the earliest item, if it is due. */
   takeDue(now: Instant): Item | undefined {
     const first = this.#first()
     if (first === undefined || first.at > now) return undefined

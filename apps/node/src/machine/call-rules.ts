@@ -1,0 +1,28 @@
+/** Which calls a node takes from a session, and when. */
+import type { EngineCall } from '@holdfast/lock-engine'
+import type { SessionCall } from '@holdfast/session'
+
+type Query = Extract<SessionCall, { readonly kind: 'query' }>
+
+/** A program may write a value, or unlock a persistent lock, and close its session without waiting for the answer. */
+export function countsAfterEnd({ kind }: EngineCall): boolean {
+  return ['unlock', 'convert', 'cancel', 'leave-space', 'purge'].includes(kind)
+}
+
+/** A session may need a lock below one that it has already, to finish its work. */
+export function isForThoseWhoStay(call: EngineCall): boolean {
+  return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
+}
+
+/** Filters are only for locks. In a query for the status they would be ignored, so they are refused. */
+export function statusFault({ what, scope, filter, after, limit }: Query): string | undefined {
+  if (what === 'locks') return undefined
+  const isPlain = filter === undefined && limit === undefined
+  if (what === 'sessions') {
+    return isPlain && scope === undefined
+      ? undefined
+      : '`scope`, `filter` and `limit` are for locks'
+  }
+  if (isPlain && after === undefined && scope !== 'cluster') return undefined
+  return 'a status is that of one node: `scope` cluster, `filter`, `after` and `limit` are for locks'
+}

@@ -34,6 +34,12 @@ export class Endings {
     this.#moving.set(session, now)
   }
 
+  /** Answers no more pings. The locks stay for as long as was promised. */
+  endMoves(): void {
+    for (const session of this.#moving.keys()) this.#onMoved(session)
+    this.#moving.clear()
+  }
+
   /** Keeps the locks of a moving session for so long. Returns false for any other session. */
   prolong(session: SessionNumber, forMs: Millis, now: Instant): boolean {
     const [ending, since] = [this.#trusted.get(session), this.#moving.get(session)]

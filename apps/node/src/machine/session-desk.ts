@@ -244,6 +244,7 @@ export class SessionDesk {
 
   closeAll(reason: CloseReason, now: Instant): void {
     for (const session of [...this.#sessions.all()]) this.#endByNode(session, reason, now)
+    this.#endings.endMoves()
   }
 
   expire(now: Instant): void {

@@ -5,7 +5,7 @@ export const lockPlants: readonly Bug[] = [
   {
     name: 'tokens-restart-with-the-master',
     file: 'packages/lock-engine/src/fencing-tokens.ts',
-    find: 'return (BigInt(eraOf(view, epoch)) << counterBits) | BigInt(counter)',
+    find: 'return (BigInt(era) << counterBits) | BigInt(counter)',
     replace: 'return (1n << counterBits) | BigInt(counter)',
     note: 'the counter of a new master starts again, and the epoch is not in the token',
   },

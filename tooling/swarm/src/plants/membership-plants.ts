@@ -107,9 +107,9 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'restart-forgets-promise',
     file: 'packages/membership/src/start.ts',
-    find: '    const { storageId, promised, accepted, view } = loaded.record',
+    find: '    const { storageId, promised, accepted, view, formerEra } = loaded.record',
     replace:
-      '    const { storageId, promised, accepted, view } = { ...loaded.record, promised: undefined, accepted: undefined }',
+      '    const { storageId, promised, accepted, view, formerEra } = { ...loaded.record, promised: undefined, accepted: undefined }',
     note: 'a voter contradicts itself after a restart',
     schedule: 'acceptor-restarts',
   },

@@ -13,6 +13,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? EXIT.brokenPipe : EXIT.internal)
 })
 
+// A full disk must not end `holdfast run`, because its lock would be free while the command runs on.
+process.stderr.on('error', () => undefined)
+
 const program = createProgram({
   command: fileURLToPath(import.meta.url),
   onExitCode: (code) => {

@@ -14,9 +14,18 @@ export function openCluster(
   options: Pick<ConnectOptions, 'name' | 'patienceMs' | 'signal'> = LOOK,
 ): Promise<Cluster> {
   return connect(access.addresses, {
-    name: userInfo().username,
+    name: userName(),
     ...options,
     cluster: access.cluster,
     ...(access.token === undefined ? {} : { token: access.token }),
   })
+}
+
+/** In a container a user may have a number and no name. */
+function userName(): string {
+  try {
+    return userInfo().username
+  } catch {
+    return `user ${process.geteuid?.()}`
+  }
 }

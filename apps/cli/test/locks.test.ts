@@ -135,7 +135,7 @@ const wrongCalls: readonly (readonly [readonly string[], string])[] = [
   [['--resource', ''], '--resource "" is no name: a name has 1 to 255 bytes, this one 0'],
   [['--space', 'x'.repeat(256)], 'is no name: a name has 1 to 255 bytes, this one 256'],
   [['--resource', 'hex:0'], '--resource "hex:0" is no name: "0" is not hexadecimal'],
-  [['--address', 'http://n1'], '"http://n1" is no address: it looks like localhost:7400'],
+  [['--address', 'ftp://n1'], '"ftp://n1" is no address: it looks like localhost:7400'],
 ]
 
 test.each(wrongCalls)('locks %j ends with 64 and one sentence', async (args, sentence) => {

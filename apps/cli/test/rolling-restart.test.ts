@@ -88,7 +88,9 @@ test('a rolling restart costs no held lock and fails no call', async () => {
   const clients = await Promise.all([0, 1, 2, 0, 1, 2].map((index) => cluster.connect(index)))
   const { token, cluster: of } = cluster.access
   const options = { cluster: of, ...(token === undefined ? {} : { token }) }
-  const loyal = await connect(cluster.addresses[0] ?? '', { ...options, patienceMs: 60_000 })
+  const loyal = await connect(cluster.addresses[0] ?? '', { ...options, follow: false })
+  const following = await connect(cluster.addresses[0] ?? '', options)
+  clients.push(following)
   const programs = clients.map(
     (client, index) => new Program(client, ['shared', `own-${index}`, 'hot'], holders),
   )

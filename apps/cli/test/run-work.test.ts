@@ -83,8 +83,30 @@ test.runIf(process.platform === 'linux')(
   },
 )
 
+test.runIf(process.platform === 'linux')(
+  'a full disk under the messages frees no lock',
+  async () => {
+    const line = '"$0" --conditions=@holdfast/source "$1" run -v full sh -c "exit 3" 2> /dev/full'
+    expect((await cluster.spawn('sh', ['-c', line, node, command]).ended).code).toBe(3)
+  },
+)
+
+test('the shortest wait takes a free lock, and an empty command cannot be started', async () => {
+  const ends = await Promise.all([run('-w', '0', 'free', 'true').ended, run('empty', '').ended])
+  expect(ends.map(({ code }) => code)).toEqual([0, 126])
+})
+
 test('a lost lock ends all processes, also those that do not listen', async () => {
-  const running = run('--grace', '300ms', 'lost', 'sh', '-c', '"$0" -e "$1" & wait', node, stubborn)
+  const running = run(
+    '--grace',
+    '300ms',
+    'lost',
+    'sh',
+    '-c',
+    'env -i "$0" -e "$1" & wait',
+    node,
+    stubborn,
+  )
   const pid = await pidSaid(running)
   cluster.nodes.get('n1')?.kill('SIGKILL')
   const { code, stdout } = await running.ended

@@ -6,7 +6,7 @@ import { readAccess } from '../src/access.ts'
 import { readTypedAddresses } from '../src/address.ts'
 import { parseDuration } from '../src/duration.ts'
 
-test.each(['', ' , ', 'http://n1:7400', 'n1:99999', 'two words', 'n1:port'])(
+test.each(['', ' , ', 'ftp://n1:7400', 'n1:99999', 'two words', 'n1:port'])(
   '"%s" is no address',
   (typed) => {
     expect(() => readTypedAddresses(typed)).toThrow(/is no address: it looks like localhost:7400/)

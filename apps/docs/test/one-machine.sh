@@ -36,6 +36,9 @@ systemctl() {
     start) start "$name" ;;
     stop) finish TERM "$name" ;;
     restart) finish TERM "$name"; start "$name" ;;
+    reload)
+      kill -s HUP "$(cat "$ROOT/$name.pid")"
+      until grep certificates "$ROOT/$name.log"; do sleep 0.1; done ;;
     kill) finish KILL "$name" ;;
   esac
 }

@@ -56,12 +56,13 @@ test.runIf(process.platform === 'linux')(
     expect(parts).toHaveLength(blocks.length)
     expect(parts[3]).toMatch(/^n3#\d+ .* member/m)
     expect(parts[3]).toContain('the lock is mine')
-    expect(parts[5]).toMatch(/^n4#\d+ .* member/m)
-    expect(parts[7]).not.toMatch(/^n4(#\d+)? .* wss:/m)
-    expect(parts[8]).toMatch(/^n2#\d+ .*127\.0\.0\.12:/m)
-    expect(parts[10]).toMatch(/^n1#\d+ .*\nn3#\d+ /m)
-    expect(parts[12]).toMatch(/at most 3 nodes vote; ties go to n1/)
-    expect(parts[13]).toContain('all nodes use the timing wan')
+    expect(parts[6]).toMatch(/^n4#\d+ .* member/m)
+    expect(parts[8]).not.toMatch(/^n4(#\d+)? .* wss:/m)
+    expect(parts[9]).toMatch(/^n2#\d+ .*127\.0\.0\.12:/m)
+    expect(parts[11]).toMatch(/^n1#\d+ .*\nn3#\d+ /m)
+    expect(parts[13]).toMatch(/at most 3 nodes vote; ties go to n1/)
+    expect(parts[14]).toContain('all nodes use the timing wan')
+    expect(parts[15]).toContain('has read its certificates again')
     rmSync(root, { recursive: true, force: true })
   },
 )
@@ -69,7 +70,7 @@ test.runIf(process.platform === 'linux')(
 test('systemd finds no fault in the unit that it would understand', () => {
   const keys = read('examples/deploy/holdfast@.service').matchAll(/^(\w+)=/gm)
   const known = new Set(
-    'Description After Wants User StateDirectory Environment EnvironmentFile ExecStart Restart RestartSec TimeoutStopSec LimitNOFILE WantedBy'.split(
+    'Description After Wants User StateDirectory Environment EnvironmentFile ExecStart ExecReload Restart RestartSec TimeoutStopSec LimitNOFILE WantedBy'.split(
       ' ',
     ),
   )

@@ -1,6 +1,6 @@
 import { UNNOTICED_MS_MAX } from '@holdfast/driver'
 import { checkTiming, type MembershipTiming, TIMINGS } from '@holdfast/membership'
-import { isNodeName } from '@holdfast/primitives'
+import { isNodeName, nearestName } from '@holdfast/primitives'
 import { isLoopback } from '@holdfast/transport-ws'
 import { NodeError } from './errors.ts'
 import type { NodeOptions } from './options.ts'
@@ -14,12 +14,50 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
 export function checkOptions(options: NodeOptions): void {
   const timing = timingOf(options)
   const faults = [
+    ...unknownOptions(options),
     ...nameFaults(options),
     ...peerFaults(options),
     ...listenFaults(options),
     ...(timing === undefined ? [] : [...checkTiming(timing), ...guardFaults(timing)]),
   ]
   if (faults.length > 0) throw new NodeError(faults.join('; '), { code: 'bad-options' })
+}
+
+const known: Readonly<Record<keyof NodeOptions, true>> = {
+  name: true,
+  cluster: true,
+  listen: true,
+  advertise: true,
+  peers: true,
+  votes: true,
+  weight: true,
+  join: true,
+  witness: true,
+  tieBreaker: true,
+  votersMax: true,
+  dataDir: true,
+  clientToken: true,
+  peerToken: true,
+  tls: true,
+  timing: true,
+  limits: true,
+  clientLimits: true,
+  transport: true,
+  fence: true,
+  http: true,
+  onEvent: true,
+}
+
+/** A mistyped `dataDir` or `peers` would start a node that forgets, or a cluster of its own. */
+function unknownOptions(options: NodeOptions): readonly string[] {
+  return Object.keys(options)
+    .filter((key) => !Object.hasOwn(known, key))
+    .map((key) => {
+      const meant = /^(host|port)$/.test(key)
+        ? `listen.${key}`
+        : nearestName(key, Object.keys(known))
+      return `there is no option ${key}${meant === undefined ? '' : `; did you mean ${meant}?`}`
+    })
 }
 
 function guardFaults({ guardMs }: MembershipTiming): readonly string[] {

@@ -1,10 +1,15 @@
 /** Lets peers and clients reach one start of a node. */
 import { randomBytes } from 'node:crypto'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
-import { loopbackPort, publishLoopbackToken, webSocketTransport } from '@holdfast/transport-ws'
+import {
+  loopbackPort,
+  publishLoopbackToken,
+  type RenewableTransport,
+  webSocketTransport,
+} from '@holdfast/transport-ws'
 import { NodeError } from './errors.ts'
 import type { Tally } from './http/tally.ts'
-import type { NodeOptions } from './options.ts'
+import type { NodeOptions, NodeTls } from './options.ts'
 
 export type StartOptions = NodeOptions & { readonly clientToken: string; readonly tally?: Tally }
 
@@ -31,6 +36,16 @@ export async function listen(transport: Transport): Promise<string> {
   } catch (cause) {
     if (!TransportError.is(cause)) throw cause
     throw new NodeError(cause.message, { code: 'listen-failed', cause })
+  }
+}
+
+/** Throws `NodeError`: `bad-options`. */
+export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls): void {
+  try {
+    if (!('renewTls' in transport)) throw new TypeError('the transport cannot renew certificates')
+    transport.renewTls(tls)
+  } catch (cause) {
+    throw new NodeError(`tls: ${(cause as Error).message}`, { code: 'bad-options', cause })
   }
 }
 

@@ -1,6 +1,5 @@
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
-import { syncBuiltinESMExports } from 'node:module'
-import os, { tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Cluster, ConnectError, connect, LockDeniedError } from '@holdfast/client'
 import { afterEach, describe, expect, test, vi } from 'vitest'
@@ -217,14 +216,27 @@ describe('a node', () => {
 
 test('a node runs even where it cannot leave its token for others to find', async () => {
   // No folder belongs to this user, so none is private to it.
-  const userInfo = vi.spyOn(os, 'userInfo').mockReturnValue({ ...os.userInfo(), uid: 4_000_000 })
-  syncBuiltinESMExports()
+  const user = vi.spyOn(process, 'geteuid').mockReturnValue(4_000_000)
   const kinds: string[] = []
   const node = await startAlone({ onEvent: ({ kind }) => kinds.push(kind) })
   folders.push(join(tmpdir(), 'holdfast-4000000'))
-  userInfo.mockRestore()
-  syncBuiltinESMExports()
+  user.mockRestore()
   expect(kinds).toContain('token-not-published')
   await using cluster = await dial(node)
   expect(cluster.node).toBe('n1')
+})
+
+test('a mistyped option starts no node', async () => {
+  await expect(startAlone({ datadir: 'x' } as never)).rejects.toThrow('did you mean dataDir?')
+})
+
+test('a request waits for a node that is away for longer than `patienceMs`', async () => {
+  const options = { listen: { port: 18_531 } }
+  const node = await startAlone(options)
+  await using cluster = await connect(node.address, { patienceMs: 0 })
+  await node.close()
+  const asked = cluster.lockspace('test').request('later', () => 'granted')
+  await expect(cluster.lockspace('test').tryAcquire('now')).rejects.toThrow(ConnectError)
+  await startAlone(options)
+  expect(await asked).toBe('granted')
 })

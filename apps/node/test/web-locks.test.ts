@@ -46,6 +46,14 @@ describe('web locks of a cluster', () => {
     }
   })
 
+  test('are listed as they are at the moment of the query', async () => {
+    const before = third.query()
+    const [inside] = await third.request('listed', () => [third.query()])
+    const many = await Promise.all(Array.from({ length: 100 }, () => third.query()))
+    const snapshots = [await before, await inside, many.at(-1)]
+    expect(snapshots.map((snapshot) => snapshot?.held.length)).toEqual([0, 1, 0])
+  })
+
   test('are stolen from a holder at another node, who hears of it', async () => {
     const granted = Promise.withResolvers<AbortSignal>()
     const robbed = second.request('jobs', ({ signal }) => {

@@ -12,7 +12,7 @@ import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
 import { assertObject, assertSignal } from './check-options.ts'
-import { LockDeniedError, LockTimeoutError } from './errors.ts'
+import { ConnectError, LockDeniedError, LockTimeoutError } from './errors.ts'
 import { firstCall, newLock, parentOf, type Wish } from './first-call.ts'
 import { EnqueuedLock } from './handle.ts'
 import { checkKeep, KeptLock } from './kept-locks.ts'
@@ -111,11 +111,27 @@ function grant(place: Place, name: Name, options: AcquireOptions): EnqueuedLock 
 
 /** Asks in the session of the parent, or otherwise in the next session. */
 export async function acquireLater(place: Place, wish: AcquireWish): Promise<Lock> {
-  const { parent: above, signal } = wish.options
-  const parent = parentOf(place, above)
+  const parent = parentOf(place, wish.options.parent)
   // A lost parent takes the locks below it with it, so no lock can be granted there.
   parent?.assertHeld()
-  return acquireIn(place, parent?.home ?? (await nextSession(place, signal)), wish)
+  return acquireIn(place, parent?.home ?? (await awaitNode(place, wish.options)), wish)
+}
+
+/** The pause between two searches for a node, in ms. Each search has pauses of its own. */
+const SEARCH_PAUSE_MS = 100
+
+/** Waits for a session until the caller's own limit, also while no node is up. */
+async function awaitNode(place: Place, { signal, noQueue }: AcquireOptions): Promise<Session> {
+  for (;;) {
+    try {
+      return await nextSession(place, signal)
+    } catch (error) {
+      const mayPass = ConnectError.is(error) && error.attempts.some((attempt) => attempt.mayPass)
+      if (!mayPass || (noQueue === true && signal === undefined)) throw error
+    }
+    await delay(SEARCH_PAUSE_MS)
+    signal?.throwIfAborted()
+  }
 }
 
 function acquireIn(place: Place, session: Session, wish: AcquireWish): Promise<Lock> {

@@ -17,7 +17,7 @@ import type { DialOptions } from './dial.ts'
 import type { ClusterOptions } from './session-keeper.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
-export interface ConnectOptions extends Omit<ClusterOptions, 'openPort'>, DialOptions {
+export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'othersIn'>, DialOptions {
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
@@ -32,6 +32,11 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort'>, DialOp
    * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
    */
   readonly mayBlockMs?: Millis
+  /**
+   * For a program with one address. When that node leaves, the program asks it for the other nodes, and moves to one
+   * of them with its locks. Default true.
+   */
+  readonly follow?: boolean
 }
 
 const isMillis = worded(
@@ -60,6 +65,7 @@ const shapes: Shapes<ConnectOptions & { readonly kind: 'connect' }> = {
       outliveMs: isMillis,
       signal: isSignal,
       rehearse: isSwitch,
+      follow: isSwitch,
       mayBlockMs: isMillis,
       name: isString,
       portsMax: isMillis,

@@ -1,5 +1,5 @@
-import { CLIENT_LIMITS } from '@holdfast/session'
-import { readAddresses } from './addresses.ts'
+import { CLIENT_LIMITS, type NodeStatus } from '@holdfast/session'
+import { otherAddresses, readAddresses } from './addresses.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { assertConnectOptions, type ConnectOptions } from './connect-options.ts'
 import { createPortOpener, dialPatiently } from './dial.ts'
@@ -25,6 +25,7 @@ export async function connect(
     outliveMs,
     signal,
     mayBlockMs = 0,
+    follow = true,
     ...clusterOptions
   } = options
   const list = readAddresses(addresses)
@@ -33,6 +34,11 @@ export async function connect(
       ? createThreadDial({ ...CLIENT_LIMITS, ...options.limits, mayBlockMs })
       : dialPatiently
   const openPort = createPortOpener(list, options, dial)
-  const opening = createCluster({ portsMax: list.length, ...clusterOptions, openPort }, signal)
+  const othersIn = (status: NodeStatus): readonly string[] => otherAddresses(list[0] ?? '', status)
+  const following = follow && list.length === 1 ? { othersIn } : {}
+  const opening = createCluster(
+    { portsMax: list.length, ...following, ...clusterOptions, openPort },
+    signal,
+  )
   return options.rehearse === true ? rehearseDuring(opening) : opening
 }

@@ -49,19 +49,21 @@ export const OUTLIVE_MS = 10_000
 /**
  * Returns a function that opens a port on the first node that answers. That function rejects with
  * `ConnectError` or with the signal's reason. Its next call begins with another node, because the last session
- * was lost or refused.
+ * was lost or refused. `others` are further addresses, which a leaving node has named.
  */
 export function createPortOpener(
   addresses: readonly string[],
   options: DialOptions,
   dial: Dial = dialPatiently,
-): (signal: AbortSignal | undefined) => Promise<SessionPort> {
+): (signal: AbortSignal | undefined, others?: readonly string[]) => Promise<SessionPort> {
   const dialing = {
     ...options,
     cluster: options.cluster ?? 'holdfast',
   }
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
-  return async (signal) => {
+  return async (signal, others = []) => {
+    const known = new Set([...addresses, ...others])
+    turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
     const { port, at } = await dial(turn, dialing, signal)
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
@@ -86,14 +88,14 @@ export interface Dialing extends DialOptions {
 }
 
 /** Advice for the caller on errors of the transport. */
-const ADVICE: Readonly<Record<string, (cluster: string) => string>> = {
-  'wrong-cluster': (cluster) => `: the node is of another cluster than "${cluster}"`,
-  refused: () => ': is the token right, and meant for clients?',
-}
-
-/** The reason why an address gave no port. `mayPass` is true when it may give one later. */
-interface Failure extends ConnectAttempt {
-  readonly mayPass: boolean
+function adviceOn({ code, message }: TransportError, address: string, cluster: string): string {
+  if (code === 'wrong-cluster') return `: the node is of another cluster than "${cluster}"`
+  if (code === 'refused') return ': is the token right, and meant for clients?'
+  if (/self.signed|unable to (verify|get)/.test(message)) {
+    return ': name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`'
+  }
+  const mayWantTls = address.startsWith('ws:') && message.includes('socket hang up')
+  return mayWantTls ? ': if the node uses TLS, write wss://' : ''
 }
 
 export interface Dialed {
@@ -117,9 +119,7 @@ export const dialPatiently: Dial = async (addresses, dialing, signal) => {
     if ('port' in outcome) return outcome
     const leftMs = since + patienceMs - performance.now()
     if (leftMs <= 0 || !outcome.some(({ mayPass }) => mayPass)) {
-      throw new ConnectError(
-        outcome.map(({ address, code, detail }) => ({ address, code, detail })),
-      )
+      throw new ConnectError(outcome)
     }
     // Only the signal ends the pause early, and the next line checks it.
     await delay(Math.min(leftMs, pauseMs(round)), undefined, signal && { signal }).catch(
@@ -138,8 +138,8 @@ async function dialFirst(
   addresses: readonly string[],
   dialing: Dialing,
   signal: AbortSignal | undefined,
-): Promise<Dialed | readonly Failure[]> {
-  const failures: Failure[] = []
+): Promise<Dialed | readonly ConnectAttempt[]> {
+  const failures: ConnectAttempt[] = []
   for (const [at, address] of addresses.entries()) {
     const outcome = await dialOne(address, dialing, signal)
     if (!('mayPass' in outcome)) return { port: outcome, at }
@@ -152,7 +152,7 @@ async function dialOne(
   address: string,
   { cluster, token: given, tls, outliveMs }: Dialing,
   signal: AbortSignal | undefined,
-): Promise<SessionPort | Failure> {
+): Promise<SessionPort | ConnectAttempt> {
   const wrong = faultIn(address)
   if (wrong !== undefined) return fault(address, wrong)
   const token = given ?? (await readLoopbackToken(address))
@@ -177,7 +177,7 @@ async function dialOne(
     await transport.close()
     if (signal?.aborted === true) throw signal.reason
     if (!TransportError.is(error)) throw error
-    const detail = error.message + (ADVICE[error.code]?.(cluster) ?? '')
+    const detail = error.message + adviceOn(error, address, cluster)
     // A killed node leaves its old token behind, until the next node writes a new one.
     const isOld = given === undefined && error.code === 'refused'
     return { address, code: error.code, detail, mayPass: isOld || mayPass(error) }
@@ -194,6 +194,7 @@ const PASSING = new Set([
   'EMFILE',
   'ENETUNREACH',
   'ENFILE',
+  'ENOTFOUND',
   'EPIPE',
   'ETIMEDOUT',
 ])
@@ -212,14 +213,14 @@ function faultIn(address: string): string | undefined {
   return undefined
 }
 
-function noToken(address: string): Failure {
+function noToken(address: string): ConnectAttempt {
   const isHere = isLoopback(new URL(address).hostname)
-  const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}`
+  const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give the token in the file client-token of its data folder`
   const detail = `${address}: ${isHere ? here : 'a node on another machine wants a token'}`
   return { address, code: 'failed', detail, mayPass: isHere }
 }
 
-function fault(address: string, detail: string): Failure {
+function fault(address: string, detail: string): ConnectAttempt {
   return { address, code: 'failed', detail, mayPass: false }
 }
 

@@ -279,6 +279,8 @@ export interface ConnectAttempt {
   /** The code of the error, such as `unreachable`. `failed` when the error has none. */
   readonly code: string
   readonly detail: string
+  /** True when a later attempt may succeed, for example because the node is not up yet. */
+  readonly mayPass: boolean
 }
 
 /** No node could be reached. `attempts` has each address with its cause. */

@@ -29,7 +29,8 @@ export interface Lockspace {
    * - `LockDeniedError` (only with `noQueue`), `LockTimeoutError` (only with `timeoutMs`), `LockDeadlockError`;
    * - `LockRefusedError`, `LockQuotaError`;
    * - `TypeError` or `RangeError` for a wrong name or range;
-   * - `SessionClosedError` or `ConnectError` when the node is gone and no other can be reached.
+   * - `SessionClosedError` after `close`, and `ConnectError` when the nodes refuse this program. While no node is
+   *   up, the call waits for one. Only a call with `noQueue` and without a limit gives up after `patienceMs`.
    */
   acquire(name: Name, options?: AcquireOptions): Promise<Lock>
   /**
@@ -39,9 +40,9 @@ export interface Lockspace {
   tryAcquire(name: Name, options?: Omit<AcquireOptions, 'noQueue'>): Promise<Lock | undefined>
   /**
    * Describes the program that has the lock: `PR is held by billing-7 on host-3 (pid 412) for 12 s`.
-   * `undefined` when no program has it.
+   * `undefined` when no program has it. With `wanted`, names a program whose lock conflicts with that.
    */
-  whoHas(name: Name): Promise<string | undefined>
+  whoHas(name: Name, wanted?: Pick<AcquireOptions, 'mode' | 'range'>): Promise<string | undefined>
   /**
    * Runs `body` under the lock, and resolves with its result. The lock is released when `body` has ended.
    * Rejects with the error of `body`, or with `LockLostError` when the lock was lost meanwhile.
@@ -108,9 +109,13 @@ export class NamedLockspace implements Lockspace {
     }
   }
 
-  async whoHas(name: Name): Promise<string | undefined> {
+  async whoHas(
+    name: Name,
+    { mode = 'EX', range }: AcquireOptions = plain,
+  ): Promise<string | undefined> {
     const { keeper, space } = this.#place
-    return whoHas(await keeper.any(undefined), { space, name: nameOf(name) })
+    const resource = { space, name: nameOf(name) }
+    return whoHas(await keeper.any(undefined), resource, { resource, mode, range })
   }
 
   async request<Result>(

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import type { SessionEnd } from '@holdfast/session'
+import type { NodeStatus, SessionEnd } from '@holdfast/session'
 import { CLIENT_LIMITS, type ClientLimits, type SessionMachineOptions } from '@holdfast/session'
 import { delay, queueMicrotask } from '@holdfast/transport/timers'
+import { abortable } from './abortable.ts'
 import { SessionClosedError } from './errors.ts'
 import { KeptLocks } from './kept-locks.ts'
 import { ReopenPace } from './reopen-pace.ts'
@@ -20,7 +21,12 @@ export interface ClusterOptions {
    * Opens a port to a node, for each new session. The signal ends the attempt. It is that of `connect`, or it
    * aborts when the program closes the cluster.
    */
-  readonly openPort: (signal: AbortSignal | undefined) => Promise<SessionPort>
+  readonly openPort: (
+    signal: AbortSignal | undefined,
+    others?: readonly string[],
+  ) => Promise<SessionPort>
+  /** Finds further addresses in the status of a leaving node. `openPort` gets them as `others`. Default: none. */
+  readonly othersIn?: (status: NodeStatus) => readonly string[]
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
   /** How many nodes `openPort` tries, one after the other. Default 1. */
@@ -88,6 +94,7 @@ export class SessionKeeper {
   #newest: Session | undefined
   #opening: Promise<Session> | undefined
   #search: SessionSearch | undefined
+  #others: readonly string[] = []
   #isClosed = false
 
   constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
@@ -233,7 +240,7 @@ export class SessionKeeper {
   }
 
   async #find(): Promise<Session> {
-    const addresses = this.#options.portsMax ?? 1
+    const addresses = (this.#options.portsMax ?? 1) + this.#others.length
     const search = new SessionSearch({
       open: () => this.#openAny(addresses),
       addresses,
@@ -275,6 +282,7 @@ export class SessionKeeper {
     const first = this.#openSignal
     const port = await this.#options.openPort(
       first === undefined ? signal : AbortSignal.any([signal, first]),
+      this.#others,
     )
     const { onCallbackError } = this
     const { name } = this.#options
@@ -318,7 +326,16 @@ export class SessionKeeper {
     for (const callback of this.#leavingCallbacks) {
       tellCallback(() => callback(leaving), this.onCallbackError)
     }
-    if (this.reconnect) this.#replace(session)
+    if (this.reconnect) void this.#moveFrom(session)
+  }
+
+  async #moveFrom(session: Session): Promise<void> {
+    const { othersIn } = this.#options
+    if (othersIn !== undefined) {
+      const report = await session.ask({ kind: 'query', what: 'status' }).catch(() => undefined)
+      if (report?.status !== undefined) this.#others = othersIn(report.status)
+    }
+    if (this.#current === session) this.#replace(session)
   }
 
   /** New calls go to the next session, which then continues this one. */
@@ -361,23 +378,6 @@ const STOPPING_MS = 2_000
 function isStopping(error: unknown): boolean {
   if (!SessionClosedError.is(error)) return false
   return error.reason === 'connection-lost' || error.reason === 'node-stopped'
-}
-
-/** The outcome of the promise, or the signal's reason if that comes first. */
-function abortable<Value>(
-  promise: Promise<Value>,
-  signal: AbortSignal | undefined,
-): Promise<Value> {
-  if (signal === undefined) return promise
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    if (signal.aborted) abort()
-    signal.addEventListener('abort', abort, { once: true })
-    promise
-      .then(resolve, reject)
-      .finally(() => signal.removeEventListener('abort', abort))
-      .catch(() => undefined)
-  })
 }
 
 function warn(error: unknown): void {

@@ -27,7 +27,7 @@ interface LateCall extends LockSubject {
 export async function whoHas(
   session: Session,
   resource: ResourceName,
-  late?: LateCall,
+  late: LateCall,
 ): Promise<string | undefined> {
   const filter = { resource }
   const query = {
@@ -39,7 +39,7 @@ export async function whoHas(
   } as const
   const { locks = [] } = await session.ask(query)
   const all = locks.filter(({ granted = 'NL' }) => granted !== 'NL')
-  const inTheWay = late === undefined ? all : all.filter((lock) => blocks(lock, late, session))
+  const inTheWay = all.filter((lock) => blocks(lock, late, session))
   // A call without any conflict waits behind an earlier one, which waits for these.
   const holders = inTheWay.length === 0 ? all : inTheWay
   const [first] = holders.toSorted((a, b) => b.forMs - a.forMs)

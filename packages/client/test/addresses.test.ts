@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readAddresses } from '../src/addresses.ts'
+import { otherAddresses, readAddresses } from '../src/addresses.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],
@@ -7,6 +7,9 @@ test.each([
   ['127.0.0.1:7401', 'ws://127.0.0.1:7401'],
   ['::1', 'ws://[::1]:7400'],
   ['[::1]:7401', 'ws://[::1]:7401'],
+  ['7401', 'ws://localhost:7401'],
+  [':7401/', 'ws://localhost:7401'],
+  ['https://n1:7400', 'wss://n1:7400'],
   ['n1', 'wss://n1:7400'],
   ['n1.example.org:7401', 'wss://n1.example.org:7401'],
   ['2001:db8::7', 'wss://[2001:db8::7]:7400'],
@@ -24,9 +27,20 @@ test('a list may have spaces, and a comma at its end', () => {
 })
 
 test('what is no address stays, so that whoever dials it can name it', () => {
-  expect(readAddresses(['http://n1:7400', 'n1:99999', 'two words'])).toEqual([
-    'http://n1:7400',
+  expect(readAddresses(['ftp://n1:7400', 'n1:99999', 'two words'])).toEqual([
+    'ftp://n1:7400',
     'n1:99999',
     'two words',
   ])
+})
+
+test.each([
+  ['ws://localhost:1', ['ws://127.0.0.1:2', 'wss://n3:7400']],
+  ['ws://localhost:9', ['wss://n3:7400']],
+  ['wss://n3:7400', []],
+])('a program at %s follows only to addresses that mean the same there', (given, others) => {
+  const members = ['ws://127.0.0.1:1', 'ws://127.0.0.1:2', 'wss://n3:7400'].map((address) => ({
+    address,
+  }))
+  expect(otherAddresses(given, { members } as never)).toEqual(others)
 })

@@ -58,6 +58,14 @@ describe('session machine', () => {
     expect(outputs.at(-1)).toMatchObject({ end: { reason: 'stalled' } })
   })
 
+  test('a program is not blamed for a promise that ends before its next ping is due', () => {
+    const session = readyBench()
+    session.grant(session.request(1), 2)
+    session.tick(900)
+    session.pong(900, 100)
+    expect(session.tick(950).at(-1)).toMatchObject({ end: { reason: 'connection-lost' } })
+  })
+
   test('a process that stood still loses its locks before it reads what waits in its socket', () => {
     const session = readyBench()
     session.grant(session.request(1), 2)

@@ -16,4 +16,4 @@ export type {
   Tokens,
   WebSocketTransportOptions,
 } from './options.ts'
-export { webSocketTransport } from './ws-transport.ts'
+export { type RenewableTransport, webSocketTransport } from './ws-transport.ts'

@@ -8,7 +8,7 @@
  * logout or after some days, so the node writes its files again and again.
  */
 import { chmod, lstat, mkdir, open, readFile, rename, rm } from 'node:fs/promises'
-import { tmpdir, userInfo } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 
@@ -64,7 +64,7 @@ export function loopbackPort(address: string): number | undefined {
 
 /** The folders that may have tokens. */
 export function tokenFolders(): readonly string[] {
-  const { uid } = userInfo()
+  const uid = userId()
   const ofSession = process.env['XDG_RUNTIME_DIR'] || `/run/user/${uid}`
   const folders = [ofSession, `/run/user/${uid}`].map((folder) => join(folder, 'holdfast'))
   const temporary = [tmpdir(), '/tmp'].map((folder) => join(folder, `holdfast-${uid}`))
@@ -116,7 +116,7 @@ async function read(folder: string, port: number): Promise<Found | undefined> {
 
 /** Any user may write to the folder for temporary files, so another user may have created this folder first. */
 async function assertPrivate(path: string): Promise<void> {
-  const { uid } = userInfo()
+  const uid = userId()
   const found = await lstat(path)
   if (found.isSymbolicLink() || (uid >= 0 && found.uid !== uid)) {
     throw new Error(`${path} belongs to another user; remove it`)
@@ -125,4 +125,9 @@ async function assertPrivate(path: string): Promise<void> {
     if (found.isDirectory()) await chmod(path, 0o700)
     else throw new Error(`${path} can be read by others; remove it`)
   }
+}
+
+/** -1 on Windows. `userInfo` would throw for a user without a name, as in many containers. */
+function userId(): number {
+  return process.geteuid?.() ?? -1
 }

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
-import { createServer as createSecureServer } from 'node:https'
+import { createServer as createSecureServer, Server as SecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import {
@@ -13,7 +13,7 @@ import {
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { AdmissionLimits } from './admission.ts'
 import { isLoopback } from './loopback.ts'
-import type { WebSocketTransportOptions } from './options.ts'
+import type { TlsSettings, WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
 import { Challenges, PROOF_HEADER, SCHEME } from './proof.ts'
 import { addressOf, Strangers } from './strangers.ts'
@@ -166,6 +166,11 @@ export class Listener {
 
   #refused(socket: Socket, reason: string): void {
     this.#listening.options.onRefusal?.({ from: addressOf(socket), reason })
+  }
+
+  renewTls(tls: TlsSettings): void {
+    if (!(this.#server instanceof SecureServer)) return
+    this.#server.setSecureContext({ ...pemOf(tls), minVersion: 'TLSv1.3' })
   }
 
   /** The address that others dial. */

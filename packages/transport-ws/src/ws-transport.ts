@@ -1,3 +1,4 @@
+import { createSecureContext } from 'node:tls'
 import {
   type Channel,
   type DialTarget,
@@ -11,23 +12,33 @@ import {
 import type { WebSocket } from 'ws'
 import { admissionLimits } from './admission.ts'
 import { isLoopback } from './loopback.ts'
-import { checkTokens, type WebSocketTransportOptions } from './options.ts'
+import { checkTokens, type TlsSettings, type WebSocketTransportOptions } from './options.ts'
+import { pemOf } from './pem.ts'
 import { openChannel } from './ws-dialer.ts'
 import { Listener } from './ws-listener.ts'
+
+/** A transport whose certificates can be replaced while it runs. */
+export interface RenewableTransport extends Transport {
+  /**
+   * Uses these certificates for new connections. Open ones stay. Throws, and changes nothing, when the key does not
+   * fit, or when other parts are given than at the start.
+   */
+  renewTls(tls: TlsSettings): void
+}
 
 /**
  * A transport over WebSockets. Peers and clients use one port, and the subprotocol and the token tell them
  * apart. The token proves the role in `channel.remote`.
  */
-export function webSocketTransport(options: WebSocketTransportOptions): Transport {
+export function webSocketTransport(options: WebSocketTransportOptions): RenewableTransport {
   checkTokens(options.tokens)
   return new WebSocketTransport(options)
 }
 
-class WebSocketTransport implements Transport {
+class WebSocketTransport implements RenewableTransport {
   readonly local: PeerIdentity
   readonly limits: TransportLimits
-  readonly #options: WebSocketTransportOptions
+  #options: WebSocketTransportOptions
   /** The open WebSockets, each with the function that closes it. */
   readonly #webSockets = new Map<WebSocket, () => void>()
   readonly #openings = new Set<Opening<Channel>>()
@@ -39,6 +50,17 @@ class WebSocketTransport implements Transport {
     this.local = options.identity
     this.limits = transportLimits(options.limits)
     this.#options = options
+  }
+
+  renewTls(tls: TlsSettings): void {
+    const partsOf = ({ cert, key, ca }: TlsSettings = {}): string =>
+      String([cert, key, ca].map((part) => part !== undefined && part.length > 0))
+    if (partsOf(tls) !== partsOf(this.#options.tls)) {
+      throw new TypeError('a certificate, key or authority is empty, missing or new')
+    }
+    createSecureContext(pemOf(tls))
+    this.#listener?.renewTls(tls)
+    this.#options = { ...this.#options, tls }
   }
 
   onChannel(accept: (channel: Channel) => void): void {

@@ -49,6 +49,16 @@ describe('over TLS', () => {
     expect(address).toMatch(/^wss:\/\/127\.0\.0\.1:\d+$/)
   })
 
+  it('new connections get a renewed certificate, and never a broken one', async () => {
+    const peer = webSocketTransport({ identity: identity('n2'), tokens, tls })
+    expect(() => server.renewTls({ ...tls, key: strange.key })).toThrow()
+    expect(() => server.renewTls({ ...tls, ca: '' })).toThrow('empty')
+    await peer.dial({ address })
+    server.renewTls(strange)
+    await expect(peer.dial({ address })).rejects.toThrow('certificate')
+    await peer.close()
+  })
+
   it('who has shaken hands is no stranger any more, and stays when the patience with strangers is over', async () => {
     const refused: string[] = []
     const handshakeMs = 250

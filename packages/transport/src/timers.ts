@@ -2,7 +2,7 @@
  * The clocks and timers of this process, for all code that keeps locks. A test that fakes the time of its
  * program does not change them. The cluster lives by real time, and takes a client that stands still for dead.
  *
- * This module takes each function once, so later fakes have no effect. `genuine` and the first two constants
+ * This module takes each function once, so later fakes have no effect. `genuine` and the first three constants
  * undo fakes that were set before this module was loaded.
  */
 import { performance as hostPerformance } from 'node:perf_hooks'
@@ -12,6 +12,8 @@ import type { Instant, Millis } from '@holdfast/primitives'
 
 /** Node.js makes this date itself, so its class is never a mocked one. */
 const HostDate = structuredClone(new Date(0)).constructor as DateConstructor
+/** A spy of Vitest or Jest may have taken the place of `Date.now` already. */
+const readTimeOfDay = 'mock' in HostDate.now ? () => new HostDate().getTime() : HostDate.now
 /** Fakes cover this method, but do not replace it. */
 const readMonotonic: () => Instant = Object.getPrototypeOf(hostPerformance).now
 
@@ -54,5 +56,5 @@ export function sharedNow(): Instant {
 
 /** The time of day, in milliseconds since 1970. An operator or a time daemon may set it. */
 export function timeOfDay(): Millis {
-  return HostDate.now()
+  return readTimeOfDay()
 }

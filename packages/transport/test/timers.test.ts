@@ -28,3 +28,12 @@ test.each(['before', 'after'])('time that is faked %s the module is loaded', asy
   expect(timers.performance.now() - begunAt).toBeGreaterThan(35)
   expect(timers.timeOfDay()).toBeLessThan(Date.now())
 })
+
+test('a spy on `Date.now` changes nothing, before or after the module is loaded', async () => {
+  vi.resetModules()
+  const early = await import('../src/timers.ts')
+  using _spy = vi.spyOn(Date, 'now').mockReturnValue(0)
+  vi.resetModules()
+  const late = await import('../src/timers.ts')
+  expect(Math.min(early.timeOfDay(), late.timeOfDay())).toBeGreaterThan(0)
+})

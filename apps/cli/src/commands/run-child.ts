@@ -48,7 +48,8 @@ export interface ChildOptions {
  */
 export async function runChild(options: ChildOptions): Promise<number> {
   const { lost, leavesRunning } = options
-  const work = startWork(options.command, options.environment)
+  const work = tryToStart(options)
+  if (work === undefined) return EXIT.notExecutable
   const stopPassingOn = passSignalsOn(work)
   const ending = endWhenLost(work, options)
   try {
@@ -58,6 +59,16 @@ export async function runChild(options: ChildOptions): Promise<number> {
   } finally {
     stopPassingOn()
     ending.stop()
+  }
+}
+
+/** Node.js throws for some commands that cannot be started, and reports others later. */
+function tryToStart({ command, environment, onNotStarted }: ChildOptions): Work | undefined {
+  try {
+    return startWork(command, environment)
+  } catch (error) {
+    onNotStarted(error as NodeJS.ErrnoException)
+    return undefined
   }
 }
 

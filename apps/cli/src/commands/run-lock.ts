@@ -73,20 +73,48 @@ async function openPatiently(
 
 async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): Promise<Lock> {
   const waiting = new AbortController()
-  const stopWaiting = after(endsAt - performance.now(), () => waiting.abort(new TimeOver()))
+  // A free lock is taken, however little time is left.
+  const leftMs = endsAt - performance.now()
+  const stopWaiting = after(Math.max(leftMs, ANSWER_MS), () => waiting.abort(new TimeOver()))
   void tellTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
     const signal = AbortSignal.any([request.signal, waiting.signal])
-    return await askFor(cluster, request, signal)
+    if (leftMs >= ANSWER_MS) return await askFor(cluster, request, signal)
+    return await askBriefly(cluster, request, signal, endsAt)
   } catch (error) {
     const isOver = error instanceof TimeOver
-    if (!isOver && !LockDeniedError.is(error) && !(error instanceof Busy)) throw error
+    if (!isOver && !isBusy(error)) throw error
     const trouble = isOver ? await troubleError(cluster, request.name) : undefined
     throw trouble ?? new NotHad(isOver, await whoHasIt(cluster, request), { cause: error })
   } finally {
     stopWaiting()
     waiting.abort()
   }
+}
+
+/** Asks without waiting first, so that the end of the time cannot overtake the grant of a free lock. */
+async function askBriefly(
+  cluster: Cluster,
+  request: LockRequest,
+  signal: AbortSignal,
+  endsAt: number,
+): Promise<Lock> {
+  try {
+    return await askFor(
+      cluster,
+      { ...request, options: { ...request.options, noWait: true } },
+      signal,
+    )
+  } catch (error) {
+    if (!isBusy(error) || request.options.noWait) throw error
+  }
+  const over = new AbortController()
+  const stop = after(endsAt - performance.now(), () => over.abort(new TimeOver()))
+  return await askFor(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
+}
+
+function isBusy(error: unknown): boolean {
+  return LockDeniedError.is(error) || error instanceof Busy
 }
 
 async function askFor(
@@ -127,9 +155,10 @@ async function whoHasIt(
   cluster: Cluster,
   { name, options }: LockRequest,
 ): Promise<string | undefined> {
-  const { space, slots } = options
+  const { space, slots, mode, range } = options
+  const wanted = range === undefined ? { mode } : { mode, range }
   // The holder of the first slot stands for all of them.
-  const answer = cluster.lockspace(space).whoHas(slots === undefined ? name : `${name}/1`)
+  const answer = cluster.lockspace(space).whoHas(slots === undefined ? name : `${name}/1`, wanted)
   return await Promise.race([answer, noAnswer()]).catch(() => undefined)
 }
 
@@ -165,7 +194,8 @@ async function tellTrouble(
 /** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
 async function troubleError(cluster: Cluster, name: string): Promise<ExitError | undefined> {
   const status = await Promise.race([cluster.status(), noAnswer()]).catch(() => undefined)
-  const trouble = status && troubleIn(status)
+  const gone = { why: 'no node answers', help: 'start a node, or check its address' }
+  const trouble = cluster.node === undefined ? gone : status && troubleIn(status)
   if (trouble === undefined) return undefined
   const sentence = `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
   return new ExitError(sentence, { exitCode: EXIT.unavailable })

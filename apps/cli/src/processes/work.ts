@@ -12,7 +12,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { listProcesses } from './process-list.ts'
+import { listProcesses, openFileOf } from './process-list.ts'
 
 /** The variable with the marks of all commands around a process, since one `holdfast run` may run another. */
 const VARIABLE = 'HOLDFAST_RUN'
@@ -44,12 +44,13 @@ export function startWork(command: readonly string[], environment: NodeJS.Proces
     env: { ...environment, [VARIABLE]: marks },
     shell: false,
   })
+  const signs = { mark, pipe: openFileOf(root.pid, PIPE), seen: new Map<number, string>() }
   const pipeEnd = endOfPipe(root)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findWork(mark)
+  const running = (): readonly number[] => findWork(signs)
   return {
     root,
     running,
@@ -65,7 +66,7 @@ export function startWork(command: readonly string[], environment: NodeJS.Proces
 }
 
 function endOfPipe({ stdio }: ChildProcess): Promise<void> {
-  const pipe = stdio.at(PIPE)
+  const pipe = stdio?.at(PIPE)
   return new Promise((resolve) => {
     if (pipe === null || pipe === undefined) return resolve()
     // A broken pipe also means the end, and `close` reports it.
@@ -76,10 +77,20 @@ function endOfPipe({ stdio }: ChildProcess): Promise<void> {
   })
 }
 
-function findWork(mark: string): readonly number[] {
+interface Signs {
+  readonly mark: string
+  readonly pipe: string | undefined
+  /** The start of each process that was found before. Its parent may have ended since. */
+  readonly seen: Map<number, string>
+}
+
+function findWork({ mark, pipe, seen }: Signs): readonly number[] {
   const all = listProcesses()
   const found = new Set([process.pid])
-  for (const { pid, isMarked } of all) if (isMarked(mark)) found.add(pid)
+  for (const { pid, start, isMarked } of all) {
+    const hasPipe = pipe?.startsWith('socket:') === true && openFileOf(pid, PIPE) === pipe
+    if (hasPipe || seen.get(pid) === start || isMarked(mark)) found.add(pid)
+  }
   let count = 0
   // A child may come before its parent in the list, so one pass is not always enough.
   while (count < found.size) {
@@ -87,5 +98,7 @@ function findWork(mark: string): readonly number[] {
     for (const { pid, parent } of all) if (found.has(parent)) found.add(pid)
   }
   found.delete(process.pid)
+  seen.clear()
+  for (const { pid, start } of all) if (found.has(pid)) seen.set(pid, start)
   return [...found]
 }

@@ -26,13 +26,16 @@ const otherVariables = [
   'HOLDFAST_TOKEN',
 ]
 
+type Environment = ConfigurationSources['environment']
+
 interface Given {
   readonly value: unknown
   readonly origin: string
 }
 
 /** Reads and checks the settings of a node. A setting of a stronger source replaces that of a weaker one. */
-export function readConfiguration(sources: ConfigurationSources): Configuration {
+export function readConfiguration(all: ConfigurationSources): Configuration {
+  const sources = { ...all, environment: withoutServiceLinks(all.environment) }
   const faults: string[] = []
   const file = readFile(sources.file, faults)
   faults.push(...unknownVariables(sources.environment))
@@ -58,6 +61,14 @@ export function readConfiguration(sources: ConfigurationSources): Configuration 
     : { ok: true, settings: complete }
 }
 
+/** Kubernetes gives each pod such variables for a service called `holdfast` or `holdfast-…`. */
+function withoutServiceLinks(environment: Environment): Environment {
+  const isLink = (name: string, value = ''): boolean =>
+    /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP)/.test(name) ||
+    (name.endsWith('_PORT') && /^(tcp|udp):/.test(value))
+  return Object.fromEntries(Object.entries(environment).filter((entry) => !isLink(...entry)))
+}
+
 function find(
   { key, read }: Setting,
   { flags, environment, file }: ConfigurationSources,
@@ -71,7 +82,9 @@ function find(
     return { value: read(variable), origin: `the variable ${variableOf(key)}` }
   }
   if (!Object.hasOwn(content, key)) return undefined
-  return { value: content[key], origin: `the file ${file?.name}` }
+  const value = content[key]
+  const isListInWords = key === 'peers' && typeof value === 'string'
+  return { value: isListInWords ? read(value) : value, origin: `the file ${file?.name}` }
 }
 
 function faultOf({ key, expects }: Setting, { value, origin }: Given): string {
@@ -107,7 +120,7 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
   }
 }
 
-function unknownVariables(environment: ConfigurationSources['environment']): readonly string[] {
+function unknownVariables(environment: Environment): readonly string[] {
   const known = [...settings.map(({ key }) => variableOf(key)), ...otherVariables]
   return Object.keys(environment)
     .filter((name) => name.startsWith('HOLDFAST_') && !known.includes(name))

@@ -1,9 +1,9 @@
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { defined } from '@holdfast/primitives'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
-import type { NodeOptions, NodeTls } from '../options.ts'
+import type { NodeOptions } from '../options.ts'
+import { renewOnSignal, tlsOf } from './certificates.ts'
 import { createLog, type Log } from './log.ts'
 import { rehearse } from './rehearsal.ts'
 import type { NodeSettings } from './setting.ts'
@@ -37,6 +37,7 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
   }
   // A rehearsal that fails only leaves the first locks slower.
   rehearse().catch(() => undefined)
+  renewOnSignal(node, settings, log)
   const endWatch = watchTrouble(node, log)
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])
   endWatch()
@@ -155,23 +156,4 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     peerToken: settings.peerToken,
     tls: await tlsOf(settings),
   })
-}
-
-async function tlsOf({ tlsCert, tlsKey, tlsCa }: NodeSettings): Promise<NodeTls | undefined> {
-  if (tlsCert === undefined || tlsKey === undefined) return undefined
-  const cert = await readPem('tlsCert', tlsCert)
-  const key = await readPem('tlsKey', tlsKey)
-  return tlsCa === undefined ? { cert, key } : { cert, key, ca: await readPem('tlsCa', tlsCa) }
-}
-
-async function readPem(key: string, path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
-    throw new NodeError(`${key}: the file cannot be read: ${detail}`, {
-      code: 'bad-options',
-      cause,
-    })
-  }
 }

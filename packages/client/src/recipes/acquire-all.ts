@@ -44,7 +44,7 @@ export async function acquireAll(
     for (const [place, name] of [...places].sort(([a], [b]) => (a < b ? -1 : 1))) {
       const signals = [...held.values()].map((lock) => lock.signal)
       const end = AbortSignal.any(signal === undefined ? signals : [signal, ...signals])
-      held.set(place, await lockspace.acquire(name, { mode, ...timeLeft(), signal: end }))
+      held.set(place, await lockspace.acquire(name, { ...timeLeft(), mode, signal: end }))
     }
   } catch (error) {
     await unlockAll(held)

@@ -5,9 +5,10 @@ import type { AcquireOptions } from '../request-options.ts'
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
-export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
+export function deadline({ signal, timeoutMs, ...others }: WaitOptions): () => WaitOptions {
   const start = performance.now()
-  const signals = signal === undefined ? {} : { signal }
+  // Unknown options are passed on, so that `acquire` refuses them by their names.
+  const signals = signal === undefined ? others : { ...others, signal }
   return () => {
     if (timeoutMs === undefined) return signals
     // When the time is up, a free lock is still granted.

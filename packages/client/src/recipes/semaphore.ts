@@ -22,20 +22,20 @@ export interface SemaphoreOptions {
   readonly slots: number
 }
 
-type TryOptions = Pick<WaitOptions, 'signal'>
-
 /** A limited number of slots. Whoever has a slot has a lock. */
 export interface Semaphore {
   /** Waits for a slot. Rejects like `acquire` of a lockspace. */
   acquire(options?: WaitOptions): Promise<Lock>
   /** Takes a slot without waiting. `undefined` when all are taken. */
-  tryAcquire(options?: TryOptions): Promise<Lock | undefined>
+  tryAcquire(options?: WaitOptions): Promise<Lock | undefined>
   /** Runs `body` in a slot, and resolves with its result, like `request` of a lockspace. */
   request<Result>(body: LockBody<Result>, options?: WaitOptions): Promise<Result>
 }
 
 /** A call that finds all slots busy asks for each of them, so their number is limited. */
 const SLOTS_MAX = 1_000
+/** A call that may wait tries so many slots one after the other. Then it asks for all of them at once. */
+const TRIES_MAX = 16
 
 /** Throws `RangeError` for a wrong number of slots. */
 export function semaphore(
@@ -51,11 +51,14 @@ export function semaphore(
   /** The last slot of this program. The next attempt begins there, because its node knows that slot. */
   let last = 0
 
-  const tryAcquire = async ({ signal }: TryOptions = {}): Promise<Lock | undefined> => {
+  const findFree = async (
+    timeLeft: () => WaitOptions,
+    triesMax: number,
+  ): Promise<Lock | undefined> => {
     const first = last
-    for (let tries = 0; tries < slots; tries += 1) {
+    for (let tries = 0; tries < Math.min(slots, triesMax); tries += 1) {
       const slot = (first + tries) % slots
-      const lock = await lockspace.tryAcquire(`${name}/${slot + 1}`, signal && { signal })
+      const lock = await lockspace.tryAcquire(`${name}/${slot + 1}`, timeLeft())
       if (lock === undefined) continue
       last = slot
       return lock
@@ -64,12 +67,19 @@ export function semaphore(
   }
   const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
     const timeLeft = deadline(options)
-    await using _turn = await lockspace.acquire(`${name}/turn`, timeLeft())
-    return (await tryAcquire(options)) ?? (await acquireAny(lockspace, names, timeLeft()))
+    const turn = await lockspace.acquire(`${name}/turn`, timeLeft())
+    try {
+      return (
+        (await findFree(timeLeft, TRIES_MAX)) ?? (await acquireAny(lockspace, names, timeLeft()))
+      )
+    } finally {
+      // An unlock could wait beyond the time limit.
+      turn.release()
+    }
   }
   return {
     acquire,
-    tryAcquire,
+    tryAcquire: async (options = {}) => findFree(deadline(options), slots),
     async request(body, options) {
       assertWork(body, 'the first argument of `request`')
       await using slot = await acquire(options)

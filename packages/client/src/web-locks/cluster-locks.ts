@@ -29,9 +29,10 @@ export class ClusterLocks {
     try {
       const lock = await this.#take(request)
       if (lock === undefined) return await runCallback(request, null)
-      return await runUnder(lock, request, () =>
-        this.#coveted.includes(request.name) ? this.#tree.turn : undefined,
-      )
+      return await runUnder(lock, request, {
+        thief: () => (this.#coveted.includes(request.name) ? this.#tree.turn : undefined),
+        query: () => this.#tree.lastQuery,
+      })
     } finally {
       this.#open.delete(request)
     }

@@ -9,11 +9,12 @@
  *
  * Only a thief asks for EX. So a holder that blocks a request for EX knows that its lock is being stolen.
  *
- * Requests are sent in the order of the calls. Each waits for its turn, and for nothing else.
+ * Requests and queries are sent in the order of the calls. Each waits for its turn, and for nothing else.
  */
 import type { LockReport } from '@holdfast/session'
+import { delay } from '@holdfast/transport/timers'
 import type { Cluster } from '../cluster.ts'
-import { LockDeniedError } from '../errors.ts'
+import { CallRefusedError, LockDeniedError, SessionClosedError } from '../errors.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
@@ -21,6 +22,17 @@ import type { LockRequest } from './arguments.ts'
 import { resourceOf } from './resource-name.ts'
 
 const rootName = 'all'
+/** How long later calls wait for a theft, in ms. The program that has the lock may hang. */
+const THEFT_MS = 250
+/** A query fails when the cluster changes meanwhile. It is repeated so often, after such a pause in ms. */
+const QUERY_TRIES_MAX = 100
+const QUERY_PAUSE_MS = 100
+
+interface TreeReport {
+  readonly reports: readonly LockReport[]
+  /** The session of this program. */
+  readonly session: string
+}
 
 export class LockTree {
   readonly #cluster: Cluster
@@ -29,6 +41,8 @@ export class LockTree {
   /** The lock on the root, in the present session. */
   #root: Promise<Lock> | undefined
   #turn: Promise<unknown> = Promise.resolve()
+  /** The end of the last query, while one runs. A lock is given back after that, so that the query shows it. */
+  lastQuery: Promise<unknown> | undefined
   /** How many roots were lost with their session, or are on a node that leaves. */
   #rootsLeft = 0
 
@@ -82,8 +96,9 @@ export class LockTree {
       const lock = await this.#lockspace.acquire(resourceOf(name), options)
       return { lock, converted: lock.convert('EX', { noDeadlockWait: true }) }
     })
-    // Later requests are sent after the conversion.
-    this.#turn = stealing.catch(() => undefined)
+    this.#turn = stealing
+      .then(({ converted }) => Promise.race([converted, delay(THEFT_MS, 0, { ref: false })]))
+      .catch(() => undefined)
     const { lock, converted } = await stealing
     await converted
     return lock
@@ -115,12 +130,31 @@ export class LockTree {
     }
   }
 
-  /**
-   * The locks and requests of all programs, earlier requests of this program included, and the session of this
-   * program.
-   */
-  async report(): Promise<{ readonly reports: readonly LockReport[]; readonly session: string }> {
-    const { handle } = await this.#rootInTurn()
+  /** The locks and requests of all programs. Earlier requests of this program are included, and later ones are not. */
+  report(): Promise<TreeReport> {
+    const report = this.#rootInTurn().then((root) => this.#readPatiently(root))
+    const end = (): void => {
+      if (this.lastQuery === over) this.lastQuery = undefined
+    }
+    const over = report.then(end, end)
+    this.lastQuery = over
+    this.#turn = over
+    return report
+  }
+
+  async #readPatiently(root: Lock): Promise<TreeReport> {
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.#read(root)
+      } catch (error) {
+        const isMoved = SessionClosedError.is(error) && error.reason !== 'asked'
+        if (!(isMoved || CallRefusedError.is(error)) || tries === QUERY_TRIES_MAX) throw error
+      }
+      await delay(QUERY_PAUSE_MS)
+    }
+  }
+
+  async #read({ handle }: Lock): Promise<TreeReport> {
     const resource = { space: this.#space, name: rootName }
     const reports: LockReport[] = []
     for await (const report of this.#cluster.locks({ filter: { resource, below: true } })) {

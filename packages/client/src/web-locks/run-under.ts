@@ -32,19 +32,26 @@ class WebLock {
 }
 asInterface(WebLock, 'Lock')
 
+/** Calls of this program that come before the unlock. Each is `undefined` when there is none. */
+interface Earlier {
+  /** Resolves when a thief of this lock is in the queue. */
+  thief(): Promise<unknown> | undefined
+  query(): Promise<unknown> | undefined
+}
+
 /**
  * Runs the callback, and gives the lock back when it has ended. Rejects at once when the lock is lost or
- * stolen; `lock.signal` tells the callback. While this program itself is stealing the lock, `thiefQueued` returns a
- * promise that resolves when the thief is in the queue.
+ * stolen; `lock.signal` tells the callback.
  */
 export async function runUnder(
   held: Lock,
   request: LockRequest,
-  thiefQueued: () => Promise<unknown> | undefined,
+  earlier: Earlier,
 ): Promise<unknown> {
   await using lock = held
   // The lock may have been lost since its grant. In that case the callback does not run.
   lock.assertHeld()
+  request.signal?.throwIfAborted()
   const theft = new AbortController()
   lock.onBlocking((wanted) => {
     if (wanted === 'EX') theft.abort(stolen(request.name))
@@ -54,7 +61,7 @@ export async function runUnder(
     try {
       return await runCallback(request, new WebLock(request, signal, lock.token))
     } finally {
-      const queued = thiefQueued()
+      const queued = earlier.thief()
       if (queued !== undefined) {
         // The thief gets the lock before those who wait.
         await queued
@@ -65,9 +72,13 @@ export async function runUnder(
   const breaking = new Promise((_, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason))
   })
-  const result = await Promise.race([breaking, run()])
-  lock.assertHeld()
-  return result
+  try {
+    const result = await Promise.race([breaking, run()])
+    lock.assertHeld()
+    return result
+  } finally {
+    await Promise.race([breaking, earlier.query()]).catch(() => undefined)
+  }
 }
 
 /** Web IDL calls the callback without `this`. Whatever it throws rejects the promise. */

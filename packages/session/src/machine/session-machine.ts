@@ -175,7 +175,8 @@ class OwnedSession implements SessionMachine {
     if (this.#ended !== undefined || this.#opened === undefined) return
     const isTooLate = this.#held.size > 0 && now >= this.#trust.until
     if (isTooLate || now >= this.#trust.leaseUntil) {
-      const end = this.#succession.whyLost ?? this.#trust.whyOver(now)
+      const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)
+      const end = this.#succession.whyLost ?? this.#trust.whyOver(now, pauseMs)
       if (!this.#succession.useBackups(end, now)) this.#stop(end)
     } else if (now >= this.#pingAt && this.#succession.pings) {
       this.#unanswered += 1

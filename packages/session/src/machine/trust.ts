@@ -128,11 +128,11 @@ export class Trust {
   }
 
   /** Why the trust is over. The program is to blame if it sent no ping for most of the time since the last good one. */
-  whyOver(now: Instant): SessionEnd {
+  whyOver(now: Instant, usualPauseMs: Millis): SessionEnd {
     // A session expires because its owner sends nothing, so the owner is to blame.
     if (this.#end !== undefined && this.#end.reason !== 'session-expired') return this.#end
     const silentMs = Math.max(this.#pauseMs, now - this.#askedAt)
-    if (silentMs <= (now - this.#confirmedAt) / 2) {
+    if (silentMs <= Math.max((now - this.#confirmedAt) / 2, 1.25 * usualPauseMs)) {
       return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
     }
     const seconds = (silentMs / 1_000).toFixed(1)

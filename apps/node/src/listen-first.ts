@@ -8,10 +8,14 @@ import type { NodeOptions } from './options.ts'
  * How long a node without a record listens before it may found a cluster. If a cluster counts this node in, its
  * members dial the node again and again, and one of them does so in this time. A node without peers and without
  * a token for them cannot be dialed, so it need not wait.
+ *
+ * A node with TLS has clients on other machines. They may not have heard of the end of an earlier start that left no
+ * record, and may still trust their locks. So such a node waits until each promise of that start is over.
  */
 export function listenMsOf(options: NodeOptions): Millis {
   const { peers = [], peerToken, transport } = options
-  const { heartbeatMs } = timingOf(options) ?? TIMING_DEFAULT
+  const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
+  if (options.tls !== undefined) return (promiseMs * (1 + rho)) / (1 - rho)
   const canBeCalled = peers.length > 0 || peerToken !== undefined || transport !== undefined
   return canBeCalled ? Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs) : 0
 }

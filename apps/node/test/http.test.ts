@@ -21,7 +21,10 @@ test('a node that serves is alive and ready, and tells its metrics', async () =>
   await using cluster = await node.connect()
   await expect.poll(async () => (await ask(node, '/readyz')).status).toBe(200)
   expect(await ask(node, '/livez')).toEqual({ status: 200, text: 'alive\n' })
-  await using _lock = await cluster.lockspace('s').acquire('payroll', { mode: 'PR' })
+  // With a value block the lock is never granted within the call, which would not count as a request.
+  await using _lock = await cluster
+    .lockspace('s')
+    .acquire('payroll', { mode: 'PR', useValue: true })
   await (await cluster.lockspace('s').acquire('short')).unlock()
   const { status, text } = await ask(node, '/metrics')
   expect(status).toBe(200)
@@ -36,6 +39,48 @@ test('a node that serves is alive and ready, and tells its metrics', async () =>
   expect(text).toMatch(/^holdfast_votes\{which="needed"\} 1$/m)
   expect(text).toMatch(/^nodejs_eventloop_lag_seconds /m)
   expect(text).not.toContain('payroll')
+})
+
+test('the metrics show waiters, conversions, losses and the traffic with a witness, which is ready', async () => {
+  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_540 + at}` }))
+  const common = { peerToken: 'a-token-for-the-nodes', tieBreaker: 'n1' }
+  await using node = await start({ ...common, listen: { port: 18_541 }, peers: peers.slice(1) })
+  await using witness = await start({
+    ...common,
+    name: 'n2',
+    witness: true,
+    listen: { port: 18_542 },
+    peers: peers.slice(0, 1),
+  })
+  await using cluster = await node.connect()
+  const space = cluster.lockspace('s')
+  const lock = await space.acquire('a')
+  await lock.convert('PR')
+  space.enqueue({ name: 'a', mode: 'EX', alone: true })
+  await space.acquire('lone')
+  const above0 = '[0.]*[1-9]'
+  const expectLine = (line: string): Promise<void> =>
+    expect
+      .poll(async () => (await ask(node, '/metrics')).text)
+      .toMatch(new RegExp(`^holdfast_${line}`, 'm'))
+  for (const line of [
+    'locks_held{mode="PR"} 1$',
+    'locks_held{mode="EX"} 1$',
+    'lock_waiters 1$',
+    `lock_oldest_waiter_age_seconds ${above0}`,
+    'conversions_total{result="granted"} 1$',
+    'resources{role="master"} 2$',
+    `session_stall_seconds ${above0}`,
+    `transport_bytes_total{dir="in"} ${above0}`,
+    `transport_rtt_seconds{peer="n2"} ${above0}`,
+    'build_info{version="\\d.*",protocol="1"} 1$',
+  ])
+    await expectLine(line)
+  expect((await cluster.status()).witnesses).toMatchObject([{ node: 'n2' }])
+  expect((await ask(witness, '/readyz')).status).toBe(200)
+  await using operator = await node.connect()
+  await operator.revoke(lock.handle.session)
+  await expectLine('lock_lost_total{why="revoked"} 2$')
 })
 
 test('a node that misses a quorum is alive, and says why it is not ready', async () => {

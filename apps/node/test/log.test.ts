@@ -77,9 +77,9 @@ describe('a line of the log', () => {
   })
 })
 
-test('a storm of sessions leaves 20 lines and a count', () => {
-  const lines = linesOf(Array.from({ length: 1_000 }, (_, index) => opened(index)))
-  expect(lines).toHaveLength(21)
+test('each session has its line, up to 10,000 in a minute', () => {
+  const lines = linesOf(Array.from({ length: 10_980 }, (_, index) => opened(index)))
+  expect(lines).toHaveLength(10_001)
   expect(lines.at(-1)).toContain('left out 980 more lines of the event session-opened')
 })
 

@@ -35,7 +35,7 @@ export type NumberlessCall = RawCall extends infer Call
 /** The events that a tool gets. `onEnd` reports the end of the session. No other session continues it. */
 export type RawEvent = Exclude<
   SessionEvent,
-  { kind: 'opened' | 'pong' | 'closed' | 'inherited' | 'continued' | 'revoking' }
+  { kind: 'opened' | 'pong' | 'closed' | 'inherited' | 'continued' | 'moving' | 'revoking' }
 >
 
 /** How a tool opens a session, and where it hears of events. */

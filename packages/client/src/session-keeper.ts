@@ -236,7 +236,9 @@ export class SessionKeeper {
 
   /** The latest one first. It may have the locks above those that an earlier one still has. */
   #continueIn(session: Session): void {
-    for (const former of [...this.#formers].reverse()) session.continue(former)
+    for (const former of [...this.#formers].reverse()) {
+      if (former !== session) session.continue(former)
+    }
   }
 
   async #find(): Promise<Session> {
@@ -264,7 +266,8 @@ export class SessionKeeper {
 
   /** Opens a session on the next node that accepts it. */
   async #openAny(addresses: number): Promise<Session> {
-    if (this.#pace.pauseMs > 0) await this.#pause(this.#pace.pauseMs)
+    const pauseMs = Math.max(this.#pace.pauseMs, (this.#formers.size - 1) * BROKEN_PAUSE_MS)
+    if (pauseMs > 0) await this.#pause(pauseMs)
     const since = this.#clock.now()
     for (let failures = 1; ; failures += 1) {
       try {
@@ -371,6 +374,9 @@ export class SessionKeeper {
     }
   }
 }
+
+/** Each connection that breaks during a move adds this pause. It is short, because the trust in the locks runs out. */
+const BROKEN_PAUSE_MS = 20
 
 /** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
 const STOPPING_MS = 2_000

@@ -1,5 +1,6 @@
 /** The lock tables of one node, as a pure machine. */
 
+export type { Census } from './census.ts'
 export type { LockEngineOptions } from './engine.ts'
 export { createLockEngine } from './engine.ts'
 export { counterMax } from './fencing-tokens.ts'

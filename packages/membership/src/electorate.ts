@@ -73,9 +73,12 @@ function candidatesOf(state: State, base: View): readonly Candidate[] {
     memberOf(base, node) !== undefined || witnesses.some(({ voter }) => voter.node === node)
   // The other voters are witnesses, or absent nodes that may come back.
   const isAway = (node: NodeName): boolean => base.names.some((known) => known.node === node)
+  // A node that has left a moment ago is not suspected yet.
+  const isBack = (node: NodeName): boolean =>
+    isLive(state, base, node) && (!isAway(node) || state.pendingJoins.has(node))
   const others = base.voters
     .filter((voter) => !isListed(voter))
-    .map((voter) => ({ voter, hasVote: true, stays: isLive(state, base, voter.node) }))
+    .map((voter) => ({ voter, hasVote: true, stays: isBack(voter.node) }))
     .map((seat) => ({ ...seat, since: isAway(seat.voter.node) ? Number.POSITIVE_INFINITY : 0 }))
   return [...members, ...witnesses, ...others].sort((a, b) => comparePlaces(state, base, a, b))
 }

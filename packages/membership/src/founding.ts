@@ -1,4 +1,5 @@
 import type { NodeName } from '@holdfast/primitives'
+import { eraNow } from './era.ts'
 import { successorOf } from './heirs.ts'
 import { REPLACED_MAX } from './limits.ts'
 import { newestAccepted } from './paxos/proposer.ts'
@@ -47,7 +48,7 @@ function heirsView(state: State, view: View, latest: ReadonlyMap<NodeName, Reply
     return { ...voter, storageId, address }
   })
   const clusterId = newClusterId(state)
-  return successorOf(view, { clusterId, voters, founded: state.options.founded ?? 0 })
+  return successorOf(view, { clusterId, voters, founded: eraNow(state) })
 }
 
 /**
@@ -93,7 +94,7 @@ function foundingView(state: State, latest: ReadonlyMap<NodeName, Reply>): View 
   return {
     clusterId: newClusterId(state),
     epoch: 1,
-    founded: state.options.founded ?? 0,
+    founded: eraNow(state),
     settled: 0,
     members,
     voters,

@@ -3,7 +3,6 @@ import { noteActive } from './active-epoch.ts'
 import { longestPromiseMs } from './agreed-timing.ts'
 import { noteLeader } from './leader-contact.ts'
 import type { MessageOf } from './messages.ts'
-import { votesOf } from './quorum.ts'
 import {
   electorateOf,
   isSelfMember,
@@ -14,7 +13,7 @@ import {
   send,
   sendWhenStored,
 } from './state.ts'
-import { isMember, memberOf, type ProcessId, type View } from './view.ts'
+import { FOUNDER_ID, isMember, type ProcessId, type View } from './view.ts'
 
 /** With a worse health score than this, a process runs late itself and reports no suspects. */
 const HEALTH_TO_REPORT_MAX = 3
@@ -29,11 +28,8 @@ export function sendHeartbeats(state: State): void {
   const { current } = state.role
   const leading = current.kind === 'leader' ? { leading: current.ballot } : {}
   const suspects = state.health > HEALTH_TO_REPORT_MAX ? [] : state.members.suspects()
-  for (const node of [
-    ...peersOf(view, state.self.node),
-    state.self.node,
-    ...absentFounder(state, view),
-  ]) {
+  const audience = [...peersOf(view, state.self.node), state.self.node, ...mayFound(state, view)]
+  for (const node of new Set(audience)) {
     send(state, node, {
       kind: 'heartbeat',
       sequence: state.sequence,
@@ -46,15 +42,14 @@ export function sendHeartbeats(state: State): void {
 }
 
 /**
- * The node with the smallest number is one of the founders, and no cluster of this name can be founded
- * without it. While it is absent, the leader sends it heartbeats. So it joins this cluster if it comes back
- * without its disk, instead of founding another one.
+ * The nodes that could found another cluster of this name: the founder of this one, and the peers that the operator
+ * has listed. The leader sends them heartbeats while they are absent. So they join this cluster if they come back
+ * without their disks.
  */
-function absentFounder(state: State, view: View): readonly NodeName[] {
-  if (state.role.current.kind !== 'leader') return []
-  const founder = view.names.find(({ id }) => id === 1)?.node
-  const isHere = founder === undefined || memberOf(view, founder) !== undefined
-  return isHere || votesOf(view, founder) > 0 ? [] : [founder]
+function mayFound({ role, options }: State, { names }: View): readonly NodeName[] {
+  if (role.current.kind !== 'leader') return []
+  const founders = names.filter(({ id }) => id === FOUNDER_ID)
+  return [...founders, ...options.seeds].map(({ node }) => node)
 }
 
 export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'heartbeat'>): void {

@@ -41,7 +41,8 @@ export function powerOf(
   )
     return 'go on'
   const newest = new Map(voices.map(({ node, storageId }) => [node, storageId]))
-  return view.voters.every((voter) => isHeir(voter, newest.get(voter.node))) ? 'found' : undefined
+  const areHeirs = view.voters.every((voter) => isHeir(view, voter, newest.get(voter.node)))
+  return areHeirs ? 'found' : undefined
 }
 
 /** The nodes that answered with the disk that the view lists. */
@@ -50,10 +51,13 @@ export function votersAmong<T extends Voice>(view: View, voices: readonly T[]): 
 }
 
 /**
- * True when a process has the voter's name, but not the disk that could decide a view of the old cluster.
+ * True when a process has the voter's name, but not the disk that could decide a view of the old cluster. No disk
+ * could, when each quorum needs a record that was only in memory.
  */
-export function isHeir(voter: ViewVoter, storageId: string | undefined): boolean {
-  return storageId !== undefined && (storageId !== voter.storageId || isInMemory(storageId))
+export function isHeir(view: View, voter: ViewVoter, storageId: string | undefined): boolean {
+  if (storageId === undefined) return false
+  const onDisks = view.voters.filter((one) => !isInMemory(one.storageId)).map(({ node }) => node)
+  return storageId !== voter.storageId || isInMemory(storageId) || !isQuorum(view, onDisks)
 }
 
 /**

@@ -20,7 +20,7 @@ export type { MembershipOptions } from './options.ts'
 export type { MembershipOutput } from './outputs.ts'
 export type { Electorate } from './quorum.ts'
 export { isQuorum } from './quorum.ts'
-export type { QuorumReport } from './quorum-report.ts'
+export type { QuorumReport, VoterStatus } from './quorum-report.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './status.ts'
 export type { MembershipTiming } from './timing.ts'
 export {

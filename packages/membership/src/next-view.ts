@@ -1,13 +1,21 @@
 import type { NodeName } from '@holdfast/primitives'
 import { keptTiming } from './agreed-timing.ts'
 import { electorate } from './electorate.ts'
-import { FOUNDED_MAX, GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.ts'
+import { foundedAfter } from './era.ts'
+import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { orderedView } from './orders/ordered-view.ts'
 import { inSharedProtocol } from './protocol.ts'
 import type { PendingJoin, State } from './state.ts'
 import type { Ghost, View, ViewMember } from './view.ts'
-import { byNode, isNewcomer, isSameElectorate, isSameProcess, memberOf } from './view.ts'
+import {
+  byNode,
+  FOUNDER_ID,
+  isNewcomer,
+  isSameElectorate,
+  isSameProcess,
+  memberOf,
+} from './view.ts'
 
 /** The members that the next view loses, and why. */
 export interface Change {
@@ -61,15 +69,6 @@ export function nextView(state: State, base: View, change: Change): View | undef
 }
 
 /**
- * A twin that was founded later has given out higher fencing tokens, and stores refuse all lower ones from then
- * on. So when a node of the twin joins, the tokens of this cluster leap above those of the twin.
- */
-function foundedAfter({ pendingJoins }: State, { founded, epoch }: View): number {
-  const needed = [...pendingJoins.values()].map(({ formerEra }) => formerEra - epoch)
-  return Math.min(FOUNDED_MAX, Math.max(founded, ...needed))
-}
-
-/**
  * Adds the newcomers to the reasons for a next view. Only in that view do they get their part of the work:
  * see `isNewcomer`.
  */
@@ -108,7 +107,10 @@ function withNewcomers(
   reasons: string[],
 ): Pick<View, 'members' | 'names' | 'lastId'> {
   const members = [...stay]
-  const names = [...base.names]
+  const founder = base.members.find(({ id }) => id === FOUNDER_ID)
+  const names = base.names.map((name) =>
+    name.node === founder?.node ? { ...name, address: founder.address } : name,
+  )
   let { lastId } = base
   for (const join of admissible(state, base, stay)) {
     const { node } = join.process
@@ -150,11 +152,11 @@ function toMember(join: PendingJoin, id: number, epoch: number): ViewMember {
   }
 }
 
-/** Forgets departed names beyond the limit. The oldest number goes first. */
+/** Forgets departed names beyond the limit. The oldest number goes first, but never that of the founder. */
 function forgetOldest(names: View['names'], members: readonly ViewMember[]): View['names'] {
   const excess = Math.max(0, names.length - NAMES_MAX)
   const departed = names
-    .filter(({ node }) => !members.some((member) => member.node === node))
+    .filter(({ node, id }) => id !== FOUNDER_ID && !members.some((member) => member.node === node))
     .sort((a, b) => a.id - b.id)
     .slice(0, excess)
   return names.filter((name) => !departed.includes(name)).sort(byNode)

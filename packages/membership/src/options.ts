@@ -34,9 +34,8 @@ export interface MembershipOptions {
    */
   readonly listenMs?: Millis
   /**
-   * The `founded` of the first view, if this node founds the cluster. 0 to 2^34; default 0. It must be
-   * higher than `founded` plus the last epoch of any earlier cluster of this name. The time of day is a
-   * good choice.
+   * The time of day at the start, in eighths of a second from any fixed day, 0 to 2^34. With it, `founded + epoch` of
+   * the views rises even when all disks are lost or restored from a backup. Default: `founded` begins at 0.
    */
   readonly founded?: number
   /** The nodes that this one asks for admission. */

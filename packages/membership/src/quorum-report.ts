@@ -24,12 +24,19 @@ export interface QuorumReport {
   readonly sentence: string
 }
 
+/** One voter, as this node hears it. */
 export interface VoterStatus {
   readonly node: NodeName
   readonly votes: number
   /** The address at which others reach it; its name when no address is known. */
   readonly address: string
   readonly isHeard: boolean
+  /** True when the node was last heard with another disk than the one that has the vote. */
+  readonly hasOtherDisk: boolean
+  /** True for a voter that never was a member. */
+  readonly isWitness: boolean
+  /** How long its last answer to a heartbeat took; 0 when there was none. */
+  readonly roundTripMs: Millis
   /** False for a voter that is absent. Its votes still count in the total. */
   readonly isMember: boolean
   /** True when the other voters have a quorum without it. */
@@ -56,6 +63,9 @@ export function explainQuorum(state: State): QuorumReport {
       votes,
       address: node === state.self.node ? state.options.self.address : addressOf(state, node),
       isHeard: live.includes(node),
+      hasOtherDisk: state.otherDisks.has(node),
+      isWitness: state.memory.view?.names.every((name) => name.node !== node) ?? false,
+      roundTripMs: state.lease.roundTrips.get(node) ?? 0,
       isMember: memberOf(state.memory.view, node) !== undefined,
       isSpare: isQuorum(
         electorate,

@@ -16,6 +16,7 @@ import {
   onPromise,
 } from './paxos/leadership.ts'
 import { onAccepted } from './paxos/proposer.ts'
+import { votesOf } from './quorum.ts'
 import { noteDisk } from './roll-call.ts'
 import { judgePeers } from './self-watch.ts'
 import { catchUp, onActivate, onView, sendView } from './spread.ts'
@@ -96,7 +97,9 @@ function noteAlive(state: State, from: ProcessId, message: MembershipMessage): v
   if (view === undefined) return
   const wasSuspect = state.members.isSuspect(from.node) || state.voters.isSuspect(from.node)
   if (isMember(view, from)) state.members.heard(from.node, state.now)
+  state.otherDisks.delete(from.node)
   if (isVoterMessage(state, from.node, message)) state.voters.heard(from.node, state.now)
+  else if (votesOf(view, from.node) > 0) state.otherDisks.add(from.node)
   if (wasSuspect) judgePeers(state)
 }
 

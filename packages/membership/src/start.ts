@@ -178,6 +178,8 @@ function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: numbe
     ownOrders: new Map(),
     evictions: new Map(),
     told: new Map(),
+    otherDisks: new Set(),
+    startedAt: now,
     now,
     joined: undefined,
     activeEpoch: 0,

@@ -188,6 +188,9 @@ export interface State {
   readonly evictions: Map<NodeName, Evictions>
   /** The instant of the last message of each sort to each node: see `mayTell`. */
   readonly told: Map<string, Instant>
+  /** Voters whose last message came with another disk than the one in the view. */
+  readonly otherDisks: Set<NodeName>
+  readonly startedAt: Instant
   now: Instant
   /** The epoch that admitted this process. */
   joined: Epoch | undefined
@@ -318,8 +321,9 @@ export function destination(state: State, node: NodeName): Destination {
   const heard = state.addresses.get(node)
   if (heard !== undefined) return { node, address: heard }
   const { view } = state.memory
-  const agreed = memberOf(view, node) ?? view?.voters.find((voter) => voter.node === node)
-  const listed = state.options.seeds.find((seed) => seed.node === node)
+  const isIt = (peer: { readonly node: NodeName }): boolean => peer.node === node
+  const agreed = memberOf(view, node) ?? view?.voters.find(isIt) ?? view?.names.find(isIt)
+  const listed = state.options.seeds.find(isIt)
   const guesses = [listed, agreed].flatMap((guess) => guess?.address ?? [])
   return { node, address: guesses.length === 0 ? node : state.random.pick(guesses) }
 }

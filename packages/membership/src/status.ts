@@ -35,6 +35,8 @@ export interface MembershipStatus {
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader'
   /** The health score: 0 when this process runs on time, up to 8 when it often runs late. */
   readonly health: number
+  /** True while a write to the disk neither succeeds nor fails. */
+  readonly isDiskHung: boolean
   readonly members: readonly MemberStatus[]
   readonly ghosts: readonly { readonly node: NodeName; readonly incarnation: Incarnation }[]
   /** Members that this process must hear before it is admitted. */
@@ -62,6 +64,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     leader: state.leader?.node,
     role: state.role.current.kind,
     health: state.health,
+    isDiskHung: state.isDiskHung,
     members: (view?.members ?? []).map((member) => ({
       node: member.node,
       id: member.id,

@@ -1,9 +1,9 @@
-import { givesWay, isKin, isOutranked, namesOf } from './cluster-order.ts'
+import { givesWay, isKin, isOutranked, isReplaced, namesOf } from './cluster-order.ts'
 import type { MembershipInput } from './inputs.ts'
 import type { MessageOf } from './messages.ts'
 import { sendView } from './spread.ts'
-import { end, halt, type State, save } from './state.ts'
-import type { ProcessId, View } from './view.ts'
+import { end, halt, isWitness, type State, save } from './state.ts'
+import { isMember, type ProcessId, type View } from './view.ts'
 
 /**
  * Handles a view of another cluster with the same name, a twin. Nodes that lost their disks may found a
@@ -19,8 +19,14 @@ export function onTwin(
   const other = message.view
   // Only a member or voter of a cluster may send its view.
   if (own === undefined || !isPeer(other, from)) return
+  // A process that has no place in its own view may have read it from the folder of a cluster that ended long ago.
+  const isAlive = isMember(other, from)
   if (givesWay(own, other)) {
-    moveTo(state, other)
+    if (isAlive || isReplaced(own, other)) moveTo(state, other)
+    return
+  }
+  if (isAlive && state.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
+    onOldRecord(state, own, from, other)
     return
   }
   if (isOutranked(own, other) && !isKin(own, other) && isExpected(state, own, from)) {
@@ -28,6 +34,17 @@ export function onTwin(
     return
   }
   if (isOutranked(other, own)) sendView(state, from.node)
+}
+
+/** A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members. */
+function onOldRecord(state: State, own: View, from: ProcessId, other: View): void {
+  if (isWitness(state)) return
+  if (state.options.inMemory === true) moveTo(state, other)
+  else
+    halt(
+      state,
+      `${strangersText(state, own, from)}. To go on with this node's cluster, stop ${from.node} and the others of its cluster first`,
+    )
 }
 
 function isPeer(view: View, { node }: ProcessId): boolean {

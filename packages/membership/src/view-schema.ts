@@ -135,7 +135,13 @@ export const viewSchema: z.ZodType<View> = z
     // A view of an older version may be at its limit of members, and each of them may still become a ghost.
     ghosts: z.array(ghostSchema).max(GHOSTS_MAX + MEMBERS_MAX),
     names: z
-      .array(z.looseObject({ node: nodeSchema, id: z.number().int().min(1) }))
+      .array(
+        z.looseObject({
+          node: nodeSchema,
+          id: z.number().int().min(1),
+          address: addressSchema.exactOptional(),
+        }),
+      )
       .max(NAMES_MAX)
       .refine(hasUniqueNodes),
     lastId: z.number().int().min(0),

@@ -68,7 +68,7 @@ export interface View {
   readonly clusterId: string
   readonly epoch: Epoch
   /**
-   * The `founded` of the node that proposed the first view. It rises when a node of a younger twin joins.
+   * The `founded` of the node that proposed the first view. It may rise later: see `era.ts`.
    * `founded + epoch` rises even over the loss of every disk.
    */
   readonly founded: number
@@ -95,7 +95,12 @@ export interface View {
   readonly former?: FormerTiming
   readonly ghosts: readonly Ghost[]
   /** The small numbers of names, those of departed nodes included (up to a limit). */
-  readonly names: readonly { readonly node: NodeName; readonly id: NodeId }[]
+  readonly names: readonly {
+    readonly node: NodeName
+    readonly id: NodeId
+    /** The last address of the founder. Other names have none. */
+    readonly address?: string
+  }[]
   /** The largest small number ever given. No number is used twice. */
   readonly lastId: NodeId
   /**
@@ -155,6 +160,9 @@ function electorateText(view: View): string {
   const voters = view.voters.map((voter) => `${voter.node}/${voter.storageId}/${voter.votes}`)
   return String([view.tieBreaker, ...voters.sort()])
 }
+
+/** The number of a first voter. The first settings of the nodes found no cluster without it. */
+export const FOUNDER_ID = 1
 
 export function byNode(a: { readonly node: NodeName }, b: { readonly node: NodeName }): number {
   if (a.node === b.node) return 0

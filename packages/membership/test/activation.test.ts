@@ -64,6 +64,15 @@ describe('a fence', () => {
   it('is called once about a process, although several views wait for its end', () => {
     const [voter, first] = leadIn(withoutC, nobody, true)
     expect(callsIn(first)).toEqual(['c'])
+    // With `c` on its way back, `a` need not hand on its vote before it goes.
+    voter.hear('c', {
+      kind: 'join',
+      role: 'member',
+      votes: 1,
+      weight: 1,
+      speaks: 1,
+      unheard: ['b'],
+    })
     voter.hear('a', { kind: 'leave', stage: 'goodbye', permanent: false })
     const orders = voter.pass(150)
     const accepted = { kind: 'accepted', ballot: { round: 21, node: 'b' }, outstanding: nobody }

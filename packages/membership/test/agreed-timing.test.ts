@@ -127,6 +127,8 @@ describe('an order to change the timing', () => {
       'timing quick',
       'timing fast promiseMs=12',
       'timing fast promise=2000',
+      'timing fast guardMs=1 suspectMs=400 electionMs=299 installMs=1 retryMs=1 batchMs=151',
+      'timing default electionMs=1000 batchMs=500',
     ]
     orders.forEach((order, number) => void world.input('a', { kind: 'order', number, order }))
     const faults = world.process('a').ordered.map(({ fault }) => fault)
@@ -137,6 +139,15 @@ describe('an order to change the timing', () => {
         'the lease must exceed 2 heartbeatMs',
     )
     expect(faults[3]).toContain('is not right')
+    expect(faults.slice(4).join().split('; ')).toEqual([
+      'guardMs must be at least 70',
+      'suspectMs must be at least 500',
+      'electionMs must be at least 500',
+      'installMs must be at least 500',
+      'retryMs must be at least 30',
+      'electionMs must be at least 2 heartbeatMs',
+      'batchMs must not exceed heartbeatMs',
+    ])
   })
 
   it('waits until no lease rests on the timing before the last change', () => {

@@ -168,10 +168,10 @@ function aloneWithVoter(): {
 }
 
 describe('the rules that keep two views from being decided', () => {
-  it('a process without a disk gives its cluster up at once when a larger one has its name', () => {
+  it('a process without a disk gives its cluster up at once when another one has replaced it', () => {
     const { machine, tell } = aloneWithVoter()
     tell({ kind: 'view', view: viewOf(2, 2), active: 2 }, 2)
-    const view = { ...viewOf(9, 9), clusterId: 'y', lastId: 9, names: [{ node: 'b', id: 1 }] }
+    const view = { ...viewOf(9, 9), clusterId: 'y', replaces: ['x'], names: [{ node: 'b', id: 1 }] }
     const envelope = { cluster: 'test', clusterId: 'y', epoch: 9, address: 'y' }
     const from = { node: 'b', incarnation: '00000000000000bb' }
     const message = { ...envelope, kind: 'view', view, active: 9 }

@@ -39,7 +39,7 @@ const PROBATION_MS = TIMING_DEFAULT.promiseMs
 
 function votersAfter(situation: Situation): string {
   const { members, voters, leader = 'a', silent = '', back = '', fresh = '' } = situation
-  const { leaving = '', marked = '', applicants = '', withoutVotes = '' } = situation
+  const { leaving = '', marked = '', applicants = back, withoutVotes = '' } = situation
   const { witnesses = '', newWitnesses = '', tieBreaker, votersMax, isActive = true } = situation
   const { hasNewDisk = false } = situation
   const seat = (node: string) => {

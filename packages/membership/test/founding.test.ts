@@ -42,7 +42,32 @@ function serving(world: World): readonly string[] {
   return [...clusters.values()].map((nodes) => nodes.join(' ')).sort()
 }
 
+/** Where the fencing tokens are. */
+function eraAt(world: World, node = 'a'): number {
+  const { founded = 0, epoch = 0 } = world.process(node).machine.view ?? {}
+  return founded + epoch
+}
+
 describe('a node whose disk is lost', () => {
+  it.each([
+    ['the view has its address', 'addr-a', ['b', 'c', 'd']],
+    ['their peers have its new address', 'moved', ['a', 'b', 'c', 'd']],
+  ])('is found by members that have restarted since, because %s', (_, address, peers) => {
+    const world = grown(['a', 'b', 'c', 'd'])
+    world.crash('a')
+    runOn(world, 10_000)
+    Object.assign(world.host('a'), { address, listed: address })
+    for (const node of 'bcd') {
+      world.crash(node)
+      world.host(node).options = { votes: 1, genesis: [], peers }
+      world.start(node)
+    }
+    runOn(world, 15_000)
+    world.start('a', { disk: 'lost' })
+    runOn(world, 10_000)
+    expect(serving(world)).toEqual(['a b c d'])
+  })
+
   it('joins the cluster that grew from it, instead of founding a second one', () => {
     const world = grown(['a', 'b', 'c'])
     world.crash('a')
@@ -66,21 +91,17 @@ describe('a node whose disk is lost', () => {
 
   it('raises the fencing tokens of the old cluster above those of its second one', () => {
     const world = grown(['a', 'b', 'c'], true)
-    const eraAt = (node: string): number => {
-      const { founded = 0, epoch = 0 } = world.process(node).machine.view ?? {}
-      return founded + epoch
-    }
     world.crash('a')
     world.isolate('a')
     world.start('a', { disk: 'lost' })
     runOn(world, 10_000)
-    const second = eraAt('a')
-    expect(second).toBeGreaterThan(eraAt('b') + 50)
+    const second = eraAt(world)
+    expect(second).toBeGreaterThan(eraAt(world, 'b') + 50)
     world.healAll()
     runOn(world, 10_000)
     const [first] = world.process('a').views
     expect((first?.founded ?? 0) + (first?.epoch ?? 0)).toBe(second + 1)
-    expect(eraAt('b')).toBeGreaterThan(second + 1)
+    expect(eraAt(world, 'b')).toBeGreaterThan(second + 1)
   })
 
   it('takes along everybody who joined its second cluster', () => {
@@ -166,12 +187,6 @@ describe('nodes that keep nothing', () => {
     return world
   }
 
-  /** Where the fencing tokens are. */
-  function eraAt(world: World): number {
-    const { founded = 0, epoch = 0 } = world.process('a').machine.view ?? {}
-    return founded + epoch
-  }
-
   function restart(world: World, node: string): void {
     world.crash(node)
     world.start(node, { disk: 'lost' })
@@ -201,6 +216,23 @@ describe('nodes that keep nothing', () => {
     expect(serving(world)).toEqual(['a b c'])
   })
 
+  it('serve again beside a node with a folder, with tokens from the time of day', () => {
+    const forgets = { votes: 1, inMemory: true }
+    const world = new World({
+      seed: 3,
+      genesis: names,
+      hosts: { b: forgets, c: forgets },
+      isUnchecked: true,
+    })
+    for (const node of names) world.start(node)
+    world.run(200_000)
+    for (const node of 'bc') restart(world, node)
+    runOn(world, 25_000)
+    expect(serving(world)).toEqual(['a b c'])
+    expect(eraAt(world)).toBeGreaterThan(1600)
+    expect(eraAt(world)).toBeLessThan(1800)
+  })
+
   it('wait for the last of them, which may remember more', () => {
     const world = withoutDisks()
     world.crash('b')
@@ -226,6 +258,31 @@ describe('a founder that has listened for long enough', () => {
 })
 
 describe('nodes with folders', () => {
+  it('have rising tokens after their folders were restored from a backup', () => {
+    const world = grown(['a'], true)
+    const { disk } = world.host('a').sim
+    const backup = disk.record
+    const eras = [1, 2].map(() => {
+      world.crash('a')
+      disk.record = backup
+      world.start('a')
+      world.run(10_000)
+      return eraAt(world)
+    })
+    expect(eras[1]).toBeGreaterThan(eras[0] ?? 0)
+  })
+
+  it('refuse the folder of an earlier, larger cluster with the same names', () => {
+    const world = grown(['a', 'b', 'c', 'd'], true)
+    for (const node of 'abcd') world.crash(node)
+    const living = [...'ab'].map((node) => world.start(node, { disk: 'lost' }))
+    world.run(5000)
+    const late = world.start('d')
+    world.run(5000)
+    expect(late.endedReason).toContain('start it with an empty data folder')
+    expect(living.map((process) => world.mayTakeOver(process))).toEqual([true, true])
+  })
+
   it('do not found another cluster while one of their old disks is left', () => {
     const world = new World({ seed: 4, genesis: ['a', 'b', 'c'] })
     for (const node of ['a', 'b', 'c']) world.start(node)

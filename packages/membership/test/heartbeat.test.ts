@@ -49,15 +49,15 @@ describe('a heartbeat', () => {
     expect(voter.pass(1)).toContainEqual(expect.objectContaining({ kind: 'send', to }))
   })
 
-  it('of a leader also calls the node that founded the cluster and has neither place nor vote', () => {
+  it('of a leader also calls the listed peer `e`, and the node that founded the cluster and has neither place nor vote', () => {
     const called = (voter: LoneVoter): readonly string[] => {
       const beats = beatsOf(voter.pass(600))
       const last = beats.at(-1)?.[1]
       return beats.flatMap(([to, body]) => (isSameBeat(body, last) ? [to] : [])).sort()
     }
-    expect(called(leadWithout(['b', 'c']))).toEqual(['a', 'c'])
-    expect(called(leadWithout(['a', 'b', 'c']))).toEqual(['a', 'c'])
-    expect(called(roles.leader())).toEqual(['a', 'c'])
+    expect(called(leadWithout(['b', 'c']))).toEqual(['a', 'c', 'e'])
+    expect(called(leadWithout(['a', 'b', 'c']))).toEqual(['a', 'c', 'e'])
+    expect(called(roles.leader())).toEqual(['a', 'c', 'e'])
     const follower = createLoneVoter()
     const [members, voters] = [viewOf(6).members.slice(1), viewOf(6).voters.slice(1)]
     follower.hear('c', { kind: 'view', view: viewOf(6, { members, voters }), active: 6 })

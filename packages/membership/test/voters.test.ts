@@ -78,6 +78,18 @@ describe('the vote of a voter that is gone', () => {
   })
 })
 
+it('five nodes go on as two when three are stopped quickly, one after the other', () => {
+  const world = settled({ genesis: [...'abcde'] })
+  for (const node of 'edc') {
+    world.input(node, { kind: 'leave' })
+    world.runUntil(() => world.process(node).machine.view?.members.at(-1)?.leaving === true, 2000)
+    world.input(node, { kind: 'handed-over' })
+    expect(world.runUntil(() => world.process(node).ended === 'left', 5000)).toBeDefined()
+  }
+  world.run(6000)
+  expect(isServing(world, 'ab')).toBe(true)
+})
+
 describe('a member that has died, and is not suspected yet,', () => {
   it('is not left as the only voter when another one leaves for good', () => {
     const world = settled({ genesis: ['a', 'b'] })
@@ -99,6 +111,14 @@ describe('a member that has died, and is not suspected yet,', () => {
 
 describe('a witness that starts beside a cluster', () => {
   const witness = { votes: 1, joinAs: 'witness' } as const
+
+  it('can be removed', () => {
+    const world = settled({ genesis: ['a', 'b', 'w'], hosts: { w: witness } })
+    world.crash('w')
+    world.input('a', { kind: 'order', number: 1, order: 'remove w' })
+    world.run(3000)
+    expect(world.process('a').ordered).toEqual([{ kind: 'ordered', number: 1 }])
+  })
 
   it('gets a vote when it has asked for one long enough, and lets the others bear a crash', () => {
     const world = settled({ genesis: ['a', 'b'], hosts: { w: witness } })

@@ -63,10 +63,9 @@ const isVoteCount = isShape<VoteCount>(
   { votersMax: isUint(), tieBreaker: isName },
 )
 
-const isMissing = isShape<MissingReport>(
-  { node: isName, address: isName, votes: isUint(), answer: isReason },
-  {},
-)
+const voter = { node: isName, address: isName, votes: isUint() }
+const isWitness = isShape<Omit<MissingReport, 'answer'>>(voter, {})
+const isMissing = isShape<MissingReport>({ ...voter, answer: isReason }, {})
 
 const isStatus = isShape<NodeStatus>(
   {
@@ -75,6 +74,7 @@ const isStatus = isShape<NodeStatus>(
       joining: true,
       member: true,
       frozen: true,
+      witness: true,
       leaving: true,
     }),
     epoch: isUint(),
@@ -83,6 +83,7 @@ const isStatus = isShape<NodeStatus>(
   },
   {
     leader: isName,
+    witnesses: isListOf(isWitness, 1_024),
     votes: isVoteCount,
     missing: isListOf(isMissing, 1_024),
     trouble: isShape<Trouble>({ why: isReason, help: isReason }, {}),
@@ -225,6 +226,7 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
+  moving: [{}, {}],
   revoking: [{ locks: isListOf(isUint(), REVOKED_MAX), detail: isReason }, {}],
   space: [
     { call: isUint(), space: isName, outcome: isWord<SpaceOutcome>({ opened: true, left: true }) },

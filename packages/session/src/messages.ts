@@ -139,6 +139,8 @@ export type SessionEvent =
   | { readonly kind: 'revoked'; readonly call: number }
   /** An operator takes these locks away. The node frees them when the owner answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
+  /** The locks move to the session that continues this one. They now outlive the connection. Only pings get an answer. */
+  | { readonly kind: 'moving' }
   /** The newest view has the ordered change. */
   | { readonly kind: 'ordered'; readonly call: number }
   | {

@@ -4,8 +4,8 @@ import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
 /** What a node knows of itself and of the cluster. */
 export interface NodeStatus {
   readonly node: NodeName
-  /** `frozen`: the node is in the view but may not act, because no quorum supports it. */
-  readonly state: 'joining' | 'member' | 'frozen' | 'leaving'
+  /** `frozen`: the node is in the view but may not act, because no quorum supports it. A `witness` only votes. */
+  readonly state: 'joining' | 'member' | 'frozen' | 'leaving' | 'witness'
   /** The epoch of the node's view; 0 while it is in none. */
   readonly epoch: Epoch
   /** True when every process of an earlier view has provably stopped. */
@@ -13,6 +13,8 @@ export interface NodeStatus {
   /** The node that proposes views. Absent when this node knows none. */
   readonly leader?: NodeName
   readonly members: readonly MemberReport[]
+  /** The witnesses that this node hears. Absent when there is none. */
+  readonly witnesses?: readonly Omit<MissingReport, 'answer'>[]
   readonly votes?: VoteCount
   /**
    * The nodes that this one misses: voters that it does not hear or that are no members. A joining node

@@ -250,6 +250,22 @@ describe('a lock on its way, which either node may have,', () => {
     expect(kinds(former.tick(30))).toContain('lost')
   })
 
+  test('outlives the former connection once its node has begun the move', () => {
+    const { former, next } = pair(0)
+    next.continue(former, 20)
+    former.event({ kind: 'moving' }, 21)
+    expect(kinds(former.disconnect(30))).toContain('adrift')
+  })
+
+  test('stays where it is until the next session is trusted', () => {
+    const { former, next } = pair()
+    former.tick(900)
+    former.pong(900)
+    expect(kinds(next.continue(former, 950))).toEqual(['send ping'])
+    expect(former.trusts(950)).toBe(true)
+    expect(kinds(next.pong(951))).toEqual(['send continue'])
+  })
+
   test('waits for a third session when the connection of the next one breaks', () => {
     const { former, next } = pair()
     next.continue(former, 20)

@@ -7,13 +7,17 @@ import { type Paint, type Terminal, toJson } from '../terminal.ts'
 export async function members(cluster: Cluster, terminal: Terminal): Promise<number> {
   const status = await cluster.status()
   terminal.print(terminal.json ? toJson(status) : formatStatus(status, terminal.paint))
-  return status.state === 'member' || status.state === 'leaving' ? EXIT.ok : EXIT.unavailable
+  return status.trouble === undefined || status.state === 'leaving' ? EXIT.ok : EXIT.unavailable
 }
 
 /** The members, the missing nodes and some advice, for people. */
 export function formatStatus(status: NodeStatus, paint: Paint): string {
   const headings = ['NODE', 'ID', 'STATE', 'VOTES', 'ADDRESS']
-  const table = formatTable(headings, [...memberRows(status), ...awayRows(status)], paint.bold)
+  const table = formatTable(
+    headings,
+    [...memberRows(status), ...witnessRows(status), ...awayRows(status)],
+    paint.bold,
+  )
   const answers = (status.missing ?? []).map(({ node, answer }) => `${node}: ${answer}`)
   return [table, paint.dim(summaryOf(status)), ...answers, ...adviceOf(status, paint)].join('\n')
 }
@@ -26,6 +30,16 @@ function memberRows({ members: all, leader }: NodeStatus): Rows {
     const lead = node === leader ? ', leads' : ''
     return [`${node}#${joined}`, String(id), `${state}${silence}${lead}`, String(votes), address]
   })
+}
+
+function witnessRows({ witnesses = [], leader }: NodeStatus): Rows {
+  return witnesses.map(({ node, votes, address }) => [
+    node,
+    '',
+    node === leader ? 'witness, leads' : 'witness',
+    String(votes),
+    address,
+  ])
 }
 
 /** The missing nodes that are in no view: voters that have gone, and nodes that have never come. */

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { defined } from '@holdfast/primitives'
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import { defined, type Millis } from '@holdfast/primitives'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
@@ -45,7 +46,11 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
     const { leaveMs: withinMs } = settings
     const message = `hands over its work and leaves, within ${withinMs} ms`
     log.write('info', 'leaving', { message, fields: { withinMs } })
-    const left = node.leave({ permanent: settings.permanent }).then(() => 'left' as const)
+    // A node that cannot leave has ended otherwise, and the last line of the log says why.
+    const left = node
+      .leave({ permanent: settings.permanent })
+      .catch(() => undefined)
+      .then(() => 'left' as const)
     const limit = new Promise<'late'>((resolve) => {
       leaveTimer = setTimeout(() => resolve('late'), withinMs).unref()
     })
@@ -142,10 +147,9 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     join: settings.join,
     http: { host: httpHost, ...(httpPort === undefined ? {} : { port: httpPort }) },
     dataDir: settings.dataDir ?? join('.holdfast', name),
-    // The remaining time is for clients that do not answer: they may trust their locks for that long.
     limits: {
       sessionLeaseMs: settings.sessionLeaseMs,
-      drainMs: Math.max(1, Math.floor(settings.leaveMs * 0.35)),
+      drainMs: (promiseMs) => drainMsOf(settings.leaveMs, promiseMs),
       ...(locksMax === undefined ? {} : { locksMax }),
     },
     timing: settings.timing,
@@ -156,4 +160,13 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     peerToken: settings.peerToken,
     tls: await tlsOf(settings),
   })
+}
+
+/**
+ * The rest of `leaveMs` is for clients that do not answer, and may still trust their locks. A faster timing shortens
+ * the time to drain, because an orderly stop must hand a lock on sooner than a crash.
+ */
+function drainMsOf(leaveMs: Millis, promiseMs: Millis): Millis {
+  const share = 0.35 * Math.min(1, promiseMs / TIMING_DEFAULT.promiseMs)
+  return Math.max(1, Math.floor(leaveMs * share))
 }

@@ -2,6 +2,8 @@ import type { Millis } from '@holdfast/primitives'
 
 /** How many lines of one event the log gets in each minute. Further ones are only counted. */
 const LINES_MAX = 20
+/** An operator looks for one certain session, so only a flood of them is cut. */
+const SESSION_LINES_MAX = 10_000
 const MINUTE_MS: Millis = 60_000
 
 interface Lines {
@@ -10,7 +12,7 @@ interface Lines {
 }
 
 /**
- * Limits the lines of the log when very many events come, such as a thousand new clients at once. A later line
+ * Limits the lines of the log when very many events come, such as a thousand refused clients at once. A later line
  * tells how many were left out.
  */
 export class LineLimit {
@@ -30,7 +32,8 @@ export class LineLimit {
     this.#lines.set(event, lines)
     this.#count += 1
     const text = isStanding ? line : `${this.#count}`
-    if (lines.written.has(text) || lines.written.size >= LINES_MAX) {
+    const most = event.startsWith('session-') ? SESSION_LINES_MAX : LINES_MAX
+    if (lines.written.has(text) || lines.written.size >= most) {
       lines.leftOut += 1
       return false
     }

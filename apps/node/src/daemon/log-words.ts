@@ -76,6 +76,10 @@ const words: WordsByKind = {
   'handing-over': info(
     ({ locks }) => `needs more time to hand over its work: ${locks} locks are left`,
   ),
+  'disk-hangs': error(
+    () => 'waits for its disk, which does not answer; it cannot vote or lead meanwhile',
+  ),
+  'disk-answers': info(() => 'can write to its disk again'),
   outgrown: warn(
     ({ voters }) =>
       `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
@@ -127,6 +131,7 @@ const minor: readonly string[] = [
   'dial-failed',
   'jeopardy',
   'lease-lost',
+  'locks-lost',
   'conflict',
   'proposed',
   'reachable',

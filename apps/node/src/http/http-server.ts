@@ -118,11 +118,11 @@ function answersOf(node: Measured): Answers {
  * the cluster does not count. Otherwise the death of one node would make all others unready.
  */
 async function readiness(measured: Measured): Promise<Answer> {
-  const { node, trouble } = await measured.status()
+  const { node, state, trouble } = await measured.status()
   if (trouble !== undefined) {
     return { status: 503, text: `not ready: ${trouble.why}; to help: ${trouble.help}\n` }
   }
-  if (measured.tally.isSettled) return { status: 200, text: 'ready\n' }
+  if (measured.tally.isSettled || state === 'witness') return { status: 200, text: 'ready\n' }
   const why = `${node} has just been let in, and its view is not active yet`
   return { status: 503, text: `not ready: ${why}; to help: wait a few seconds\n` }
 }

@@ -1,7 +1,11 @@
 /** The metrics of a node in the format of Prometheus. This module is loaded at the first request for them. */
-import type { LockTimes } from '@holdfast/lock-engine'
+import type { Census } from '@holdfast/lock-engine'
+import type { Instant } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
+import { setImmediate } from '@holdfast/transport/timers'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import type { NodeMachine } from '../machine/index.ts'
+import { releaseOfNode } from './release.ts'
 import type { Counts, Tally } from './tally.ts'
 import { addTimeMetrics } from './time-metrics.ts'
 
@@ -11,10 +15,18 @@ export interface Measured {
   /** True when the node has stopped for good. */
   isOver(): boolean
   status(): Promise<NodeStatus>
-  /** The number of sessions, and of their locks in any state. */
-  sizes(): { readonly sessions: number; readonly locks: number }
   /** `undefined` between two starts of the node. */
-  times(): LockTimes | undefined
+  running(): Running | undefined
+}
+
+export interface Running {
+  readonly machine: NodeMachine
+  now(): Instant
+}
+
+interface Reading extends Running {
+  readonly tally: Tally
+  readonly census: Census
 }
 
 type Labels = Readonly<Record<string, string>>
@@ -24,7 +36,7 @@ interface Family {
   readonly name: string
   readonly help: string
   readonly labels?: readonly string[]
-  readonly read: (node: Measured, status: NodeStatus) => readonly Sample[]
+  readonly read: (node: Reading, status: NodeStatus) => readonly Sample[]
 }
 
 const counters: readonly Family[] = [
@@ -39,8 +51,31 @@ const counters: readonly Family[] = [
   },
   {
     name: 'lock_lost_total',
-    help: 'Locks that sessions lost to a change of the cluster',
-    read: ({ tally }) => [[tally.locksLost]],
+    help: 'Locks that this node took from its sessions, by reason',
+    labels: ['why'],
+    read: ({ tally }) => byWord(tally.locksLost, 'why'),
+  },
+  {
+    name: 'conversions_total',
+    help: 'Conversions that have ended, by result',
+    labels: ['result'],
+    read: ({ tally }) => byWord(tally.conversions, 'result'),
+  },
+  {
+    name: 'session_expired_total',
+    help: 'Sessions that this node ended because they were silent',
+    read: ({ tally }) => [[tally.sessionsEnded['session-expired'] ?? 0]],
+  },
+  {
+    name: 'remaster_total',
+    help: 'Trees that this node has taken over from another master',
+    read: ({ tally }) => [[tally.remastered]],
+  },
+  {
+    name: 'transport_bytes_total',
+    help: 'Bytes of the frames from and to other nodes',
+    labels: ['dir'],
+    read: ({ tally }) => byWord(tally.bytes, 'dir'),
   },
   {
     name: 'blocking_callbacks_total',
@@ -69,7 +104,7 @@ const gauges: readonly Family[] = [
   {
     name: 'has_quorum',
     help: '1 while a quorum supports this node, so that it may grant',
-    read: (_, { state }) => [[state === 'member' || state === 'leaving' ? 1 : 0]],
+    read: (_, { state, trouble }) => [[trouble === undefined || state === 'leaving' ? 1 : 0]],
   },
   { name: 'epoch', help: 'The number of the view', read: (_, { epoch }) => [[epoch]] },
   {
@@ -103,17 +138,63 @@ const gauges: readonly Family[] = [
   {
     name: 'session_active',
     help: 'Sessions of this node',
-    read: (node) => [[node.sizes().sessions]],
+    read: ({ machine }) => [[machine.sessionCount]],
   },
   {
     name: 'locks',
     help: 'Locks of the sessions of this node, held or wanted',
-    read: (node) => [[node.sizes().locks]],
+    read: ({ machine }) => [[machine.engine.lockCount]],
   },
   {
     name: 'recovery_seconds',
-    help: 'From the last new view to the moment in which all its locks were recovered',
-    read: ({ tally }) => [[tally.lastRecoveryMs / 1_000]],
+    help: 'From the last new view to its activation, and to the recovery of all its locks',
+    labels: ['stage'],
+    read: ({ tally }) => byWord(tally.recoverySeconds, 'stage'),
+  },
+  {
+    name: 'locks_held',
+    help: 'Granted locks that this node masters, by mode',
+    labels: ['mode'],
+    read: ({ census }) => byWord(census.held, 'mode'),
+  },
+  {
+    name: 'lock_waiters',
+    help: 'Requests and conversions that wait at this master',
+    read: ({ census }) => [[census.waiters]],
+  },
+  {
+    name: 'lock_oldest_waiter_age_seconds',
+    help: 'How long the oldest call has waited at this master',
+    read: ({ census, now }) => [[Math.max(0, now() - census.waitingSince) / 1_000]],
+  },
+  {
+    name: 'resources',
+    help: 'Resources that this node masters, and trees of other masters that it uses',
+    labels: ['role'],
+    read: ({ census }) => byWord({ master: census.mastered, copy: census.remote }, 'role'),
+  },
+  {
+    name: 'session_stall_seconds',
+    help: 'The longest time since a session of this node was last heard',
+    read: ({ machine, now }) => [[machine.longestSilenceMs(now()) / 1_000]],
+  },
+  {
+    name: 'transport_rtt_seconds',
+    help: 'How long each voter took to answer a heartbeat',
+    labels: ['peer'],
+    read: ({ machine }) =>
+      machine.membership
+        .explainQuorum()
+        .voters.filter(({ isHeard }) => isHeard)
+        .map(({ node: peer, roundTripMs }) => [roundTripMs / 1_000, { peer }] as const),
+  },
+  {
+    name: 'build_info',
+    help: 'The release of this node, and the version of the protocol of its cluster',
+    labels: ['version', 'protocol'],
+    read: ({ machine }) => [
+      [1, { version: releaseOfNode(), protocol: String(machine.view?.protocol ?? '') }],
+    ],
   },
 ]
 
@@ -121,18 +202,33 @@ const gauges: readonly Family[] = [
 export function createMetrics(node: Measured): () => Promise<Page> {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
-  addTimeMetrics(registry, () => node.times())
+  addTimeMetrics(registry, () => node.running()?.machine.engine.times)
   const made = [
     ...counters.map((family) => ({ family, metric: new Counter(shapeOf(family, registry)) })),
     ...gauges.map((family) => ({ family, metric: new Gauge(shapeOf(family, registry)) })),
   ]
   return async () => {
     const status = await node.status()
+    const running = node.running()
+    if (running === undefined) throw new Error('the node starts again')
+    const reading = { ...running, tally: node.tally, census: await countLocks(running.machine) }
     for (const { family, metric } of made) {
       metric.reset()
-      for (const [value, labels = {}] of family.read(node, status)) metric.inc(labels, value)
+      for (const [value, labels = {}] of family.read(reading, status)) metric.inc(labels, value)
     }
     return { type: registry.contentType, text: await registry.metrics() }
+  }
+}
+
+/** How many resources are counted in one turn of the event loop. */
+const PORTION = 10_000
+
+async function countLocks({ engine }: NodeMachine): Promise<Census> {
+  const counting = engine.census()
+  for (let steps = 1; ; steps += 1) {
+    const step = counting.next()
+    if (step.done) return step.value
+    if (steps % PORTION === 0) await new Promise((resolve) => setImmediate(resolve))
   }
 }
 

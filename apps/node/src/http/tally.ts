@@ -1,7 +1,9 @@
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
+import type { PacketCodec } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import type { NodeEvent } from '../events.ts'
+import type { NodeInput } from '../machine/index.ts'
 
 /** Numbers by their labels. Each set of labels is small and fixed. */
 export type Counts = Readonly<Record<string, number>>
@@ -15,22 +17,52 @@ export class Tally {
   readonly calls: Record<string, Record<string, number>> = {}
   readonly sessionsEnded: Record<string, number> = {}
   blockingCallbacks = 0
-  locksLost = 0
+  readonly conversions: Record<string, number> = {}
+  readonly locksLost: Record<string, number> = {}
+  readonly bytes = { in: 0, out: 0 }
+  remastered = 0
   deadlocks = 0
   recoveries = 0
-  lastRecoveryMs: Millis = 0
+  /** From the last new view to each stage of its recovery. */
+  readonly recoverySeconds = { activated: 0, recovered: 0 }
   /** True once a view was active in which this start of the node was a member. */
   isSettled = false
   #installedAt: Instant = 0
+  /** The numbers of the pending conversions of each session. */
+  readonly #converting = new Map<number, Set<number>>()
 
-  onSessionEvent(event: SessionEvent): void {
+  /** The same codec, which also counts the bytes. */
+  counting(codec: PacketCodec): PacketCodec {
+    return {
+      encode: (packet) => {
+        const encoded = codec.encode(packet)
+        for (const frame of encoded.frames) this.bytes.out += frame.length
+        return encoded
+      },
+      decode: (frame) => {
+        this.bytes.in += frame.length
+        return codec.decode(frame)
+      },
+    }
+  }
+
+  onInput(input: NodeInput): void {
+    if (input.kind === 'session-gone') this.#converting.delete(input.session)
+    if (input.kind !== 'session-call' || input.call.kind !== 'convert') return
+    const calls = this.#converting.get(input.session) ?? new Set()
+    this.#converting.set(input.session, calls.add(input.call.call))
+  }
+
+  onSessionEvent(session: number, event: SessionEvent): void {
+    if (event.kind === 'closed') this.#converting.delete(session)
     if (event.kind === 'completion') {
       const { outcome, mode = 'none' } = event
       const modes = this.calls[outcome]
       if (modes === undefined) this.calls[outcome] = { [mode]: 1 }
       else addOne(modes, mode)
+      if (this.#converting.get(session)?.delete(event.call)) addOne(this.conversions, outcome)
     } else if (event.kind === 'blocking') this.blockingCallbacks += 1
-    else if (event.kind === 'lost') this.locksLost += 1
+    else if (event.kind === 'lost') addOne(this.locksLost, 'lockspace-left')
     else if (event.kind === 'closed') addOne(this.sessionsEnded, event.reason)
   }
 
@@ -38,10 +70,13 @@ export class Tally {
     if (event.kind === 'started') this.isSettled = false
     if (event.kind === 'installed') this.#installedAt = performance.now()
     if (event.kind === 'activated') this.isSettled = true
-    if (event.kind === 'recovered') {
-      this.recoveries += 1
-      this.lastRecoveryMs = performance.now() - this.#installedAt
+    if (event.kind === 'recovered') this.recoveries += 1
+    if (event.kind === 'activated' || event.kind === 'recovered') {
+      this.recoverySeconds[event.kind] = (performance.now() - this.#installedAt) / 1_000
     }
+    if (event.kind === 'locks-lost')
+      this.locksLost[event.why] = (this.locksLost[event.why] ?? 0) + event.count
+    if (event.kind === 'locks' && event.fact.kind === 'taken-over') this.remastered += 1
     if (event.kind === 'locks' && event.fact.kind === 'deadlock') this.deadlocks += 1
   }
 }

@@ -8,21 +8,24 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { HANDOVER_MS_MAX } from './endings.ts'
+import type { NodeLimits } from './options.ts'
 
 export class Departure {
-  readonly #drainMs: Millis
+  readonly #drain: NodeLimits['drainMs']
+  #drainMs: Millis = 0
   readonly #promiseMs: () => Millis
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
   #isDrained = false
-  #isGone = false
+  /** True once the node has said goodbye. */
+  isGone = false
   /** True when every member that stays has opened the resources of this node. */
   isHandedOver = false
 
   /** `promiseMs` is the longest time for which the owner of a closed session may trust its locks. */
-  constructor(drainMs: Millis, promiseMs: () => Millis) {
-    this.#drainMs = drainMs
+  constructor(drain: NodeLimits['drainMs'], promiseMs: () => Millis) {
+    this.#drain = drain
     this.#promiseMs = promiseMs
   }
 
@@ -33,6 +36,7 @@ export class Departure {
   /** Begins the departure. Returns false when it has begun already. */
   start(now: Instant): boolean {
     if (this.underWay) return false
+    this.#drainMs = typeof this.#drain === 'number' ? this.#drain : this.#drain(this.#promiseMs())
     this.#startedAt = now
     return true
   }
@@ -54,7 +58,7 @@ export class Departure {
    */
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now
-    if (this.#isDrained || this.#isGone || this.leavesIn(now) !== 0) return false
+    if (this.#isDrained || this.isGone || this.leavesIn(now) !== 0) return false
     if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= HANDOVER_MS_MAX)
       return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
@@ -71,13 +75,13 @@ export class Departure {
 
   /** True once: when the node may leave. `quiet`: the node masters nothing, and its sessions have no locks. */
   mayGo(quiet: boolean, now: Instant): boolean {
-    if (this.#startedAt === undefined || this.#isGone) return false
-    this.#isGone = (this.isHandedOver && quiet) || now >= this.#startedAt + this.#boundMs
-    return this.#isGone
+    if (this.#startedAt === undefined || this.isGone) return false
+    this.isGone = (this.isHandedOver && quiet) || now >= this.#startedAt + this.#boundMs
+    return this.isGone
   }
 
   deadline(): Instant | undefined {
-    if (this.#startedAt === undefined || this.#isGone) return undefined
+    if (this.#startedAt === undefined || this.isGone) return undefined
     return this.#startedAt + (this.#isDrained ? this.#boundMs : this.#drainMs)
   }
 

@@ -21,6 +21,8 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly sessionCount: number
+  /** The longest time since a session was last heard, in ms. */
+  longestSilenceMs(now: Instant): number
   /** How many link messages wait to be sent or acknowledged. */
   readonly linkPending: number
   readonly stopped: boolean

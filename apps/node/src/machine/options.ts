@@ -9,8 +9,8 @@ export interface NodeLimits {
    * trust them. Default 10,000.
    */
   readonly sessionLeaseMs: Millis
-  /** How long a leaving node lets its sessions finish, in ms. Default 5,000. */
-  readonly drainMs: Millis
+  /** How long a leaving node lets its sessions finish, in ms. A function gets the agreed `promiseMs`. Default 5,000. */
+  readonly drainMs: Millis | ((promiseMs: Millis) => Millis)
   /** The most sessions of one node. Default 10,000. */
   readonly sessionsMax: number
   /** The most locks of all sessions of one node. Default 2,000,000. `createNode` computes it from the heap. */

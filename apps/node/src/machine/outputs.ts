@@ -31,6 +31,8 @@ export type NodeFact =
   | { readonly kind: 'recovered'; readonly epoch: Epoch }
   /** The time of a departure begins again, because locks are still moving. `locks`: how many its sessions have. */
   | { readonly kind: 'handing-over'; readonly locks: number }
+  /** The node has taken so many locks from a session. Its program may have backups of them. */
+  | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }

@@ -6,6 +6,7 @@ import type {
   MembershipStatus,
   QuorumReport,
   View,
+  VoterStatus,
 } from '@holdfast/membership'
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { LockReport, MemberReport, MissingReport, NodeStatus } from '@holdfast/session'
@@ -18,6 +19,7 @@ interface StatusSource {
   readonly membership: Membership
   readonly answers: Answers
   readonly acting: boolean
+  readonly isWitness: boolean
   readonly departing: boolean
 }
 
@@ -33,6 +35,9 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const quorum = membership.explainQuorum()
   const missing = missingNodes(source, status, quorum)
   const trouble = troubleOf({ self, state, quorum, membership: status, missing })
+  const witnesses = quorum.voters
+    .filter(({ isWitness, isHeard }) => isWitness && isHeard)
+    .map(({ node, address, votes }) => ({ node, address, votes }))
   return {
     node: self,
     state,
@@ -40,6 +45,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
     active: membership.mayTakeOver(now),
     ...(status.leader === undefined ? {} : { leader: status.leader }),
     members: view === undefined ? [] : status.members.map(memberReport),
+    ...(witnesses.length === 0 ? {} : { witnesses }),
     votes: {
       heard: quorum.votesHeard,
       needed: quorum.votesNeeded,
@@ -54,11 +60,12 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
 }
 
 function stateOf(
-  { membership, acting, departing }: StatusSource,
+  { membership, acting, departing, isWitness }: StatusSource,
   now: Instant,
 ): NodeStatus['state'] {
   if (departing) return 'leaving'
   if (membership.view === undefined) return 'joining'
+  if (isWitness) return 'witness'
   // A node that runs late may not have noticed the end of its lease yet.
   return acting && membership.mayContinue(now) ? 'member' : 'frozen'
 }
@@ -80,14 +87,23 @@ function missingNodes(
   const isOut = seat === 'joining' || seat === 'outside'
   const isMissing = (node: NodeName): boolean =>
     node !== self && isOut && (unheard.includes(node) || answers.of(node) !== undefined)
+  const isAway = ({ isMember, isWitness }: VoterStatus): boolean =>
+    seat === 'member' && !isMember && !isWitness
+  const answerOf = (node: NodeName): string => {
+    const voter = voters.find((one) => one.node === node)
+    if (voter?.hasOtherDisk) return 'runs with another data folder than the one that has its vote'
+    return voter?.isHeard && isAway(voter)
+      ? 'was heard a moment ago, but is no member; see its log'
+      : 'no answer'
+  }
   const others = members.filter(({ node }) => !voters.some((voter) => voter.node === node))
   return [
-    ...voters.filter(({ node, isHeard }) => !isHeard || isMissing(node)),
+    ...voters.filter((voter) => !voter.isHeard || isAway(voter) || isMissing(voter.node)),
     ...others.filter(({ node }) => isMissing(node)),
   ]
     .slice(0, MISSING_MAX)
     .map(({ node, address, votes }) => {
-      return { node, address, votes, answer: answers.of(node) ?? 'no answer' }
+      return { node, address, votes, answer: answers.of(node) ?? answerOf(node) }
     })
 }
 

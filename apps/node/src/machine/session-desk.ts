@@ -200,6 +200,7 @@ export class SessionDesk {
     if (!this.#sessions.end(session)) return
     this.#free(session, this.#promises.until(session) ?? now, true)
     this.#endings.beginMove(session, now)
+    this.#context.outbox.tell(session, { kind: 'moving' })
   }
 
   /** True while locks move to sessions that continue those of this node. */
@@ -239,6 +240,7 @@ export class SessionDesk {
     if (locks.length > REVOKED_MAX)
       return 'too many locks are below this one: take the whole session'
     this.#context.outbox.tell(session, { kind: 'revoking', locks, detail })
+    this.#context.outbox.observe({ kind: 'locks-lost', why: 'revoked', count: locks.length })
     return undefined
   }
 
@@ -321,6 +323,8 @@ export class SessionDesk {
   #endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
     const outlives = this.#sessions.outlivesFor(session) > 0
     const words = detail === undefined ? {} : { detail }
+    const { held: count } = this.#context.engine.countsOf(session)
+    if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why: reason, count })
     this.#sessions.end(session)
     this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
     this.#free(session, this.#promises.until(session) ?? now, outlives)

@@ -18,22 +18,32 @@ export function troubleOf(situation: Situation): Trouble | undefined {
   if (state === 'leaving') {
     return { why: `${self} is leaving the cluster`, help: 'use another node' }
   }
+  if (membership.isDiskHung) {
+    return {
+      why: `the disk of ${self} does not answer`,
+      help: 'repair the disk, or replace the node',
+    }
+  }
   if (membership.epoch === 0) return beforeFirstView(situation)
   if (!quorum.isQuorate) return withoutQuorum(situation)
+  if (state === 'witness') return undefined
   if (state === 'joining' && situation.missing.length > 0) return notLetIn(situation)
   const why = `${self} hears a quorum and waits for its support`
   return { why, help: 'wait: this takes a few seconds' }
 }
 
+const TO_FOUND = 'a new cluster needs the same --peers on all first voters, and --join on none'
+
 function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
   const names = listed(missing)
   if (!quorum.voters.some(({ node }) => node === self)) {
     const why = `${self} wants to join a cluster, and no member has answered`
-    return { why, help: `make sure that ${names} runs and can be reached` }
+    if (missing.length > 0) return { why, help: `make sure that ${names} runs and can be reached` }
+    return { why, help: `its peers know no cluster either; ${TO_FOUND}` }
   }
   if (missing.length === 0) {
     const why = `${self} has heard all first voters and waits for the first view`
-    return { why, help: 'wait: this takes a few seconds' }
+    return { why, help: `wait a few seconds; ${TO_FOUND}` }
   }
   return {
     why: `a new cluster begins when all of its first voters are there, and ${self} misses ${names}`,
@@ -44,8 +54,10 @@ function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
 function withoutQuorum({ self, quorum, missing }: Situation): Trouble {
   const { votesHeard, votesTotal, votesNeeded } = quorum
   const voters = missing.filter(({ votes }) => votes > 0)
+  const wiped = quorum.voters.filter(({ hasOtherDisk }) => hasOtherDisk)
+  const disks = wiped.length === 0 ? '' : `; the new data folder of ${listed(wiped)} has no vote`
   return {
-    why: `${self} hears ${votesHeard} of ${votesTotal} votes, and ${votesNeeded} are needed; it misses ${listed(voters)}`,
+    why: `${self} hears ${votesHeard} of ${votesTotal} votes, and ${votesNeeded} are needed; it misses ${listed(voters)}${disks}`,
     help: `start ${listed(voters, 'or')} again with the same data folder, or repair the network; holdfast found-anew is for disks that are lost for good`,
   }
 }

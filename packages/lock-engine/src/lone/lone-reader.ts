@@ -26,6 +26,11 @@ export class LoneReader {
     this.#locks = locks
   }
 
+  /** All names, with or without a lock. They may come and go meanwhile. */
+  get names(): Iterable<LoneLock> {
+    return this.#locks
+  }
+
   locks(): readonly LoneLock[] {
     return [...this.#tables.holders.registry.sessions.values()].flatMap(({ lone }) => lone.each())
   }

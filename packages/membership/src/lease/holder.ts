@@ -1,4 +1,4 @@
-import type { Instant, NodeName } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { SENDS_MAX } from '../limits.ts'
 import { type Electorate, isQuorum } from '../quorum.ts'
 import { isSameTiming, leaseMs, type MembershipTiming } from '../timing.ts'
@@ -40,6 +40,8 @@ export interface LeaseHolder {
   onInstall(electorateChanged: boolean, timing: MembershipTiming): void
   /** Ends the lease. Echoes of heartbeats that were sent before count no more. */
   void(): void
+  /** How long the last echo of each voter took. */
+  readonly roundTrips: ReadonlyMap<NodeName, Millis>
   /** The instant at which the lease ends; `undefined` when there is none. */
   readonly until: Instant | undefined
 }
@@ -49,9 +51,11 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
   let lengthMs = leaseMs(timing)
   const sends = new Map<number, Instant>()
   const supportedSince = new Map<NodeName, Instant>()
+  const roundTrips = new Map<NodeName, Millis>()
   let until: Instant | undefined
 
   return {
+    roundTrips,
     sent(sequence, now) {
       sends.set(sequence, now)
       for (const [old, sentAt] of sends) {
@@ -62,6 +66,7 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
     echoed(voter, sequence, now) {
       const since = sends.get(sequence)
       if (since === undefined || now - since >= lengthMs) return
+      roundTrips.set(voter, now - since)
       const before = supportedSince.get(voter)
       if (before === undefined || before < since) supportedSince.set(voter, since)
     },

@@ -1,4 +1,4 @@
-import { checkTiming, isSameTiming } from '../timing.ts'
+import { checkTiming, isSameTiming, type MembershipTiming, TIMING_FAST } from '../timing.ts'
 import { readTiming } from '../timing-words.ts'
 import type { OrderReader } from './order.ts'
 
@@ -6,10 +6,13 @@ import type { OrderReader } from './order.ts'
 export const changeTiming: OrderReader = (words) => {
   const timing = readTiming(words)
   if (timing === undefined) return undefined
-  const faults = checkTiming(timing)
   return {
     isDone: (view) => isSameTiming(view.timing, timing),
-    faultOf: () => (faults.length === 0 ? undefined : faults.join('; ')),
+    faultOf(view) {
+      const broken = checkTiming(timing)
+      const faults = broken.length > 0 ? broken : risksOf(timing, view.timing)
+      return faults.length === 0 ? undefined : faults.join('; ')
+    },
     carryOut(view) {
       // Leases may still rest on the timing before the present one, and at most two timings may be in use.
       if (view.former !== undefined) return view
@@ -17,4 +20,20 @@ export const changeTiming: OrderReader = (words) => {
       return { ...view, timing, former: { epoch: view.epoch, promiseMs, rho } }
     },
   }
+}
+
+const FLOORED = ['guardMs', 'suspectMs', 'electionMs', 'installMs', 'retryMs'] as const
+
+/**
+ * A cluster that cannot agree on a view cannot take a timing back. And a shorter guard would not cover the time that
+ * a clock loses unnoticed. So an order must not lower these lengths below those of `fast`.
+ */
+function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly string[] {
+  const risks = FLOORED.filter(
+    (field) => timing[field] < Math.min(TIMING_FAST[field], present[field]),
+  ).map((field) => `${field} must be at least ${TIMING_FAST[field]}`)
+  if (timing.electionMs < 2 * timing.heartbeatMs)
+    risks.push('electionMs must be at least 2 heartbeatMs')
+  if (timing.batchMs > timing.heartbeatMs) risks.push('batchMs must not exceed heartbeatMs')
+  return risks
 }

@@ -31,7 +31,8 @@ function orderFault(state: State, text: string): string | undefined {
     return 'this node hears no quorum, and the cluster changes nothing without one'
   }
   const isFull = state.ownOrders.size >= ORDERS_MAX
-  return isFull ? `${ORDERS_MAX} orders already wait at this node` : undefined
+  if (isFull) return `${ORDERS_MAX} orders already wait at this node`
+  return state.memory.view && order.mistakeIn?.(state.memory.view)
 }
 
 /** Answers the orders that the view fulfils, and those that it does not allow. */

@@ -1,4 +1,5 @@
 import { isNodeName } from '@holdfast/primitives'
+import { namesOf } from '../cluster-order.ts'
 import { memberOf } from '../view.ts'
 import { withoutTieBreaker } from './change-tie-breaker.ts'
 import type { OrderReader } from './order.ts'
@@ -7,18 +8,15 @@ import type { OrderReader } from './order.ts'
 export const removeNode: OrderReader = ([node, ...rest]) => {
   if (!isNodeName(node) || rest.length > 0) return undefined
   return {
+    mistakeIn(view) {
+      const isKnown = view.tieBreaker === node || namesOf(view).has(node)
+      return isKnown ? undefined : `the cluster knows no node ${node}`
+    },
     isDone: (view) =>
       memberOf(view, node) === undefined &&
       view.tieBreaker !== node &&
-      view.voters.every((voter) => voter.node !== node) &&
-      view.names.some((known) => known.node === node),
-    faultOf(view) {
-      if (memberOf(view, node) !== undefined) {
-        return `${node} is a member of the cluster: stop it first`
-      }
-      const isKnown = view.tieBreaker === node || view.voters.some((voter) => voter.node === node)
-      return isKnown ? undefined : `the cluster knows no node ${node}`
-    },
+      view.voters.every((voter) => voter.node !== node),
+    faultOf: (view) => memberOf(view, node) && `${node} is a member of the cluster: stop it first`,
     carryOut(view) {
       const kept = view.tieBreaker === node ? withoutTieBreaker(view) : view
       return { ...kept, voters: view.voters.filter((voter) => voter.node !== node) }

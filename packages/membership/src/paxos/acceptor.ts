@@ -105,7 +105,9 @@ function mayFollow(state: State, view: View): boolean {
 }
 
 function canInherit(present: View, { self, memory }: State): boolean {
-  return present.voters.some((voter) => voter.node === self.node && isHeir(voter, memory.storageId))
+  return present.voters.some(
+    (voter) => voter.node === self.node && isHeir(present, voter, memory.storageId),
+  )
 }
 
 /**

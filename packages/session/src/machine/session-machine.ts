@@ -14,7 +14,7 @@
  * 5. The owner hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
  *    process that stood still could find an old grant in its socket and believe it.
  */
-import { type Instant, NumberMap, unreachable } from '@holdfast/primitives'
+import { type Instant, NumberMap } from '@holdfast/primitives'
 import { callFault } from '../check-call.ts'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pingPause } from '../limits.ts'
@@ -68,7 +68,6 @@ class OwnedSession implements SessionMachine {
   #isReady = false
   /** True when the node had the right to act as it read a ping. It ends the session when it loses that. */
   #hasAuthority = false
-  #isLeaving = false
   #ended: SessionEnd | undefined
   /** Regular pings since the last pong. */
   #unanswered = 0
@@ -149,7 +148,8 @@ class OwnedSession implements SessionMachine {
   }
 
   get canGrant(): boolean {
-    const isOver = this.#isLeaving || this.#succession.isAdrift || this.#ended !== undefined
+    const { isLeaving, isAdrift } = this.#succession
+    const isOver = isLeaving || isAdrift || this.#ended !== undefined
     return this.#hasAuthority && !isOver
   }
 
@@ -245,21 +245,11 @@ class OwnedSession implements SessionMachine {
       case 'revoking':
         this.#giveUp(event)
         break
-      case 'continued':
-        this.#succession.onContinued(event.call, event.isKnown, now)
-        break
       case 'recovery':
         this.#outputs.push({ kind: 'recovery', recovery: event })
         break
-      case 'leaving':
-        this.#isLeaving = true
-        this.#succession.onLeaving(event.forMs)
-        break
-      case 'closed':
-        this.#succession.onClosed(event, now)
-        break
       default:
-        unreachable(event)
+        this.#succession.onEvent(event, now)
     }
   }
 
@@ -297,7 +287,7 @@ class OwnedSession implements SessionMachine {
     this.#outgoing.read(ping.after)
     if (wasCrowded && !this.#succession.isAdrift) this.#sendWaiting(now)
     const isTrusted = now < this.#trust.until
-    if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
+    if (isTrusted && !this.#succession.isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true
       this.#outputs.push({ kind: 'authority' })
     }
@@ -311,6 +301,7 @@ class OwnedSession implements SessionMachine {
       this.#pingAt = Math.min(this.#pingAt, soon)
       return
     }
+    this.#succession.onTrusted(now)
     const waiting = this.#parked
     this.#parked = []
     for (const waited of waiting) this.#pass(waited, now)
@@ -400,6 +391,7 @@ class OwnedSession implements SessionMachine {
   }
 
   #end(end: SessionEnd): void {
+    if (this.#ended !== undefined) return
     this.#ended = end
     this.#succession.end()
     for (const lock of this.#held.keys()) this.#lose(lock, end)

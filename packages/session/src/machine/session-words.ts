@@ -82,7 +82,7 @@ export interface FormerSession {
 /** Until when the locks of a session may be trusted. The instant changes with each pong. */
 export interface Trusted {
   /** By the clock of the owner. */
-  readonly until: Instant
+  readonly promisedUntil: Instant
 }
 
 /** What a stand-in has done and heard for its owner, by the clock of the owner. */

@@ -68,6 +68,8 @@ export interface SuccessionOptions {
 
 export class Succession implements FormerSession {
   isAdrift = false
+  /** True when the node has begun to hand the locks over. */
+  #isMoving = false
   /** Why the node has freed the locks of this session. Then only their backups are left. */
   freedBy: SessionEnd | undefined
   readonly #services: SuccessionServices
@@ -88,8 +90,10 @@ export class Succession implements FormerSession {
    * come.
    */
   #early: Asked[] = []
+  /** Sessions to continue as soon as this one is trusted. Before that, S1 would end their trust. */
+  readonly #deferred: FormerSession[] = []
   #session: string | undefined
-  #isLeaving = false
+  isLeaving = false
   #isConnected = true
 
   constructor(services: SuccessionServices, { survival, backUpAfterMs }: SuccessionOptions) {
@@ -112,6 +116,13 @@ export class Succession implements FormerSession {
     }
   }
 
+  onEvent(event: Event<'leaving' | 'moving' | 'continued' | 'closed'>, now: Instant): void {
+    if (event.kind === 'leaving') this.#onLeaving(event.forMs)
+    else if (event.kind === 'moving') this.#isMoving = true
+    else if (event.kind === 'closed') this.#onClosed(event, now)
+    else this.#onContinued(event.call, event.isKnown, now)
+  }
+
   // --- the former session -------------------------------------------------------------------------
 
   /** Why the locks of an adrift session are lost. */
@@ -121,7 +132,7 @@ export class Succession implements FormerSession {
 
   /** True when the node keeps the locks after the connection has ended. */
   get outlives(): boolean {
-    return this.#survival !== undefined && this.#survival.outliveMs > 0
+    return this.#survival !== undefined && (this.#survival.outliveMs > 0 || this.#isMoving)
   }
 
   get pings(): boolean {
@@ -190,7 +201,7 @@ export class Succession implements FormerSession {
 
   /** True for a call that a leaving node would refuse. */
   #isForNext(call: LockCall | PlainCall): boolean {
-    if (!this.#isLeaving || this.#survival === undefined || !('lock' in call)) return false
+    if (!this.isLeaving || this.#survival === undefined || !('lock' in call)) return false
     if (isForAnyNode(call)) this.#withdrawn.add(call.lock)
     return this.#withdrawn.has(call.lock)
   }
@@ -204,8 +215,8 @@ export class Succession implements FormerSession {
   }
 
   /** Cancels the requests that wait. The held locks stay for the moment. */
-  onLeaving(forMs: Millis): void {
-    this.#isLeaving = true
+  #onLeaving(forMs: Millis): void {
+    this.isLeaving = true
     this.#services.put({ kind: 'leaving', forMs })
     const calls = this.#services.pending.values().map(({ call }) => call)
     const cancelled = new Set(calls.map((call) => call.kind === 'cancel' && call.lock))
@@ -215,7 +226,7 @@ export class Succession implements FormerSession {
     }
   }
 
-  onClosed(event: Event<'closed'>, now: Instant): void {
+  #onClosed(event: Event<'closed'>, now: Instant): void {
     const isHandedOver = event.reason === 'continued' && this.#survival !== undefined
     const isKept = event.reason === 'node-stopped' && this.outlives
     if (isHandedOver || isKept) this.#drift(event.reason)
@@ -289,9 +300,17 @@ export class Succession implements FormerSession {
 
   // --- the next session -----------------------------------------------------------------------------
 
+  onTrusted(now: Instant): void {
+    if (!this.isAdrift) for (const former of this.#deferred.splice(0)) this.#continue(former, now)
+  }
+
   #continue(former: FormerSession, now: Instant): void {
     const { claim } = former
     if (claim === undefined) return
+    if (now >= this.#services.trust.until && former.freedBy === undefined) {
+      this.#deferred.push(former)
+      return
+    }
     former.release(this.#services.trust)
     for (const { lock, listener, calls, blocked } of this.#backups.use(former)) {
       this.#services.held.set(lock, listener)
@@ -345,7 +364,7 @@ export class Succession implements FormerSession {
   }
 
   /** `isKnown`: the node of the former session has answered for all its locks. */
-  onContinued(call: number, isKnown: boolean, now: Instant): void {
+  #onContinued(call: number, isKnown: boolean, now: Instant): void {
     if (this.#backups.onAnswer(call)) return
     const answered = this.#formers.answer(call, isKnown)
     if (!this.#formers.isWaiting) this.#sendEarly()

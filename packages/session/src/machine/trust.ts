@@ -57,9 +57,13 @@ export class Trust {
     this.#guardMs = guardMs
   }
 
+  get promisedUntil(): Instant {
+    return this.#until
+  }
+
   get until(): Instant {
     let until = this.#until
-    for (const heir of this.#heirs) until = Math.min(until, heir.until)
+    for (const heir of this.#heirs) until = Math.min(until, heir.promisedUntil)
     return until
   }
 

@@ -139,8 +139,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-heirs',
     file: 'packages/membership/src/heirs.ts',
-    find: "newest.get(voter.node))) ? 'found' : undefined",
-    replace: 'newest.get(voter.node))) ? undefined : undefined',
+    find: "areHeirs ? 'found' : undefined",
+    replace: 'areHeirs ? undefined : undefined',
     note: 'nodes without disks that were restarted in turn never serve again',
     schedule: 'forgetful-in-turn',
   },
@@ -202,10 +202,26 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'vote-stays-with-the-dead',
     file: 'packages/membership/src/electorate.ts',
-    find: 'hasVote: true, stays: isLive(state, base, voter.node) }',
+    find: 'hasVote: true, stays: isBack(voter.node) }',
     replace: 'hasVote: true, stays: true }',
     note: 'the machine that replaces a dead one under a new name gets no vote',
     schedule: 'vote-passes-on',
+  },
+  {
+    name: 'departed-voter-counts',
+    file: 'packages/membership/src/electorate.ts',
+    find: ' && (!isAway(node) || state.pendingJoins.has(node))',
+    replace: '',
+    note: 'a cluster that shrinks quickly counts on nodes that have just left',
+    schedule: 'shrinks-quickly',
+  },
+  {
+    name: 'no-roll-call',
+    file: 'packages/membership/src/roll-call.ts',
+    find: 'return isQuorum(next, names)',
+    replace: 'return true',
+    note: 'the only vote passes to a node that has just died',
+    schedule: 'shrinks-quickly',
   },
   {
     name: 'removal-takes-no-vote',

@@ -17,6 +17,7 @@ import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
 import type { Schedule } from './schedule.ts'
+import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
@@ -52,6 +53,7 @@ export const schedules: readonly Schedule[] = [
   tieBreakerMoves,
   supportGoesAstray,
   busyOperator,
+  shrinksQuickly,
 ]
 
 export function findSchedule(name: string): Schedule {

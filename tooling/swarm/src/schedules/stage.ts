@@ -28,6 +28,8 @@ export interface Stage {
   /** Drops only the parts of a node's packets that are about locks. */
   loseLink(from: WorldNode, until: () => boolean): void
   isolate(node: WorldNode): void
+  /** Nobody starts the node again before the end of the round. */
+  abandon(node: WorldNode): void
   node(name: NodeName): WorldNode
   /** Runs the action once, as soon as the condition holds, unless the round has ended by then. */
   when(holds: () => boolean, action: () => void): void
@@ -163,6 +165,10 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
         flight.from === from.name && !until() && hasLink(flight) ? 'drop' : 'pass',
       ),
     isolate: (node) => install(isolate(node.name)),
+    abandon({ name }) {
+      world.abandoned.add(name)
+      cleanUps.push(() => world.abandoned.delete(name))
+    },
     node: (name) => simulation.node(name),
     when,
     after,

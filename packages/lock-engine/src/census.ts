@@ -1,0 +1,59 @@
+/** Counts the locks of a node for its metrics. The count is long work, so that no lock call pays for it. */
+import type { Instant } from '@holdfast/primitives'
+import type { LockTables } from './dispatch.ts'
+import type { LockMode } from './lock-mode.ts'
+import { modeOf } from './lone/lone-lock.ts'
+import type { LoneLocks } from './lone/lone-locks.ts'
+import type { Job } from './long-work.ts'
+import { isBackup } from './master/backups.ts'
+import type { MasterCopy } from './master/resource.ts'
+
+/** The locks on the resources that one node masters. Locks that come or go during the count may be missing. */
+export interface Census {
+  readonly held: Record<LockMode, number>
+  /** Requests and conversions that wait. */
+  waiters: number
+  /** When the oldest of them was queued; infinite when there is none. */
+  waitingSince: Instant
+  /** Resources that this node masters, idle names included. */
+  mastered: number
+  /** Trees of other masters that the sessions of this node use. */
+  remote: number
+}
+
+export function* takeCensus({
+  masters,
+  holders,
+  lone,
+}: LockTables & { readonly lone: LoneLocks }): Job<Census> {
+  const held = { NL: 0, CR: 0, CW: 0, PR: 0, PW: 0, EX: 0 }
+  const census = {
+    held,
+    waiters: 0,
+    waitingSince: Number.POSITIVE_INFINITY,
+    mastered: 0,
+    remote: 0,
+  }
+  for (const name of lone.reader.names) {
+    census.mastered += 1
+    if (name.session !== 0) held[modeOf(name)] += 1
+    yield
+  }
+  for (const resource of masters.trees.resources) {
+    census.mastered += 1
+    for (const copy of resource.copies()) count(census, copy)
+    yield
+  }
+  for (const key of holders.registry.resources.keys()) {
+    if (masters.trees.get(key) === undefined) census.remote += 1
+    yield
+  }
+  return census
+}
+
+function count(census: Census, copy: MasterCopy): void {
+  if (copy.granted !== undefined && !isBackup(copy)) census.held[copy.granted] += 1
+  if (copy.wanted === undefined) return
+  census.waiters += 1
+  census.waitingSince = Math.min(census.waitingSince, copy.since)
+}

@@ -1,0 +1,27 @@
+/**
+ * The era of a view is `founded + epoch`. Fencing tokens begin with it, so it must rise whatever the disks forget.
+ * The time of day is above all earlier eras, because a cluster makes fewer than eight views a second.
+ */
+import { FOUNDED_MAX } from './limits.ts'
+import type { State } from './state.ts'
+import type { View } from './view.ts'
+
+const ERA_MS = 125
+
+/** The time of day as an era; 0 when the options do not tell it. */
+export function eraNow({ options: { founded }, now, startedAt }: State): number {
+  if (founded === undefined) return 0
+  return Math.min(FOUNDED_MAX, founded + Math.floor((now - startedAt) / ERA_MS))
+}
+
+/**
+ * The `founded` of the next view. It leaps when stores may have seen higher tokens than this cluster knows of:
+ *
+ * - A node of a younger twin joins.
+ * - No view was active since the start of the leader, so all disks may be from a backup.
+ */
+export function foundedAfter(state: State, { founded, epoch }: View): number {
+  const ofTwins = [...state.pendingJoins.values()].map(({ formerEra }) => formerEra)
+  const seen = Math.max(state.activeEpoch === 0 ? eraNow(state) : 0, ...ofTwins)
+  return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
+}

@@ -126,7 +126,7 @@ async function awaitNode(place: Place, { signal, noQueue }: AcquireOptions): Pro
     try {
       return await nextSession(place, signal)
     } catch (error) {
-      const mayPass = ConnectError.is(error) && error.attempts.some((attempt) => attempt.mayPass)
+      const mayPass = ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
       if (!mayPass || (noQueue === true && signal === undefined)) throw error
     }
     await delay(SEARCH_PAUSE_MS)

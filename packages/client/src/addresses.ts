@@ -1,7 +1,4 @@
 /** Addresses of nodes as people write them. */
-import type { NodeStatus } from '@holdfast/session'
-import { isLoopback } from '@holdfast/transport-ws'
-
 const PORT = 7_400
 
 /**
@@ -28,18 +25,4 @@ function completed(given: string): string {
   const isHere = /^(localhost|127(\.\d+){3}|\[::1\])$/i.test(host)
   const address = `${isHere ? 'ws' : 'wss'}://${host}:${port}`
   return URL.canParse(address) ? address : given
-}
-
-/**
- * The addresses of the other members, for a program that was given only this one. Through a tunnel, the loopback
- * addresses of the members would lead to other processes. So they count only if the given address is one of them.
- */
-export function otherAddresses(given: string, { members }: NodeStatus): readonly string[] {
-  const own = new URL(given)
-  const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
-  const isHere = ({ hostname }: URL): boolean => isLoopback(hostname)
-  const isOwn = (url: URL): boolean =>
-    url.host === own.host || (own.hostname === 'localhost' && isHere(url) && url.port === own.port)
-  const isLocal = isHere(own) && all.some(isOwn)
-  return all.filter((url) => !isOwn(url) && (isLocal || !isHere(url))).map(({ origin }) => origin)
 }

@@ -1,8 +1,9 @@
 import { CLIENT_LIMITS, type NodeStatus } from '@holdfast/session'
-import { otherAddresses, readAddresses } from './addresses.ts'
+import { readAddresses } from './addresses.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { assertConnectOptions, type ConnectOptions } from './connect-options.ts'
 import { createPortOpener, dialPatiently } from './dial.ts'
+import { otherAddresses, reachable } from './follow.ts'
 import { rehearseDuring } from './rehearsal.ts'
 import { createThreadDial } from './thread/dial-in-thread.ts'
 
@@ -34,7 +35,8 @@ export async function connect(
       ? createThreadDial({ ...CLIENT_LIMITS, ...options.limits, mayBlockMs })
       : dialPatiently
   const openPort = createPortOpener(list, options, dial)
-  const othersIn = (status: NodeStatus): readonly string[] => otherAddresses(list[0] ?? '', status)
+  const othersIn = (status: NodeStatus, forMs: number): Promise<readonly string[]> =>
+    reachable(otherAddresses(list[0] ?? '', status), forMs)
   const following = follow && list.length === 1 ? { othersIn } : {}
   const opening = createCluster(
     { portsMax: list.length, ...following, ...clusterOptions, openPort },

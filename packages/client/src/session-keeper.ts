@@ -26,7 +26,7 @@ export interface ClusterOptions {
     others?: readonly string[],
   ) => Promise<SessionPort>
   /** Finds further addresses in the status of a leaving node. `openPort` gets them as `others`. Default: none. */
-  readonly othersIn?: (status: NodeStatus) => readonly string[]
+  readonly othersIn?: (status: NodeStatus, leavesInMs: Millis) => Promise<readonly string[]>
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
   /** How many nodes `openPort` tries, one after the other. Default 1. */
@@ -329,14 +329,14 @@ export class SessionKeeper {
     for (const callback of this.#leavingCallbacks) {
       tellCallback(() => callback(leaving), this.onCallbackError)
     }
-    if (this.reconnect) void this.#moveFrom(session)
+    if (this.reconnect) void this.#moveFrom(session, forMs)
   }
 
-  async #moveFrom(session: Session): Promise<void> {
+  async #moveFrom(session: Session, forMs: Millis): Promise<void> {
     const { othersIn } = this.#options
     if (othersIn !== undefined) {
       const report = await session.ask({ kind: 'query', what: 'status' }).catch(() => undefined)
-      if (report?.status !== undefined) this.#others = othersIn(report.status)
+      if (report?.status !== undefined) this.#others = await othersIn(report.status, forMs)
     }
     if (this.#current === session) this.#replace(session)
   }

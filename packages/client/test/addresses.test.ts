@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { otherAddresses, readAddresses } from '../src/addresses.ts'
+import { readAddresses } from '../src/addresses.ts'
+import { otherAddresses, reachable } from '../src/follow.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],
@@ -43,4 +44,8 @@ test.each([
     address,
   }))
   expect(otherAddresses(given, { members } as never)).toEqual(others)
+})
+
+test('a program does not follow to an address that takes no connection', async () => {
+  expect(await reachable(['ws://127.0.0.1:9'], 1_000)).toEqual([])
 })

@@ -146,3 +146,25 @@ test('a turn frees fewer locks of an ended session when each unlock looks at a l
   world.close(gone)
   expect(finish(world)).toBeGreaterThan(40)
 })
+
+test('many conversions with `anyOrder` behind a blocked one are granted in several turns', () => {
+  const world = new World()
+  const writer = world.request(world.session(1), 'r', 'PW')
+  world.request(world.session(1), 'r', 'CR')
+  const [head, session] = [world.request(world.session(1), 'r', 'NL'), world.session(1)]
+  const locks = Array.from({ length: 900 }, () => world.request(session, 'r', 'NL'))
+  world.convert(head, 'EX')
+  for (const lock of locks) world.convert(lock, 'PR', { anyOrder: true })
+  world.unlock(writer)
+  expect(finish(world)).toBeGreaterThan(3)
+  expect(locks.every((lock) => outcomes(lock).at(-1) === 'granted PR')).toBe(true)
+})
+
+test('a call that is not to wait is denied while thousands are still to be granted before it', () => {
+  const world = new World()
+  const [writer, readers] = [world.request(world.session(1), 'r', 'EX'), world.session(1)]
+  const late = world.session(1)
+  for (let count = 0; count < 8_000; count += 1) world.request(readers, 'r', 'PR')
+  world.unlock(writer)
+  expect(outcomes(world.request(late, 'r', 'PR', { noQueue: true }))).toEqual(['denied'])
+})

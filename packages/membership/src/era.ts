@@ -18,10 +18,10 @@ export function eraNow({ options: { founded }, now, startedAt }: State): number 
  * The `founded` of the next view. It leaps when stores may have seen higher tokens than this cluster knows of:
  *
  * - A node of a younger twin joins.
- * - No view was active since the start of the leader, so all disks may be from a backup.
+ * - No member stays. All nodes were down, so all disks may be from a backup.
  */
-export function foundedAfter(state: State, { founded, epoch }: View): number {
+export function foundedAfter(state: State, { founded, epoch }: View, staying: number): number {
   const ofTwins = [...state.pendingJoins.values()].map(({ formerEra }) => formerEra)
-  const seen = Math.max(state.activeEpoch === 0 ? eraNow(state) : 0, ...ofTwins)
+  const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofTwins)
   return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
 }

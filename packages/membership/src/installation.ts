@@ -6,7 +6,7 @@ import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
 import { settleNotes } from './notes.ts'
 import { settleOrders } from './orders/own-orders.ts'
 import { end, epochOf, hasPlace, isSelfMember, isWitness, type State, save } from './state.ts'
-import { isSameElectorate, memberOf, processKey, type View } from './view.ts'
+import { isMember, isSameElectorate, memberOf, processKey, type View } from './view.ts'
 
 /**
  * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
@@ -25,6 +25,7 @@ export function learn(state: State, view: View): void {
   if (before !== undefined) countEvictions(state, before, view)
   state.memory.view = view
   state.memory.accepted = undefined
+  if (isMember(view, state.self)) state.memory.formerEra = undefined
   state.lease.onInstall(electorateChanged, view.timing)
   state.role.current = { kind: 'follower' }
   state.activation = undefined

@@ -44,7 +44,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   const plain: View = {
     clusterId: base.clusterId,
     epoch: base.epoch + 1,
-    founded: foundedAfter(state, base),
+    founded: foundedAfter(state, base, stay.length),
     settled,
     ...withNewcomers(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),

@@ -54,7 +54,7 @@ function planned(state: State): View | undefined {
 /**
  * True when a member that said goodbye must stay in the view for now.
  *
- * - Its vote is to pass to another member first, because the present quorum may need it for that change.
+ * - The voters are to change first, and the present quorum may need its vote for that change.
  * - A leader first asks another voter to lead, so that a leader is left to activate the view without it.
  */
 function mustWait(state: State, view: View, node: NodeName): boolean {
@@ -62,8 +62,8 @@ function mustWait(state: State, view: View, node: NodeName): boolean {
   const isSilent = state.members.isSuspect(node)
   if (isSilent || member === undefined) return false
   const hasVote = isVoterOf(view, node, member.storageId)
-  const keepsVote = electorate(state, view, true).some((voter) => voter.node === node)
-  if (hasVote && !keepsVote) return true
+  const voters = electorate(state, view, true)
+  if (hasVote && !isSameElectorate(view, { ...view, voters })) return true
   return node === state.self.node && successor(state, view) !== undefined
 }
 

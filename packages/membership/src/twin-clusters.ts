@@ -26,7 +26,7 @@ export function onTwin(
     return
   }
   if (isAlive && state.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
-    onOldRecord(state, own, from, other)
+    onOldRecord(state, own, other)
     return
   }
   if (isOutranked(own, other) && !isKin(own, other) && isExpected(state, own, from)) {
@@ -36,15 +36,23 @@ export function onTwin(
   if (isOutranked(other, own)) sendView(state, from.node)
 }
 
-/** A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members. */
-function onOldRecord(state: State, own: View, from: ProcessId, other: View): void {
-  if (isWitness(state)) return
+/**
+ * A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members.
+ * And a record is not old when this node has just moved to its cluster.
+ */
+function onOldRecord(state: State, own: View, other: View): void {
+  if (isWitness(state) || state.memory.formerEra !== undefined) return
   if (state.options.inMemory === true) moveTo(state, other)
-  else
-    halt(
-      state,
-      `${strangersText(state, own, from)}. To go on with this node's cluster, stop ${from.node} and the others of its cluster first`,
-    )
+  else halt(state, oldRecordText(own, other))
+}
+
+function oldRecordText(own: View, other: View): string {
+  const [mine, running] = [own, other].map((view) => [...namesOf(view)].join(', '))
+  return (
+    `its data folder belongs to a cluster of ${mine}, but another cluster of that name runs on ${running}. ` +
+    'If that one was founded by mistake, stop it, and start this node again. ' +
+    'If this node is to join it, start it with an empty data folder'
+  )
 }
 
 function isPeer(view: View, { node }: ProcessId): boolean {

@@ -117,7 +117,12 @@ describe('a node whose disk is lost', () => {
     runOn(world, 10_000)
     expect(serving(world)).toEqual(['a x', 'b c d'])
     world.healAll()
-    runOn(world, 20_000)
+    // `a` moves first, and hears `x` of its former cluster before it is admitted.
+    world.host('a').options = { votes: 1, genesis: ['a'], peers: ['b'] }
+    world.rule = (from, to, { kind }) =>
+      from === 'a' && to !== 'x' && kind === 'join' ? 3000 : undefined
+    runOn(world, 30_000)
+    expect(world.host('a').sim.disk.record).not.toHaveProperty('formerEra')
     expect(serving(world)).toEqual(['a b c d x'])
   })
 })
@@ -233,6 +238,24 @@ describe('nodes that keep nothing', () => {
     expect(eraAt(world)).toBeLessThan(1800)
   })
 
+  it('wait beside a node with a folder that may only join', () => {
+    const forgets = { votes: 1, inMemory: true }
+    const world = new World({
+      seed: 3,
+      genesis: names,
+      hosts: { b: forgets, c: forgets },
+      isUnchecked: true,
+    })
+    for (const node of names) world.start(node)
+    world.run(5000)
+    world.crash('a')
+    world.host('a').options = { votes: 1, genesis: ['b', 'c'] }
+    world.start('a')
+    for (const node of 'bc') restart(world, node)
+    runOn(world, 25_000)
+    expect(serving(world)).toEqual([])
+  })
+
   it('wait for the last of them, which may remember more', () => {
     const world = withoutDisks()
     world.crash('b')
@@ -258,19 +281,24 @@ describe('a founder that has listened for long enough', () => {
 })
 
 describe('nodes with folders', () => {
-  it('have rising tokens after their folders were restored from a backup', () => {
-    const world = grown(['a'], true)
-    const { disk } = world.host('a').sim
-    const backup = disk.record
-    const eras = [1, 2].map(() => {
-      world.crash('a')
-      disk.record = backup
-      world.start('a')
-      world.run(10_000)
-      return eraAt(world)
-    })
-    expect(eras[1]).toBeGreaterThan(eras[0] ?? 0)
-  })
+  it.each(['tick', 'handed-over'] as const)(
+    'have rising tokens after a restore of a backup from after %s',
+    (kind) => {
+      const world = grown(['a'], true)
+      world.input('a', { kind })
+      world.run(1000)
+      const { disk } = world.host('a').sim
+      const backup = disk.record
+      const eras = [1, 2].map(() => {
+        world.crash('a')
+        disk.record = backup
+        world.start('a')
+        world.run(10_000)
+        return eraAt(world)
+      })
+      expect(eras[1]).toBeGreaterThan(eras[0] ?? 0)
+    },
+  )
 
   it('refuse the folder of an earlier, larger cluster with the same names', () => {
     const world = grown(['a', 'b', 'c', 'd'], true)
@@ -279,7 +307,9 @@ describe('nodes with folders', () => {
     world.run(5000)
     const late = world.start('d')
     world.run(5000)
-    expect(late.endedReason).toContain('start it with an empty data folder')
+    expect(late.endedReason).toMatch(
+      /of a, b, c, d, but .* runs on a, b. .* by mistake.* an empty data folder/,
+    )
     expect(living.map((process) => world.mayTakeOver(process))).toEqual([true, true])
   })
 

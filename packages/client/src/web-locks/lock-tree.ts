@@ -121,7 +121,12 @@ export class LockTree {
 
   async #lockRoot(): Promise<Lock> {
     try {
-      const root = await this.#lockspace.acquire(rootName, { mode: 'NL' })
+      // This is never denied. `noQueue` ends the wait when no node is up, because a query has no signal.
+      const root = await this.#lockspace.acquire(rootName, {
+        mode: 'NL',
+        anyOrder: true,
+        noQueue: true,
+      })
       root.signal.addEventListener('abort', () => this.#leaveRoot())
       return root
     } catch (error) {

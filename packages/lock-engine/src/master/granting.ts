@@ -209,6 +209,8 @@ export function pass(
 
 /** The most calls that one step grants where the rules ask for all of them. Later passes grant the others. */
 export const grantsMax = 2_000
+/** Each conversion with `anyOrder` costs a look at all others. After so many looks, a later pass goes on. */
+const looksMax = 16_000
 
 /** Returns false when there may be more to grant. */
 export function grantConversions(
@@ -234,12 +236,14 @@ function grantAll(
   queue: 'converting' | 'waiting',
   freed: Freed[],
 ): boolean {
+  let looked = 0
   for (let left = master.limits.portion; left > 0; left -= 1) {
     if (grantHead(master, resource, queue, freed)) continue
     const { isGranted, looks } = grantLoose(master, resource, queue, freed)
     if (!isGranted) return true
     // The next look at a long queue belongs to the next pass.
-    if (looks >= grantsMax) break
+    looked += looks
+    if (looks >= grantsMax || looked >= looksMax) break
   }
   return false
 }

@@ -104,7 +104,11 @@ function mayFollow(state: State, view: View): boolean {
   return listed.join() === proposed.join()
 }
 
-function canInherit(present: View, { self, memory }: State): boolean {
+/** A disk that still has its vote may have missed many views. So it founds anew only if it is a first voter. */
+function canInherit(present: View, state: State): boolean {
+  const { self, memory, options } = state
+  const isFirst = options.genesis.some(({ node }) => node === self.node)
+  if (isVoter(state) && options.inMemory !== true && !isFirst) return false
   return present.voters.some(
     (voter) => voter.node === self.node && isHeir(present, voter, memory.storageId),
   )

@@ -1,10 +1,11 @@
+import { orderAll } from '../faults/orders.ts'
 import type { WorldNode } from '../world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /**
  * An operator stops three of five nodes, each as soon as the one before has gone. The last two must grant locks.
- * Then the one without a vote dies, and the other one is restarted before it can notice that.
+ * Then one of them gets the only vote. The other one dies, and the voter is restarted before it can notice that.
  */
 export const shrinksQuickly: Schedule = inRounds({
   name: 'shrinks-quickly',
@@ -21,7 +22,8 @@ export const shrinksQuickly: Schedule = inRounds({
 function stopInTurn(stage: Stage, running: readonly WorldNode[]): void {
   if (running.length === 2) {
     stage.expectService(4 * stage.promiseMs, running)
-    stage.after(4 * stage.promiseMs + 1, () => loseStandby(stage, running))
+    stage.after(4 * stage.promiseMs + 1, () => orderAll(stage.world, stage.random, 'voters 1'))
+    stage.after(6 * stage.promiseMs, () => loseStandby(stage, running))
     return
   }
   const node = stage.random.pick(running)

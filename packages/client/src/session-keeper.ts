@@ -25,8 +25,8 @@ export interface ClusterOptions {
     signal: AbortSignal | undefined,
     others?: readonly string[],
   ) => Promise<SessionPort>
-  /** Finds further addresses in the status of a leaving node. `openPort` gets them as `others`. Default: none. */
-  readonly othersIn?: (status: NodeStatus, leavesInMs: Millis) => Promise<readonly string[]>
+  /** Tries out the addresses in the status of a leaving node. `openPort` gets the good ones as `others`. */
+  readonly othersIn?: (status: NodeStatus, signal: AbortSignal) => readonly Promise<string>[]
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
   /** How many nodes `openPort` tries, one after the other. Default 1. */
@@ -94,7 +94,8 @@ export class SessionKeeper {
   #newest: Session | undefined
   #opening: Promise<Session> | undefined
   #search: SessionSearch | undefined
-  #others: readonly string[] = []
+  /** Further addresses. The list grows while they are tried out. */
+  #others: readonly string[] | undefined
   #isClosed = false
 
   constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
@@ -242,7 +243,7 @@ export class SessionKeeper {
   }
 
   async #find(): Promise<Session> {
-    const addresses = (this.#options.portsMax ?? 1) + this.#others.length
+    const addresses = (this.#options.portsMax ?? 1) + (this.#others === undefined ? 0 : 1)
     const search = new SessionSearch({
       open: () => this.#openAny(addresses),
       addresses,
@@ -329,14 +330,17 @@ export class SessionKeeper {
     for (const callback of this.#leavingCallbacks) {
       tellCallback(() => callback(leaving), this.onCallbackError)
     }
-    if (this.reconnect) void this.#moveFrom(session, forMs)
+    if (this.reconnect) void this.#moveFrom(session)
   }
 
-  async #moveFrom(session: Session, forMs: Millis): Promise<void> {
+  async #moveFrom(session: Session): Promise<void> {
     const { othersIn } = this.#options
     if (othersIn !== undefined) {
       const report = await session.ask({ kind: 'query', what: 'status' }).catch(() => undefined)
-      if (report?.status !== undefined) this.#others = await othersIn(report.status, forMs)
+      const tries = report?.status ? othersIn(report.status, this.#closing.signal) : []
+      const others: string[] = []
+      if (tries.length > 0) this.#others = others
+      void Promise.allSettled(tries.map(async (address) => others.push(await address)))
     }
     if (this.#current === session) this.#replace(session)
   }

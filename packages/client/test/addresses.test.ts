@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { readAddresses } from '../src/addresses.ts'
-import { otherAddresses, reachable } from '../src/follow.ts'
+import { otherAddresses } from '../src/follow.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],
@@ -44,8 +44,4 @@ test.each([
     address,
   }))
   expect(otherAddresses(given, { members } as never)).toEqual(others)
-})
-
-test('a program does not follow to an address that takes no connection', async () => {
-  expect(await reachable(['ws://127.0.0.1:9'], 1_000)).toEqual([])
 })

@@ -107,10 +107,10 @@ function withNewcomers(
   reasons: string[],
 ): Pick<View, 'members' | 'names' | 'lastId'> {
   const members = [...stay]
-  const founder = base.members.find(({ id }) => id === FOUNDER_ID)
-  const names = base.names.map((name) =>
-    name.node === founder?.node ? { ...name, address: founder.address } : name,
-  )
+  const names = base.names.map((name) => {
+    const founder = name.id === FOUNDER_ID ? memberOf(base, name.node) : undefined
+    return founder === undefined ? name : { ...name, address: founder.address }
+  })
   let { lastId } = base
   for (const join of admissible(state, base, stay)) {
     const { node } = join.process

@@ -9,7 +9,7 @@ import type { View } from './view.ts'
  * such a node, and its disk is lost, no view could ever follow. So the leader calls the roll first.
  */
 export function hasAnsweredRollCall(state: State, leadership: Leadership, next: View): boolean {
-  if (leadership.rollCall === undefined || state.now > leadership.rollCall.until) {
+  if (leadership.rollCall === undefined || state.now >= leadership.rollCall.until) {
     const disks = new Set([state.memory.storageId])
     leadership.rollCall = { disks, until: state.now + state.timing.suspectMs }
     // Voters answer a heartbeat at once. Other members are heard with their own next heartbeat.

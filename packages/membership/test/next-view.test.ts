@@ -142,5 +142,16 @@ describe('a leader', () => {
       ...departed.slice(1).map(({ id }) => id),
       513,
     ])
+    expect(next?.names.flatMap(({ address }) => address ?? [])).toEqual(['addr-a'])
+  })
+
+  it('keep that of the founder, however long ago it departed', () => {
+    const departed = Array.from({ length: 509 }, (_, at) => ({ node: `old-${at}`, id: at + 1 }))
+    const members = viewOf(6).members.map((member) => ({ ...member, id: member.id + 509 }))
+    const names = [...members.map(({ node, id }) => ({ node, id })), ...departed]
+    const voter = createLoneVoter()
+    voter.hear('a', { kind: 'view', view: viewOf(6, { members, names, lastId: 512 }), active: 6 })
+    lead(voter).hear('d', joining)
+    expect(proposalAfter(voter, 150)?.names.filter(({ id }) => id < 3)).toEqual([departed[0]])
   })
 })

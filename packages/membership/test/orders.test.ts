@@ -2,6 +2,7 @@ import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { ORDERS_MAX } from '../src/limits.ts'
 import { readOrder } from '../src/orders/read-order.ts'
+import { removeNode } from '../src/orders/remove-node.ts'
 import {
   createLoneVoter,
   type LoneVoter,
@@ -329,4 +330,8 @@ describe('an order to change the tie breaker', () => {
       expect(order(world, 'a', text)).toBe(`"${text}" is not right: write "tie-breaker NODE|none"`)
     }
   })
+})
+
+it('a tie breaker can be removed although the cluster has forgotten its name', () => {
+  expect(removeNode(['w'])?.mistakeIn?.(viewOf(5, { tieBreaker: 'w' }))).toBeUndefined()
 })

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { createLoneVoter, type LoneVoter, startLoneVoter, viewOf } from './world/lone-voter.ts'
+import {
+  createLoneVoter,
+  type LoneVoter,
+  processOf,
+  startLoneVoter,
+  viewOf,
+} from './world/lone-voter.ts'
 
 /** What a node tells its operator about the votes. */
 const sentenceOf = ({ machine }: LoneVoter): string => machine.explainQuorum().sentence
@@ -12,6 +18,23 @@ describe('the report on the quorum', () => {
     expect(sentenceOf(voter)).toBe(
       '1 of 3 votes heard, 2 needed: no quorum: 1 more votes are needed',
     )
+  })
+
+  it('says which voter has another disk, which is a witness, and how long an answer took', () => {
+    const voter = createLoneVoter()
+    const having = (field: 'hasOtherDisk' | 'isWitness', of = voter): string =>
+      of.machine
+        .explainQuorum()
+        .voters.flatMap((one) => (one[field] ? one.node : []))
+        .join()
+    for (const node of 'acw') voter.hear(node, { kind: 'heard' }, { storageId: 'new' })
+    const voters = [...viewOf(6).voters, { node: 'w', storageId: 'new', votes: 1, address: '' }]
+    voter.hear('a', { kind: 'view', view: viewOf(6, { voters }), active: 5 })
+    expect([having('hasOtherDisk'), having('isWitness')]).toEqual(['c', 'w'])
+    expect(having('isWitness', startLoneVoter(undefined))).toBe('')
+    voter.passAlone(7)
+    voter.hear('a', { kind: 'support', supported: processOf('b').incarnation, echo: 2, active: 5 })
+    expect(voter.machine.explainQuorum().voters[0]?.roundTripMs).toBe(7)
   })
 
   it('says of each voter where it is, whether it is a member, and whether the others need it', () => {

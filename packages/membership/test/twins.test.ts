@@ -1,7 +1,13 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { givesWay, isOutranked } from '../src/cluster-order.ts'
-import { createLoneVoter, type LoneVoter, said, viewOf } from './world/lone-voter.ts'
+import {
+  createLoneVoter,
+  type LoneVoter,
+  said,
+  startLoneVoter,
+  viewOf,
+} from './world/lone-voter.ts'
 
 /** Two clusters of one name: which one stays, and what a voter does that meets the other one. */
 const own = viewOf(5)
@@ -88,8 +94,31 @@ describe('a voter that is told the view of another cluster with its name', () =>
   })
 
   it('does not listen to a node that does not belong to that cluster', () => {
-    const orders = tell(createLoneVoter(), 'd', twin({ lastId: 4 }))
+    const orders = tell(createLoneVoter(), 'd', twin({ replaces: ['x'] }))
     expect(endOf(orders)).toEqual([])
+  })
+
+  it('does not move for a process that has only read that view from its disk', () => {
+    expect(endOf(tell(createLoneVoter(), 'a', twin({ lastId: 4, members: [] })))).toEqual([])
+  })
+
+  it.each([
+    ['halts', {}, {}, ['halted']],
+    ['moves when it has no disk', { inMemory: true }, {}, ['evicted']],
+    ['waits as a witness', { joinAs: 'witness' }, {}, []],
+    ['waits when it has just moved from there', {}, { formerEra: 5 }, []],
+  ] as const)('at its start, and meets a smaller one that runs, %s', (_, options, more, ends) => {
+    const record = {
+      format: 1,
+      cluster: 'test',
+      node: 'b',
+      storageId: 'disk-b',
+      view: own,
+    } as const
+    const voter = startLoneVoter({ ...record, ...more }, 'b', options)
+    expect(endOf(tell(voter, 'a', twin({ lastId: 2 })))).toMatchObject(
+      ends.map((kind) => ({ kind })),
+    )
   })
 
   it('halts for a larger cluster of strangers only if its operator names one of them', () => {

@@ -112,6 +112,14 @@ describe('a member that has died, and is not suspected yet,', () => {
 describe('a witness that starts beside a cluster', () => {
   const witness = { votes: 1, joinAs: 'witness' } as const
 
+  it('that has died gives its vote to a member', () => {
+    const world = settled({ genesis: ['a', 'b', 'w'], hosts: { w: witness, d: late } })
+    world.crash('w')
+    world.start('d')
+    world.run(8000)
+    expect(votersOf(world, 'a')).toBe('abd')
+  })
+
   it('can be removed', () => {
     const world = settled({ genesis: ['a', 'b', 'w'], hosts: { w: witness } })
     world.crash('w')

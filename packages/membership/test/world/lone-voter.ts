@@ -3,6 +3,7 @@ import {
   type DurableRecord,
   type Membership,
   type MembershipMessage,
+  type MembershipOptions,
   type MembershipOutput,
   TIMING_DEFAULT,
   type View,
@@ -89,7 +90,7 @@ export function createLoneVoter(fencing = false): LoneVoter {
     promised: { round: 7, node: 'b' },
     view: viewOf(4, { members: [] }),
   }
-  const voter = startLoneVoter(record, 'b', fencing)
+  const voter = startLoneVoter(record, 'b', { fencing })
   voter.hear('c', { kind: 'view', view: viewOf(5), active: 5 })
   return voter
 }
@@ -97,7 +98,7 @@ export function createLoneVoter(fencing = false): LoneVoter {
 export function startLoneVoter(
   record: DurableRecord | undefined,
   node = 'b',
-  fencing = false,
+  options: Partial<MembershipOptions> = {},
 ): LoneVoter {
   let now = 1000
   let nextBeat = now
@@ -110,7 +111,7 @@ export function startLoneVoter(
     genesis: ['c', 'a', 'b'].map((node) => ({ node, votes: 1 })),
     // Its operator also names a node that no view knows.
     seeds: ['e', 'a'].map((peer) => ({ node: peer, address: `addr-${peer}` })),
-    fencing,
+    ...options,
     record,
     random: createRandom('lone voter'),
   })

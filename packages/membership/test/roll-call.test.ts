@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { hasAnsweredRollCall, noteDisk } from '../src/roll-call.ts'
+import type { Leadership, State } from '../src/state.ts'
+import { viewOf } from './world/lone-voter.ts'
+
+it('an answer to the roll call counts only until its sender could be suspected', () => {
+  const view = viewOf(5)
+  const leadership = { kind: 'leader' } as Leadership
+  const parts = { timing: view.timing, timers: new Map(), memory: { storageId: 'disk-a' } }
+  const at = (now: number) => ({ ...parts, role: { current: leadership }, now }) as unknown as State
+  const isAnswered = (now: number): boolean => hasAnsweredRollCall(at(now), leadership, view)
+  expect(isAnswered(0)).toBe(false)
+  noteDisk(at(1), 'disk-b')
+  expect([1499, 1500].map(isAnswered)).toEqual([true, false])
+})

@@ -238,7 +238,11 @@ describe('nodes that keep nothing', () => {
     expect(eraAt(world)).toBeLessThan(1800)
   })
 
-  it('wait beside a node with a folder that may only join', () => {
+  it.each([
+    ['wait beside a node with its old folder that may only join', false, 'kept', []],
+    ['serve beside such a node when its folder is new', false, 'lost', ['a b c']],
+    ['serve beside such a node when its record is in memory', true, 'kept', ['a b c']],
+  ] as const)('%s', (_, inMemory, disk, clusters) => {
     const forgets = { votes: 1, inMemory: true }
     const world = new World({
       seed: 3,
@@ -249,11 +253,13 @@ describe('nodes that keep nothing', () => {
     for (const node of names) world.start(node)
     world.run(5000)
     world.crash('a')
-    world.host('a').options = { votes: 1, genesis: ['b', 'c'] }
-    world.start('a')
-    for (const node of 'bc') restart(world, node)
+    world.host('a').options = { votes: 1, genesis: ['b', 'c'], inMemory }
+    world.start('a', { disk })
+    restart(world, 'b')
+    world.run(300)
+    restart(world, 'c')
     runOn(world, 25_000)
-    expect(serving(world)).toEqual([])
+    expect(serving(world)).toEqual(clusters)
   })
 
   it('wait for the last of them, which may remember more', () => {

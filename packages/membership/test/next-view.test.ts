@@ -145,7 +145,7 @@ describe('a leader', () => {
     expect(next?.names.flatMap(({ address }) => address ?? [])).toEqual(['addr-a'])
   })
 
-  it('keep that of the founder, however long ago it departed', () => {
+  it('keeps the name of the founder, however long ago it departed', () => {
     const departed = Array.from({ length: 509 }, (_, at) => ({ node: `old-${at}`, id: at + 1 }))
     const members = viewOf(6).members.map((member) => ({ ...member, id: member.id + 509 }))
     const names = [...members.map(({ node, id }) => ({ node, id })), ...departed]

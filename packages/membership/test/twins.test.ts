@@ -121,6 +121,19 @@ describe('a voter that is told the view of another cluster with its name', () =>
     )
   })
 
+  it('remembers the era of the cluster that it gave up until it is admitted', () => {
+    const voter = startLoneVoter({
+      format: 1,
+      cluster: 'test',
+      node: 'b',
+      storageId: 'disk-b',
+      view: own,
+      formerEra: 9,
+    })
+    voter.hear('a', { kind: 'view', view: viewOf(6, { members: [] }), active: 6 })
+    expect(voter.disk).toMatchObject({ formerEra: 9, view: { epoch: 6 } })
+  })
+
   it('halts for a larger cluster of strangers only if its operator names one of them', () => {
     const larger = strangers({ lastId: 9 })
     const orders = tell(createLoneVoter(), 'd', larger)

@@ -1,6 +1,6 @@
 /** What one client or one failure costs a node, and a modest client of that node. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, connect, type Lockspace } from '@holdfast/client'
+import { type Cluster, connect, type Lock, type Lockspace } from '@holdfast/client'
 import { findFreePort } from '../peers/free-port.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
@@ -19,7 +19,7 @@ interface Scene {
 interface Burden {
   readonly what: string
   readonly nodes?: number
-  /** Takes the locks, and returns the action that is measured. */
+  /** Takes the locks, and returns the action that is measured. A text that it returns is shown. */
   prepare(scene: Scene): Promise<() => unknown>
 }
 
@@ -89,8 +89,16 @@ const burdens: Readonly<Record<string, Burden>> = {
     what: 'another node leaves with 200,000 locks',
     nodes: 3,
     async prepare({ first, stopFirst }) {
-      await inTurn(200_000, (name) => first.acquire(name))
-      return () => stopFirst('SIGTERM')
+      const locks: Lock[] = []
+      await inTurn(200_000, async (name) => locks.push(await first.acquire(name)))
+      const former = locks[0]?.handle.session
+      return async () => {
+        const since = performance.now()
+        await stopFirst('SIGTERM')
+        while (locks.some((lock) => lock.handle.session === former && lock.held)) await delay(500)
+        const kept = locks.filter(({ held }) => held).length.toLocaleString('en')
+        return `${kept} locks were kept, and moved within ${Math.ceil((performance.now() - since) / 1_000)} s`
+      }
     },
   },
 }
@@ -122,9 +130,10 @@ async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
   try {
     await modest.hear()
     lastNode.say('measure')
-    await act()
+    const outcome = await act()
     await delay(AFTER_MS)
-    return await findingOf(lastNode, modest)
+    const { ratio, detail } = await findingOf(lastNode, modest)
+    return { ratio, detail: typeof outcome === 'string' ? `${detail}; ${outcome}` : detail }
   } finally {
     await Promise.all([cluster.close(), other.close()])
     await Promise.all([modest, ...members].map((side) => side.end()))

@@ -37,6 +37,7 @@ import type {
   Trouble,
   ValueBlock,
   VoteCount,
+  WitnessReport,
 } from './messages.ts'
 
 const isReason = isText(2_048)
@@ -64,7 +65,7 @@ const isVoteCount = isShape<VoteCount>(
 )
 
 const voter = { node: isName, address: isName, votes: isUint() }
-const isWitness = isShape<Omit<MissingReport, 'answer'>>(voter, {})
+const isWitness = isShape<WitnessReport>(voter, {})
 const isMissing = isShape<MissingReport>({ ...voter, answer: isReason }, {})
 
 const isStatus = isShape<NodeStatus>(

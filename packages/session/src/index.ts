@@ -53,6 +53,7 @@ export type {
   Trouble,
   ValueBlock,
   VoteCount,
+  WitnessReport,
 } from './messages.ts'
 export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './messages.ts'
 export { visible, wordsOfProgram } from './program-words.ts'

@@ -34,7 +34,14 @@ export {
   refusalOf,
   textOfName,
 } from '@holdfast/lock-engine/messages'
-export type { MemberReport, MissingReport, NodeStatus, Trouble, VoteCount } from './node-status.ts'
+export type {
+  MemberReport,
+  MissingReport,
+  NodeStatus,
+  Trouble,
+  VoteCount,
+  WitnessReport,
+} from './node-status.ts'
 export type { Program, SessionReport } from './session-report.ts'
 
 type EngineQuery = Extract<EngineCall, { readonly kind: 'query' }>

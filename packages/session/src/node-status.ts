@@ -14,7 +14,7 @@ export interface NodeStatus {
   readonly leader?: NodeName
   readonly members: readonly MemberReport[]
   /** The witnesses that this node hears. Absent when there is none. */
-  readonly witnesses?: readonly Omit<MissingReport, 'answer'>[]
+  readonly witnesses?: readonly WitnessReport[]
   readonly votes?: VoteCount
   /**
    * The nodes that this one misses: voters that it does not hear or that are no members. A joining node
@@ -40,6 +40,13 @@ export interface MemberReport {
   readonly state: 'member' | 'suspect' | 'leaving' | 'drained'
   /** The time since the last message of a suspect. */
   readonly silentMs?: Millis
+}
+
+/** A node that votes and has no locks. */
+export interface WitnessReport {
+  readonly node: NodeName
+  readonly address: string
+  readonly votes: number
 }
 
 /** The votes of the cluster, as this node counts them. */

@@ -9,6 +9,12 @@ export interface PeerOptions extends PeerDirectoryOptions {
   readonly limits: PeerLimits
 }
 
+/**
+ * After so many bytes a channel waits for the next turn of the event loop. A socket may hand over megabytes at
+ * once, and decoding this much takes a few milliseconds.
+ */
+const BYTES_IN_A_TURN = 32 * 1_024
+
 /** The channels to one peer, and the present dial. */
 export class Peer {
   readonly #options: PeerOptions
@@ -18,6 +24,7 @@ export class Peer {
   #dial: AbortController | undefined
   #dialFrom: Instant
   #held: Channel | undefined
+  #bytesRead = 0
   #closed = false
 
   constructor(options: PeerOptions) {
@@ -82,11 +89,20 @@ export class Peer {
     if (decoded.ok) {
       this.#channels.noteHeard()
       onPacket(channel.remote, decoded.value)
+      this.#pace(channel, frame.length)
       return
     }
     this.#observe({ kind: 'bad-frame', node, reason: decoded.reason })
     this.#channels.remove(channel)
     channel.close(`a bad frame: ${decoded.reason}`)
+  }
+
+  #pace(channel: Channel, bytes: number): void {
+    this.#bytesRead += bytes
+    if (this.#bytesRead < BYTES_IN_A_TURN) return
+    this.#bytesRead = 0
+    channel.pause()
+    this.#options.clock.soon(() => channel.resume())
   }
 
   #onDrain(channel: Channel): void {

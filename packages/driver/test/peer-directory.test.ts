@@ -101,6 +101,23 @@ describe('a peer directory', () => {
     expect(b.packets.length).toBe(10)
   })
 
+  it('reads a flood from a peer in portions, one in each turn of the event loop', async () => {
+    const [a, b] = [await createNode('a'), await createNode('b')]
+    await beat([a, b], 400)
+    const words = Array.from({ length: 500 }, (_, at) => String(at).padEnd(1_000, '.'))
+    for (const word of words) a.directory.send(to(b), say(word))
+    const portions: number[] = []
+    const count = (before: number): void => {
+      portions.push(b.packets.length - before)
+      const { length } = b.packets
+      if (length < words.length && portions.length < 1_000) clock.soon(() => count(length))
+    }
+    count(0)
+    await clock.advance(10)
+    expect(b.packets).toEqual(words.map((word) => `a: ${word}`))
+    expect(Math.max(...portions)).toBeLessThan(40)
+  })
+
   it('works when both dial at once', async () => {
     const [a, b] = [await createNode('a'), await createNode('b')]
     await beat([a, b], 4_000)

@@ -3,6 +3,8 @@
  * values, the `Machine` contract, and the inbox of a machine. The package has no dependency, no IO and no state
  * of its own.
  */
+
+export { BusyMap } from './busy-map.ts'
 export type { Check } from './check.ts'
 export {
   hasFields,

@@ -10,7 +10,7 @@
  *       lock that no session holds.
  */
 
-import { type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
+import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import type { MasterMessage } from '../lock-messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
@@ -83,7 +83,7 @@ export class HolderTable {
 
   openSession(session: number, label: string): void {
     if (!this.registry.sessions.has(session))
-      this.registry.sessions.set(session, { label, locks: new Map(), lone: new NumberMap() })
+      this.registry.sessions.set(session, { label, locks: new BusyMap(), lone: new NumberMap() })
   }
 
   setTicket(session: number, ticket: string | undefined): void {

@@ -1,4 +1,4 @@
-import { NumberMap } from '@holdfast/primitives'
+import { BusyMap, NumberMap } from '@holdfast/primitives'
 import type { LoneLock } from '../lone/lone-lock.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import { SmallSet } from '../small-set.ts'
@@ -8,10 +8,10 @@ import type { HeldLock, KnownResource } from './lock.ts'
 export interface SessionLocks {
   readonly label: string
   /**
-   * The full locks of a session, by its own numbers. Each number is in one of the two maps. This one is a `Map`,
+   * The full locks of a session, by its own numbers. Each number is in one of the two maps. This one keeps its order,
    * because the deadlock search reads it lock by lock, and may stop early.
    */
-  readonly locks: Map<number, HeldLock>
+  readonly locks: BusyMap<number, HeldLock>
   readonly lone: NumberMap<LoneLock>
   /** Another session must show this ticket to continue this one. */
   ticket?: string | undefined
@@ -30,7 +30,7 @@ export class LockRegistry {
   /** By the number that names the lock between nodes. */
   readonly locks: NumberMap<HeldLock> = new NumberMap()
   /** By the key of the root. */
-  readonly resources: Map<ResourceKey, KnownResource> = new Map()
+  readonly resources: BusyMap<ResourceKey, KnownResource> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()

@@ -1,10 +1,10 @@
-import type { NodeId } from '@holdfast/primitives'
+import { BusyMap, type NodeId } from '@holdfast/primitives'
 import type { MasterCopy } from './resource.ts'
 import { Tally } from './tally.ts'
 
 /** Finds master copies by holder, so that a lost node costs no more than the locks that it held. */
 export class CopyIndex {
-  readonly #byHolder = new Map<NodeId, Map<number, MasterCopy>>()
+  readonly #byHolder = new Map<NodeId, BusyMap<number, MasterCopy>>()
   /** How many copies there are one level below each lock that has some. */
   readonly #below = new Tally<string>()
   #size = 0
@@ -32,7 +32,7 @@ export class CopyIndex {
   add(copy: MasterCopy): void {
     let copies = this.#byHolder.get(copy.holder)
     if (copies === undefined) {
-      copies = new Map()
+      copies = new BusyMap()
       this.#byHolder.set(copy.holder, copies)
     }
     copies.set(copy.lock, copy)

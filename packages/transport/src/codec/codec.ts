@@ -37,6 +37,9 @@ const NO_EXTENSIONS: ExtensionCodecType<undefined> = {
   decode: () => undefined,
 }
 
+/** Most value blocks are empty, and new bytes are slow to make. */
+const NO_BYTES = new Uint8Array()
+
 /** Creates a codec. Each limit that is not given has its default of `CODEC_LIMITS`. */
 export function createCodec(options: { readonly limits?: Partial<CodecLimits> } = {}): Codec {
   const limits = codecLimits(options.limits ?? {})
@@ -101,7 +104,7 @@ function encodeShared(encoder: Encoder, value: unknown): Uint8Array {
  * memory.
  */
 function withOwnBytes(value: unknown): unknown {
-  if (value instanceof Uint8Array) return new Uint8Array(value)
+  if (value instanceof Uint8Array) return value.length === 0 ? NO_BYTES : new Uint8Array(value)
   if (typeof value !== 'object' || value === null) return value
   const fields = value as Record<string, unknown>
   for (const key in fields) {

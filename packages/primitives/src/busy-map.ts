@@ -1,0 +1,57 @@
+/** After so many deletions the entries move to a new `Map`. */
+const DELETIONS_MAX = 4_096
+/** A larger map is not copied, because that would take too long. V8 seldom replaces its table. */
+const COPIED_MAX = 1_024
+
+/**
+ * A map in the order of insertion, for entries that come and go quickly.
+ *
+ * V8 moves the entries of such a `Map` to a new table again and again, and each table points to the next one.
+ * Once a table is in the old generation of the heap, it keeps all later tables and their deleted values, until
+ * the next full garbage collection. This class ends that chain from time to time, by starting a new `Map`.
+ */
+export class BusyMap<Key, Value extends object> {
+  #map = new Map<Key, Value>()
+  #deletions = 0
+
+  /** The number of entries. */
+  get size(): number {
+    return this.#map.size
+  }
+
+  /** The value of this key. `undefined` when the map does not have the key. */
+  get(key: Key): Value | undefined {
+    return this.#map.get(key)
+  }
+
+  /** True when the map has the key. */
+  has(key: Key): boolean {
+    return this.#map.has(key)
+  }
+
+  /** Adds an entry at the end, or replaces the value of a present one. */
+  set(key: Key, value: Value): void {
+    this.#map.set(key, value)
+  }
+
+  /** Deletes the entry, if there is one. */
+  delete(key: Key): void {
+    this.#map.delete(key)
+    this.#deletions += 1
+    if (this.#deletions < DELETIONS_MAX || this.#map.size > COPIED_MAX) return
+    this.#deletions = 0
+    this.#map = new Map(this.#map)
+  }
+
+  /**
+   * The values, oldest first. Entries may come and go meanwhile. An entry that is there all the time comes
+   * exactly once, a deleted one does not come, and an added one may be left out.
+   */
+  *values(): Generator<Value, void> {
+    const map = this.#map
+    for (const [key, value] of map) {
+      const present = map === this.#map ? value : this.#map.get(key)
+      if (present !== undefined) yield present
+    }
+  }
+}

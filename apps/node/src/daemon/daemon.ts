@@ -1,6 +1,5 @@
 import { join } from 'node:path'
-import { TIMING_DEFAULT } from '@holdfast/membership'
-import { defined, type Millis } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
@@ -149,7 +148,6 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     dataDir: settings.dataDir ?? join('.holdfast', name),
     limits: {
       sessionLeaseMs: settings.sessionLeaseMs,
-      drainMs: (promiseMs) => drainMsOf(settings.leaveMs, promiseMs),
       ...(locksMax === undefined ? {} : { locksMax }),
     },
     timing: settings.timing,
@@ -160,13 +158,4 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     peerToken: settings.peerToken,
     tls: await tlsOf(settings),
   })
-}
-
-/**
- * The rest of `leaveMs` is for clients that do not answer, and may still trust their locks. A faster timing shortens
- * the time to drain, because an orderly stop must hand a lock on sooner than a crash.
- */
-function drainMsOf(leaveMs: Millis, promiseMs: Millis): Millis {
-  const share = 0.35 * Math.min(1, promiseMs / TIMING_DEFAULT.promiseMs)
-  return Math.max(1, Math.floor(leaveMs * share))
 }

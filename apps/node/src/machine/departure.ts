@@ -5,13 +5,23 @@
  * over. And no session here has a lock or waits for one. The node leaves at the latest after twice the time to drain.
  * The first part is for the sessions. The second part is for the end of their locks, which their owners may
  * trust for a while. While many locks are still moving to other nodes, the time begins again, for up to a minute.
+ *
+ * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
+ * others wait until the voters' promises have run out: `promiseMs`, less the age of the last heartbeat. So the
+ * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { HANDOVER_MS_MAX } from './endings.ts'
-import type { NodeLimits } from './options.ts'
+
+/** The default time to drain, as a part of the agreed `promiseMs`. */
+const DRAIN_PART = 7 / 12
+/** The most for that default. It lets a distant client move, and a daemon end within its usual 5 s. */
+const DRAIN_MS_MAX: Millis = 3_500
+/** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
+const PROMISED_DRAINS = 4 / 3
 
 export class Departure {
-  readonly #drain: NodeLimits['drainMs']
+  readonly #givenDrainMs: Millis | undefined
   #drainMs: Millis = 0
   readonly #promiseMs: () => Millis
   #startedAt: Instant | undefined
@@ -24,8 +34,8 @@ export class Departure {
   isHandedOver = false
 
   /** `promiseMs` is the longest time for which the owner of a closed session may trust its locks. */
-  constructor(drain: NodeLimits['drainMs'], promiseMs: () => Millis) {
-    this.#drain = drain
+  constructor(drainMs: Millis | undefined, promiseMs: () => Millis) {
+    this.#givenDrainMs = drainMs
     this.#promiseMs = promiseMs
   }
 
@@ -36,7 +46,8 @@ export class Departure {
   /** Begins the departure. Returns false when it has begun already. */
   start(now: Instant): boolean {
     if (this.underWay) return false
-    this.#drainMs = typeof this.#drain === 'number' ? this.#drain : this.#drain(this.#promiseMs())
+    this.#drainMs =
+      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_PART * this.#promiseMs()))
     this.#startedAt = now
     return true
   }
@@ -47,9 +58,15 @@ export class Departure {
     return Math.max(0, this.#startedAt + this.#drainMs - now)
   }
 
-  /** How long the node certainly stays, in ms. No view waits for it after that, so no promise may be longer. */
-  staysFor(now: Instant): Millis {
-    return Math.max(0, (this.#startedAt ?? Number.POSITIVE_INFINITY) + this.#boundMs - now)
+  /**
+   * The longest promise that the node may make now, in ms. It never reaches beyond the time for which the node
+   * certainly stays, because no view waits for it after that. It is shorter while the sessions are about to end.
+   */
+  mayPromiseFor(now: Instant): Millis {
+    if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
+    const mayGoOn = this.#movedAt - this.#startedAt >= this.#drainMs / 2
+    const lengthMs = mayGoOn || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
+    return Math.max(0, this.#startedAt + lengthMs - now)
   }
 
   /**

@@ -9,8 +9,11 @@ export interface NodeLimits {
    * trust them. Default 10,000.
    */
   readonly sessionLeaseMs: Millis
-  /** How long a leaving node lets its sessions finish, in ms. A function gets the agreed `promiseMs`. Default 5,000. */
-  readonly drainMs: Millis | ((promiseMs: Millis) => Millis)
+  /**
+   * How long a leaving node lets its sessions finish, in ms. The default follows the timing of the cluster, so
+   * that an orderly stop hands a lock on sooner than a crash: 1,750, with `fast` 583, with `wan` 3,500.
+   */
+  readonly drainMs?: Millis
   /** The most sessions of one node. Default 10,000. */
   readonly sessionsMax: number
   /** The most locks of all sessions of one node. Default 2,000,000. `createNode` computes it from the heap. */
@@ -30,7 +33,6 @@ export interface NodeMachineOptions {
 
 const defaults: NodeLimits = {
   sessionLeaseMs: 10_000,
-  drainMs: 5_000,
   sessionsMax: 10_000,
   heldCallsMax: 10_000,
   reportedLocksMax: 1_000,

@@ -3,7 +3,7 @@
  * unless a test cuts it. Small on purpose: the simulator of the swarm is the one with the faults.
  */
 
-import { TIMING_DEFAULT } from '@holdfast/membership'
+import { type MembershipTiming, TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import {
@@ -32,18 +32,25 @@ export class MachineCluster {
   readonly nodes = new Map<string, Running>()
   readonly #names: readonly string[]
   readonly #weights: Readonly<Record<string, number>>
+  readonly #timing: MembershipTiming
   readonly #cut = new Set<string>()
   #events: { at: number; order: number; run: () => void }[] = []
   #order = 0
   #session = 0
   #call = 0
 
-  constructor(names: readonly string[], weights: Readonly<Record<string, number>> = {}) {
+  constructor(
+    names: readonly string[],
+    weights: Readonly<Record<string, number>> = {},
+    { timing = TIMING_DEFAULT } = {},
+  ) {
+    this.#timing = timing
     this.#names = names
     this.#weights = weights
     for (const name of names) this.start(name)
   }
 
+  /** A node that is not one of the first joins as a member without a vote. */
   start(name: string): void {
     const random = createRandom(`${name} ${this.now}`)
     const incarnation = random.hex16()
@@ -56,12 +63,12 @@ export class MachineCluster {
           node: name,
           incarnation,
           address: address(name),
-          votes: 1,
+          votes: this.#names.includes(name) ? 1 : 0,
           weight: this.#weights[name] ?? 1,
         },
         genesis: this.#names.map((node) => ({ node, votes: 1 })),
         seeds: others.map((node) => ({ node, address: address(node) })),
-        timing: TIMING_DEFAULT,
+        timing: this.#timing,
         random,
       },
     })

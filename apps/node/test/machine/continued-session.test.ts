@@ -113,7 +113,10 @@ test('a node stays, and answers pings, for as long as locks move to the next ses
   const movedMs = cluster.runUntil(() => {
     cluster.call('n2', heir, { kind: 'ping', sent: 0 })
     const call = cluster.call('n1', holder, { kind: 'ping', sent: 0 })
-    expect(cluster.heard('n1', holder).at(-1)).toMatchObject({ kind: 'pong', call })
+    const pong = cluster.heard('n1', holder).at(-1)
+    expect(pong).toMatchObject({ kind: 'pong', call })
+    // No promise is so short that the trust of the holder hangs on its next ping.
+    expect(pong?.kind === 'pong' && pong.authorityMs).toBeGreaterThan(1_000)
     return kindsHeard(cluster, 'n2', heir).includes('continued')
   })
   expect(movedMs).toBeGreaterThan(5_000)

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
-const drainMs = 5_000
+const drainMs = 1_750
 
 /** A client on n1 holds a lock, and one on n2 waits for it. */
 function heldOnOne(): {

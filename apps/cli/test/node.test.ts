@@ -4,7 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { findFreePorts } from '../src/processes/free-ports.ts'
 import { command } from './play-cluster.ts'
 
 const SOURCE = '--conditions=@holdfast/source'
@@ -26,10 +27,12 @@ interface Daemon {
 
 function daemon(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): Daemon {
   count += 1
-  const place = ['--port', '0', '--data-dir', join(folder, String(count))]
+  const port = flags.includes('--port') ? [] : ['--port', '0']
+  const place = [...port, '--data-dir', join(folder, String(count))]
   const child = spawn(process.execPath, [SOURCE, command, 'node', ...place, ...flags], {
     env: { ...process.env, ...environment },
   })
+  onTestFinished(() => void child.kill('SIGKILL'))
   let stdout = ''
   let stderr = ''
   child.stdout.on('data', (chunk: Buffer) => {
@@ -93,14 +96,47 @@ test('a leave that finds nobody to hand over to is bounded', async () => {
 test('a second signal ends it now', async () => {
   const { child, ended, logged, stdout } = daemon(['--name', 'n1', '--leave-ms', '600000'])
   await logged('is active')
-  // Somebody holds a lock, so the node would wait for long before it goes.
+  // Somebody holds a lock, so the node would wait before it goes.
   const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
   const cluster = await connect(address)
   await cluster.lockspace('test').acquire('held', { mode: 'EX' })
-  child.kill('SIGTERM')
-  await logged('hands over its work')
-  child.kill('SIGTERM')
+  // Both signals are there when it goes on, however slow this test is.
+  for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const) child.kill(signal)
   expect(await ended).toBe(0)
+  expect(stdout()).toContain('hands over its work')
   expect(stdout()).toContain('stops before it has handed over its work: it was told to stop again')
   await cluster.close()
+})
+
+test('--witness only votes, --permanent takes the vote along, and --tie-breaker wins the split', async () => {
+  const token = 'a-token-for-the-clients'
+  const names = ['n1', 'n2', 'n3']
+  const ports = await findFreePorts(9_400, names.length)
+  const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
+  const start = (at: number, ...flags: readonly string[]): Daemon => {
+    const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
+    const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--leave-ms', '600000']
+    const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
+    return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
+  }
+  const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
+  await staying.logged('is active')
+  const status = async () => {
+    await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
+    return await cluster.status()
+  }
+  await expect.poll(status).toMatchObject({
+    members: [{ node: 'n2' }, { node: 'n3' }],
+    witnesses: [{ node: 'n1', votes: 1 }],
+    votes: { total: 3, tieBreaker: 'n3' },
+  })
+
+  leaving.child.kill('SIGTERM')
+  expect(await leaving.ended).toBe(0)
+  await expect
+    .poll(status)
+    .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })
+
+  witness.child.kill('SIGKILL')
+  await expect.poll(status).toMatchObject({ state: 'member', votes: { heard: 1, total: 2 } })
 })

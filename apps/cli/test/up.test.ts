@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
@@ -69,10 +70,10 @@ test('a node that has died is started again by a second up, and the others run o
   process.kill(Number(pid), 'SIGKILL')
   const sentence =
     'n2 ended: SIGKILL; to have it back, run the same `holdfast up` again in another terminal'
-  await expect.poll(said, { timeout: 20_000 }).toContain(sentence)
+  await expect.poll(said).toContain(sentence)
   const flags = ['up', '--nodes', '2', '--port', '18400', '--data', data]
   await once(spawn(process.execPath, [SOURCE, command, ...flags]), 'close')
-  await expect.poll(() => started().length, { timeout: 20_000 }).toBe(3)
+  await expect.poll(() => started().length).toBe(3)
   expect(started().at(-1)).toContain('n2')
   await grant(address)
   child.kill('SIGINT')
@@ -97,5 +98,20 @@ test('a second up on the same folder says that a cluster runs there, and where',
     69,
     `holdfast: a cluster already runs on the folder ${data}: ${addresses.join(', ')}; it starts its dead nodes again; for a second cluster, give --data\n`,
   ])
+  await rm(data, { recursive: true })
+})
+
+test('up says so when it cannot keep the ports of its folder', async () => {
+  const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
+  await using other = createServer().listen(0, '127.0.0.1')
+  await once(other, 'listening')
+  const { port } = other.address() as AddressInfo
+  // An earlier run was asked for 18400, and kept these two.
+  await writeFile(join(data, 'ports'), `18400 18400 ${port}\n`)
+  const { child, address, ended, said } = await up(data)
+  child.kill('SIGINT')
+  await ended
+  const sentence = `some of this cluster's ports (18400, ${port}) are taken; using ${new URL(address).port}, `
+  expect(said()).toContain(sentence)
   await rm(data, { recursive: true })
 })

@@ -2,6 +2,8 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Cluster, ConnectError, connect, LockDeniedError } from '@holdfast/client'
+import { UNNOTICED_MS_MAX } from '@holdfast/driver'
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { createNode, type Node, NodeError, type NodeOptions } from '../src/index.ts'
 
@@ -195,6 +197,15 @@ describe('a node', () => {
   ] as const)('refuses %s', async (_, options, code) => {
     const error = await startAlone(options).catch((reason: unknown) => reason)
     expect(NodeError.is(error) && error.code).toBe(code)
+  })
+
+  test('refuses a guard that does not cover the lost time that a node may not notice', async () => {
+    const timing = (guardMs: number) => ({ timing: { ...TIMING_DEFAULT, guardMs } })
+    await expect(startAlone(timing(UNNOTICED_MS_MAX))).rejects.toMatchObject({
+      code: 'bad-options',
+      message: 'guardMs must be above 50, the lost time that a node may not notice, not 50',
+    })
+    await expect(startAlone(timing(UNNOTICED_MS_MAX + 1))).resolves.toMatchObject({ name: 'n1' })
   })
 
   test('refuses a port and a folder that are in use', async () => {

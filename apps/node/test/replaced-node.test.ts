@@ -1,5 +1,5 @@
 import { createMemoryNetwork } from '@holdfast/transport/memory'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 
 const running: Node[] = []
@@ -28,12 +28,9 @@ function cluster(): Start {
 }
 
 async function expectService(node: Node): Promise<void> {
-  const signal = AbortSignal.timeout(20_000)
   await using session = await node.connect()
-  await session.lockspace('a').request('b', { signal }, (lock) => expect(lock.held).toBe(true))
+  await session.lockspace('a').request('b', (lock) => expect(lock.held).toBe(true))
 }
-
-const lasting = { timeout: 300_000, interval: 50 }
 
 test('a dead node is replaced under a new name, and the next death stops nobody', async () => {
   const start = cluster()
@@ -41,10 +38,9 @@ test('a dead node is replaced under a new name, and the next death stops nobody'
   await expectService(n1)
   await n3.close()
   const n4 = await start('n4', { join: true })
-  await vi.waitFor(async () => {
-    const { members } = await n1.status()
-    expect(members.find(({ node }) => node === 'n4')?.votes).toBe(1)
-  }, lasting)
+  await expect
+    .poll(async () => (await n1.status()).members)
+    .toContainEqual(expect.objectContaining({ node: 'n4', votes: 1 }))
   await n2.close()
   await expectService(n1)
   await expectService(n4)
@@ -57,4 +53,20 @@ test('a witness keeps one of two nodes going when the other dies', async () => {
   await expectService(n2)
   await n1.close()
   await expectService(n2)
+})
+
+test.each([
+  ['keeps its vote', {}, ['n3'], 3],
+  // Of the two votes that are left, one would only make the total even.
+  ['for good takes its vote along', { permanent: true }, [], 1],
+])('a node that leaves %s', async (_, options, missed, total) => {
+  const start = cluster()
+  const [n1, , n3] = [await start('n1'), await start('n2'), await start('n3')]
+  await expectService(n3)
+  await expect.poll(async () => (await n1.status()).members.length).toBe(3)
+  await n3.leave(options)
+  await expect.poll(async () => (await n1.status()).members.length).toBe(2)
+  const { missing, votes } = await n1.status()
+  expect(missing?.map(({ node }) => node)).toEqual(missed)
+  expect(votes?.total).toBe(total)
 })

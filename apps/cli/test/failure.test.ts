@@ -1,3 +1,4 @@
+import { createNode } from '@holdfast/node'
 import { describe, expect, test } from 'vitest'
 import { startPlayCluster } from './play-cluster.ts'
 
@@ -16,10 +17,27 @@ async function handOverMs(name: string, node = 0): Promise<number> {
 
 describe('a client that dies', () => {
   test('frees its lock at once, long before its lease is over', async () => {
-    const holder = cluster.script(holderFile, ['killed'])
+    // The leases of these two nodes last longer than a test may take.
+    const HOUR_MS = 3_600_000
+    const lengths = { heartbeatMs: 1_000, suspectMs: HOUR_MS / 2, promiseMs: HOUR_MS, guardMs: 100 }
+    const steps = { electionMs: 500, batchMs: 30, installMs: HOUR_MS, retryMs: 30, notesMs: 1_500 }
+    const shared = {
+      cluster: 'play',
+      listen: { port: 0 },
+      clientToken: cluster.access.token,
+      peerToken: 'a-token-for-the-nodes',
+      timing: { ...lengths, ...steps, rho: 0.01 },
+      limits: { sessionLeaseMs: HOUR_MS },
+    }
+    await using first = await createNode({ ...shared, name: 'a' })
+    const peers = [{ node: first.name, address: first.address }]
+    await using second = await createNode({ ...shared, name: 'b', peers, join: true })
+    await using other = await second.connect()
+    const holder = cluster.script(holderFile, ['killed'], { HOLDFAST_ADDRESS: first.address })
     await holder.said('held')
     holder.child.kill('SIGKILL')
-    expect(await handOverMs('killed', 1)).toBeLessThan(LEASE_MS / 2)
+    await using lock = await other.lockspace('test').acquire('killed')
+    expect(lock.held).toBe(true)
   })
 
   test('frees its lock when it stands still for its lease, and knows when it wakes up', async () => {

@@ -109,7 +109,7 @@ test('a program that holds a lock for long is counted once, and so is its lock',
     const { sessions } = JSON.parse((await holdfast('sessions', '--json')).stdout)
     return sessions.filter((one: { program: { pid: number } }) => one.program.pid === pid)
   }
-  await expect.poll(async () => (await sessionsOf()).length, { timeout: 5_000 }).toBe(2)
+  await expect.poll(async () => (await sessionsOf()).length).toBe(2)
   expect((await sessionsOf()).map(({ held }) => held).toSorted()).toEqual([0, 1])
   // The other program is this test.
   expect((await holdfast('status')).stdout).toContain('Programs: 2; locks held: 1, waited for: 0.')

@@ -106,7 +106,8 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
     /** Runs another program with the environment that the command would have. */
     spawn: (file: string, args: readonly string[]) => spawned(args, {}, file),
     /** Runs a fixture of this folder, in the same way. */
-    script: (file: URL, args: readonly string[]) => spawned([SOURCE, fileURLToPath(file), ...args]),
+    script: (file: URL, args: readonly string[], more?: NodeJS.ProcessEnv) =>
+      spawned([SOURCE, fileURLToPath(file), ...args], more),
     connect: (index = 0) =>
       connect([...addresses.slice(index), ...addresses.slice(0, index)], {
         cluster: 'play',

@@ -1,8 +1,9 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { createHistory, HISTORY_MAX, historyPath } from '../src/shell/history.ts'
+import { Shell } from '../src/shell/shell.ts'
 import { type Ended, type Running, startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
 
@@ -123,12 +124,15 @@ describe('the end of the input', () => {
 
   test('does not wait for them after `quit`, nor for a session that is closed', async () => {
     const lines = ['session a n1', 'request x r EX', 'session b', 'request y r EX']
-    const since = performance.now()
+    // Without its time limit, a shell that waits never ends.
+    const { answered } = Shell.prototype
+    using _ = vi.spyOn(Shell.prototype, 'answered').mockImplementation(function (this: Shell) {
+      return answered.call(this, 3_600_000)
+    })
     expect((await runLines(cluster.access, [...lines, 'quit'])).code).toBe(0)
     expect(
       (await runLines(cluster.access, [...lines, 'expect x granted', 'a: close', 'b: close'])).code,
     ).toBe(0)
-    expect(performance.now() - since).toBeLessThan(5_000)
   })
 })
 

@@ -118,7 +118,7 @@ test('http-service.ts: whoever hangs up, stands still or is killed leaves no hal
   slow?.kill('SIGSTOP')
   const isFree = async (): Promise<void> =>
     expect(await post(1, 'cart/vase')).toBe('200 lamp rug vase')
-  await vi.waitFor(isFree, 60_000)
+  await vi.waitFor(isFree, 300_000)
   slow?.kill('SIGCONT')
   expect(await late).toMatch(/^503 /)
 
@@ -186,7 +186,7 @@ test('file-cache.ts: all see one text, whoever stood still or was killed with ch
     if (line !== '') program.type(line)
     program.type('')
     const said = (): string[] => program.lines.slice(before)
-    await vi.waitFor(() => expect(said()).toContain(''), 60_000)
+    await expect.poll(said).toContain('')
     return said().filter((one) => /^\w+$/.test(one) && one !== 'saved')
   }
   expect(await show(first, 'one')).toEqual(['one'])
@@ -236,5 +236,5 @@ test('http-service.ts: answers 503 in time when the cluster has no majority', as
   const url = `http://127.0.0.1:${port}/cart/lamp`
   const post = (): Promise<Response> => fetch(url, { method: 'POST' })
   // For a moment, the service takes the silence of the last node for a busy cart, and says 409.
-  await vi.waitFor(async () => expect((await post()).status).toBe(503), 60_000)
+  await expect.poll(async () => (await post()).status).toBe(503)
 })

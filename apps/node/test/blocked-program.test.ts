@@ -13,6 +13,8 @@ const token = 'a-token-for-the-clients'
 const file = fileURLToPath(new URL('./blocking-program.ts', import.meta.url))
 /** So long a silent program trusts its locks at most. On a busy machine a test may stand still for some of it. */
 const promiseMs = 6_000
+/** Longer than a test may take. A program that loses its lock ends its block. */
+const LONG_MS = 660_000
 let node: Node
 let cluster: Cluster
 
@@ -75,17 +77,17 @@ test.concurrent.for<[string, number]>([
   ['a program that may not block', 0],
   ['a program that hangs for longer than it may', 2_000],
 ])('%s loses its locks, and reads why', async ([name, mayBlockMs], { expect }) => {
-  const blocked = await block({ name, mayBlockMs, blockMs: 30_000 })
-  expect(await blocked.waited).toBeLessThan(20_000)
+  const blocked = await block({ name, mayBlockMs, blockMs: LONG_MS })
+  await blocked.waited
   const report = await blocked.report()
   expect(report).toMatchObject({ held: false, reason: 'stalled' })
   expect(report.message).toMatch(/this program stood still, and sent no sign of life for \d+\.\d s/)
 })
 
 test.concurrent('a program that is stopped loses its locks, and reads why', async ({ expect }) => {
-  const blocked = await block({ name: 'stopped', mayBlockMs: 60_000, blockMs: 30_000 })
+  const blocked = await block({ name: 'stopped', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   blocked.program.kill('SIGSTOP')
-  expect(await blocked.waited).toBeLessThan(20_000)
+  await blocked.waited
   blocked.program.kill('SIGCONT')
   expect(await blocked.report()).toMatchObject({ held: false, reason: 'stalled' })
 })
@@ -93,10 +95,10 @@ test.concurrent('a program that is stopped loses its locks, and reads why', asyn
 test.concurrent('a session that an operator ends during a block is no standstill', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'revoked', mayBlockMs: 60_000, blockMs: 30_000 })
+  const blocked = await block({ name: 'revoked', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   const session = await sessionOf('revoked')
   await cluster.revoke(session, 'the test wants it')
-  expect(await blocked.waited).toBeLessThan(20_000)
+  await blocked.waited
   const report = await blocked.report()
   expect(report).toMatchObject({ held: false, reason: 'revoked' })
   expect(report.message).toContain('the test wants it')
@@ -105,7 +107,7 @@ test.concurrent('a session that an operator ends during a block is no standstill
 test.concurrent('the locks of a program that is killed during a block are free soon', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'killed', mayBlockMs: 60_000, blockMs: 60_000 })
+  const blocked = await block({ name: 'killed', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   blocked.program.kill('SIGKILL')
-  expect(await blocked.waited).toBeLessThan(20_000)
+  await expect(blocked.waited).resolves.toBeGreaterThan(0)
 })

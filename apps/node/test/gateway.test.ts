@@ -1,4 +1,5 @@
 import { connect } from '@holdfast/client'
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel, ChannelEvents, SendResult } from '@holdfast/transport'
@@ -124,15 +125,20 @@ test('a session is told when it opens and when it ends, with its client and wher
 })
 
 test('who closed by itself keeps nothing', async () => {
+  // No lease ends while a test may run.
+  await node.close()
+  const timing = { ...TIMING_DEFAULT, promiseMs: 3_600_000 }
+  const limits = { sessionLeaseMs: 3_600_000 }
+  node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token, timing, limits })
   await using other = await connect(node.address, { token })
   const client = await rawClient()
   client.say(request(1))
   await client.until('completion')
-  const since = performance.now()
+  client.say({ kind: 'ping', call: 2, sent: 0 })
+  await client.until('pong')
   client.channel.close()
   await using lock = await other.lockspace('a').acquire('b')
   expect(lock.held).toBe(true)
-  expect(performance.now() - since).toBeLessThan(LEASE_MS * 0.8)
 })
 
 test('a session that says nothing for its lease is ended', async () => {

@@ -36,7 +36,7 @@ describe('kept locks', () => {
     const stream = (async () => {
       while (!isOver) await remote.lockspace('s').request('a', keep, () => undefined)
     })()
-    await (await local.lockspace('s').acquire('a', { timeoutMs: 10_000 })).unlock()
+    await (await local.lockspace('s').acquire('a')).unlock()
     isOver = true
     await stream
   })

@@ -1,5 +1,6 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
 import { type AdmissionLimits, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, test } from 'vitest'
@@ -94,11 +95,20 @@ test('many who dial a node that never answers hold up nobody for long', async ()
   open.push(silent)
   await once(silent, 'listening')
   const { port } = silent.address() as AddressInfo
+  const address = await door().listen()
+  const reached: (number | undefined)[] = []
+  const onSocket = (news: unknown): void => {
+    reached.push((news as { readonly socket: Socket }).socket.localPort)
+  }
+  subscribe('net.server.socket', onSocket)
+  open.push({ close: () => unsubscribe('net.server.socket', onSocket) })
   const stop = new AbortController()
   const lost = Array.from({ length: 64 }, () =>
     dial(`ws://127.0.0.1:${port}`, { signal: stop.signal }),
   )
-  await dial(await door().listen(), { signal: AbortSignal.timeout(2_000) })
+  await dial(address)
+  // It has not stood in line behind them.
+  expect(reached.slice(0, lost.length / 2)).toContain(Number(new URL(address).port))
   stop.abort(new Error('enough'))
   const ends = await Promise.allSettled(lost)
   expect(ends.every(({ status }) => status === 'rejected')).toBe(true)

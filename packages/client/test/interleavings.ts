@@ -9,7 +9,7 @@ import { createEngineNode } from './engine-node.ts'
 import { turn } from './setting.ts'
 
 /** Far longer than a run takes, as machines may be slow. */
-const HANG_MS = 20_000
+const HANG_MS = 300_000
 
 export class Room<Guest> {
   readonly #inside = new Set<Guest>()

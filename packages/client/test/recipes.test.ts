@@ -28,7 +28,7 @@ beforeEach(async () => {
 })
 
 const never = (): Promise<never> => new Promise(() => undefined)
-const free = () => vi.waitFor(() => expect(node.busyCount).toBe(0))
+const free = () => expect.poll(() => node.busyCount).toBe(0)
 
 describe('requestAll', () => {
   test('gives the locks in the order of the names, and one lock for a name given twice', async () => {
@@ -46,7 +46,7 @@ describe('requestAll', () => {
     await expect(acquireAll(here, ['a', 'b', 'c'], options)).rejects.toMatchObject({
       code: 'lock-timed-out',
     })
-    await vi.waitFor(() => expect(node.busyCount).toBe(1))
+    await expect.poll(() => node.busyCount).toBe(1)
   })
 
   test('has one time limit for all of them', async () => {
@@ -94,7 +94,7 @@ describe('a semaphore', () => {
     const slots = await Promise.all(Array.from({ length: 20 }, () => all.acquire()))
     const waiting = Array.from({ length: 20 }, () => all.request(() => undefined))
     // The first waits for each slot, and the others wait for their turn.
-    await vi.waitFor(() => expect(node.lockCount).toBe(20 + 20 + 20))
+    await expect.poll(() => node.lockCount).toBe(20 + 20 + 20)
     await Promise.all(slots.map((slot) => slot.unlock()))
     await Promise.all(waiting)
     await free()
@@ -128,9 +128,9 @@ describe('a read-write lock', () => {
     const readers = [here, there, here, there, here].map(async (space) => {
       while (!isOver) await readWriteLock(space, 'catalogue').read(read)
     })
-    await vi.waitFor(() => expect(reads).toBeGreaterThan(100))
+    await expect.poll(() => reads).toBeGreaterThan(100)
     const writer = readWriteLock(there, 'catalogue')
-    expect(await writer.write(({ mode }) => mode, { timeoutMs: 5_000 })).toBe('EX')
+    expect(await writer.write(({ mode }) => mode)).toBe('EX')
     isOver = true
     await Promise.all(readers)
   })
@@ -148,7 +148,7 @@ describe('an election', () => {
     for (const about of ['first', 'second', 'third']) {
       await theirs.lead(about, async ({ token }) => {
         terms.push(token)
-        await vi.waitFor(() => expect(heard.at(-1)).toEqual({ token, about }))
+        await expect.poll(() => heard.at(-1)).toEqual({ token, about })
       })
       expect(await mine.leader()).toBeUndefined()
     }
@@ -180,10 +180,15 @@ describe('an election', () => {
 describe('runOnce', () => {
   test('keeps others from the job for as long as it was told, however short the job is', async () => {
     const job = vi.fn()
-    const running = runOnce(here, 'nightly', job, { atLeastMs: 200 })
-    await vi.waitFor(() => expect(job).toHaveBeenCalledOnce())
+    const end = new AbortController()
+    const running = runOnce(here, 'nightly', job, { atLeastMs: 3_600_000, signal: end.signal })
+    await expect.poll(() => job).toHaveBeenCalledOnce()
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 200 })).toBe(false)
+    end.abort()
     expect(await running).toBe(true)
+    const since = performance.now()
+    expect(await runOnce(here, 'nightly', () => undefined, { atLeastMs: 200 })).toBe(true)
+    expect(performance.now() - since).toBeGreaterThan(190)
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 0 })).toBe(true)
     expect(job).toHaveBeenCalledTimes(2)
   })
@@ -205,7 +210,7 @@ describe('runOnce', () => {
 
   test('does not wait for the rest of the time when the lock is lost', async () => {
     const running = runOnce(here, 'nightly', () => undefined, { atLeastMs: 3_600_000 })
-    await vi.waitFor(() => expect(node.busyCount).toBe(1))
+    await expect.poll(() => node.busyCount).toBe(1)
     await turn()
     await cluster.close()
     expect(await running).toBe(true)
@@ -215,7 +220,7 @@ describe('runOnce', () => {
     const [first, next] = [vi.fn(never), vi.fn()]
     const options = { atLeastMs: 0, takeOver: true }
     void runOnce(here, 'nightly', first, options)
-    await vi.waitFor(() => expect(first).toHaveBeenCalledOnce())
+    await expect.poll(() => first).toHaveBeenCalledOnce()
     const standby = (await node.connect()).lockspace('s')
     const waiting = [
       runOnce(there, 'nightly', next, options),

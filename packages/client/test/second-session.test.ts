@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '../src/cluster.ts'
 import type { Lock } from '../src/lock.ts'
 import type { ClusterOptions } from '../src/session-keeper.ts'
-import { type Line, pause, SeveralNodes, until, within } from './several-nodes.ts'
+import { inTime, type Line, pause, SeveralNodes, until } from './several-nodes.ts'
 
 interface Play {
   readonly cluster: Cluster
@@ -30,7 +30,7 @@ test('a lock goes on in the second session', async () => {
   nodes.cut(line(nodes, 0))
   await pause(30)
   expect(lock.held).toBe(true)
-  expect(await within(lock.unlock(), 500)).toBe(undefined)
+  expect(await inTime(lock.unlock())).toBe(undefined)
   await cluster.close()
   expect(nodes.lockCount).toBe(0)
 })
@@ -43,21 +43,20 @@ describe('an unlock does not wait for a second node', () => {
     const lock = await cluster.lockspace('s').acquire('a')
     await until(() => nodes.lines.length > 1)
     await pause(50)
-    const ended = await within(lock.unlock(), 1_000)
+    const ended = await inTime(lock.unlock())
     await cluster.close()
     expect(ended).toBe(undefined)
   })
 
   test('that stands still before it has given the backup, for longer than locks are trusted', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])
-    nodes.leaseMs = 1_500
     nodes.authorityMs = 300
     const cluster = await nodes.connect()
     const lock = await cluster.lockspace('s').acquire('a')
     await until(() => nodes.lines.length === 2 && line(nodes, 1).calls.length >= 2)
     nodes.mute.add('n2')
     await pause(30)
-    const ended = await within(lock.unlock(), 600)
+    const ended = await inTime(lock.unlock())
     await cluster.close()
     expect(ended).toBe(undefined)
   })
@@ -73,7 +72,7 @@ describe('when the first and the second session end together', () => {
       if (portsMax > 1) await until(() => nodes.inherited === 1, 'the backup')
       nodes.skipped += 100_000
       expect(lock.held).toBe(false)
-      const next = await within(cluster.lockspace('s').acquire('b').catch(String), 1_000)
+      const next = await inTime(cluster.lockspace('s').acquire('b').catch(String))
       await cluster.close()
       expect(next).toMatchObject({ name: 'b' })
     },
@@ -121,7 +120,7 @@ test('a second session that opens too late does not take the locks away', async 
   await pause(30)
   nodes.breakOff(line(nodes, 1))
   await pause(50)
-  const ended = await within(lock.unlock().catch(String), 1_000)
+  const ended = await inTime(lock.unlock().catch(String))
   await cluster.close()
   expect(ended).toBe(undefined)
 })

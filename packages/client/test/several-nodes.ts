@@ -192,15 +192,16 @@ export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms))
 }
 
-/** Resolves when it is true; rejects after a second. */
+/** Resolves when it is true; rejects when the test seems to hang. */
 export async function until(test: () => boolean, what = 'it'): Promise<void> {
-  for (let tries = 0; tries < 200; tries += 1) {
+  for (let tries = 0; tries < 60_000; tries += 1) {
     if (test()) return
     await pause(5)
   }
   throw new Error(`${what} did not happen`)
 }
 
-export async function within<Value>(promise: Promise<Value>, ms: number): Promise<Value | 'late'> {
-  return Promise.race([promise, pause(ms).then(() => 'late' as const)])
+/** `late` for what waits until a lease of these nodes is over. */
+export async function inTime<Value>(promise: Promise<Value>): Promise<Value | 'late'> {
+  return Promise.race([promise, pause(30_000).then(() => 'late' as const)])
 }

@@ -147,7 +147,7 @@ describe('a request with a signal', () => {
       await expect(request).rejects.toBe(controller.signal.reason)
     }
     await there.query()
-    await vi.waitFor(() => expect(node.lockCount).toBe(before + 1))
+    await expect.poll(() => node.lockCount).toBe(before + 1)
     holder.release('done')
   })
 

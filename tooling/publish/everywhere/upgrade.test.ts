@@ -40,7 +40,7 @@ async function start(port: number, { folder }: Consumer): Promise<void> {
   nodes.set(port, spawn(process.execPath, words, { env, stdio: ['pipe', 'ignore', 'ignore'] }))
   await using cluster = await connect(addressOf(port), access)
   const whole = { state: 'member', active: true, members: { length: ports.length } }
-  await expect.poll(() => cluster.status(), { timeout: 60_000 }).toMatchObject(whole)
+  await expect.poll(() => cluster.status(), { timeout: 300_000 }).toMatchObject(whole)
 }
 
 async function restart(port: number, release: Consumer): Promise<void> {

@@ -39,7 +39,9 @@ class Heir implements Workload {
   }
 
   onOpened(client: Client): void {
-    this.#look(client)
+    // The last session may have ended a moment before `stop`.
+    if (this.#stopped) client.close()
+    else this.#look(client)
   }
 
   /** Adopts one orphan at a time, the deepest first, because a lock above an orphan may be an orphan, too. */

@@ -1,58 +1,52 @@
-import type { View } from '@holdfast/membership'
+import type { MembershipOptions, MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import { createNodeMachine, nodeLanes } from '@holdfast/node/machine'
-import type { Instant, NodeName } from '@holdfast/primitives'
-import type { Effect, Program } from '@holdfast/simulator'
+import { defined, type Instant, type NodeName } from '@holdfast/primitives'
+import type { Effect, NodeStart, Program } from '@holdfast/simulator'
 import type { Addresses } from './addresses.ts'
 import { asNextRelease } from './next-release.ts'
-import type { NodeSetup, SwarmOptions } from './options.ts'
+import type { SwarmOptions } from './options.ts'
 import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'
 
-/** The same composition of machines as in production, for the simulator. */
+/**
+ * The same composition of machines as in production, for the simulator. An entry of `givenTimings` counts for the
+ * next start of that node.
+ */
 export function createNodeProgram(
   options: SwarmOptions,
   addresses: Addresses,
+  givenTimings: Map<NodeName, MembershipTiming>,
 ): Program<NodeInput, NodeOutput, Carried, NodeMachine> {
   const path = createPacketPath(options)
   const ofNextRelease = new Set<NodeName>()
+  const evicted = new Set<NodeName>()
   let isFounded = false
   return {
-    create({ node, incarnation, record, random, now }) {
+    create(start) {
+      const { node, incarnation, random } = start
+      const inMemory = options.inMemory.includes(node)
+      const record = evicted.delete(node) || !inMemory ? start.record : undefined
+      // An existing cluster has agreed on a timing, which an operator may have changed.
+      const timing = givenTimings.get(node) ?? (isFounded ? undefined : options.timing)
+      givenTimings.delete(node)
       addresses.started({ node, incarnation })
       ofNextRelease.delete(node)
       if (options.mixed && random.fork('release').chance(1, 2)) ofNextRelease.add(node)
-      const own = options.nodes.find(({ name }) => name === node)
-      // The list leaves out machines that do not exist yet. The operator of a single node lists nobody.
-      const others = options.nodes.filter(
-        ({ name, startsAtMs }) =>
-          name !== node &&
-          !isSingle(record) &&
-          (startsAtMs < Number.POSITIVE_INFINITY || addresses.isKnown(name)),
-      )
-      const joins = options.joinsLater && isFounded && viewIn(record) === undefined
       return createNodeMachine({
-        membership: {
-          cluster: 'swarm',
-          self: { node, incarnation, address: addresses.of(node), votes: own?.votes ?? 0 },
-          genesis: joins ? [] : options.genesis,
-          listenMs: 2 * options.timing.heartbeatMs,
-          inMemory: options.inMemory,
-          seeds: others.map(({ name }) => ({ node: name, address: addresses.of(name) })),
-          ...(options.tieBreaker === undefined ? {} : { tieBreaker: options.tieBreaker }),
-          // An existing cluster has agreed on a timing, which an operator may have changed.
-          ...(isFounded ? {} : { timing: options.timing }),
-          record,
-          random,
-          founded: options.founded + timeOfDay(now, own),
-          fencing: options.fencing,
-          joinAs: own?.witness === true ? 'witness' : 'member',
-        },
+        membership: defined<MembershipOptions>({
+          ...placeOf({ ...start, record }, options, addresses),
+          genesis:
+            options.joinsLater && isFounded && viewIn(record) === undefined ? [] : options.genesis,
+          inMemory,
+          timing,
+        }),
         limits: options.nodeLimits,
         engineLimits: { portion: options.portion, tokensPerView: options.tokensPerView },
       })
     },
     effect(output, node) {
       if (output.kind === 'observed' && output.fact.kind === 'installed') isFounded = true
+      if (output.kind === 'stopped' && output.why === 'evicted') evicted.add(node)
       if (output.kind === 'send' && !addresses.isReachable(node, output.to)) return { kind: 'none' }
       if (output.kind !== 'send' || !ofNextRelease.has(node)) return effectOf(output, path)
       return effectOf({ ...output, packet: asNextRelease(output.packet) }, path)
@@ -70,6 +64,34 @@ export function createNodeProgram(
   }
 }
 
+/** The options that tell a node who and where it is. */
+function placeOf(
+  { node, incarnation, record, random, now }: NodeStart,
+  options: SwarmOptions,
+  addresses: Addresses,
+): Omit<MembershipOptions, 'genesis'> {
+  const own = options.nodes.find(({ name }) => name === node)
+  // The list leaves out machines that do not exist yet. The operator of a single node lists nobody.
+  const others = options.nodes.filter(
+    ({ name, startsAtMs }) =>
+      name !== node &&
+      !isSingle(record) &&
+      (startsAtMs < Number.POSITIVE_INFINITY || addresses.isKnown(name)),
+  )
+  return {
+    cluster: 'swarm',
+    self: { node, incarnation, address: addresses.of(node), votes: own?.votes ?? 0 },
+    listenMs: 2 * options.timing.heartbeatMs,
+    seeds: others.map(({ name }) => ({ node: name, address: addresses.of(name) })),
+    ...(options.tieBreaker === undefined ? {} : { tieBreaker: options.tieBreaker }),
+    record,
+    random,
+    founded: eraOfWorld(options, now - (own?.clockOffsetMs ?? 0)),
+    fencing: options.fencing,
+    joinAs: own?.witness === true ? 'witness' : 'member',
+  }
+}
+
 function viewIn(record: unknown): View | undefined {
   return (record as { readonly view?: View } | undefined)?.view
 }
@@ -83,8 +105,8 @@ function isSingle(record: unknown): boolean {
 /**
  * The time of day, which all nodes know well enough: in eighths of a second since the beginning of the world.
  */
-function timeOfDay(now: Instant, own: NodeSetup | undefined): number {
-  return Math.max(0, Math.floor((now - (own?.clockOffsetMs ?? 0)) / 125))
+export function eraOfWorld({ founded }: SwarmOptions, now: Instant): number {
+  return founded + Math.max(0, Math.floor(now / 125))
 }
 
 function effectOf(output: NodeOutput, path: PacketPath): Effect<Carried> {

@@ -48,8 +48,8 @@ export interface SwarmOptions {
   readonly nodes: readonly NodeSetup[]
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
   readonly tieBreaker: NodeName | undefined
-  /** True when the nodes keep no record, so that each start has an empty disk. */
-  readonly inMemory: boolean
+  /** The nodes whose records are only in memory. Such a record outlives an eviction, and no other end. */
+  readonly inMemory: readonly NodeName[]
   /** Once the cluster exists, a node without a record is started with `join`. */
   readonly joinsLater?: true
   readonly timing: MembershipTiming

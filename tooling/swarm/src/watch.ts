@@ -20,12 +20,15 @@ export interface Watch {
   readonly tell: Hooks
   /** Reads all tables and sizes. This is too slow to do after each event. */
   inspect(nodes: readonly WorldNode[]): void
+  /** Counts all later epochs as higher than all earlier ones. Call this while no node runs. */
+  forgetEpochs(): void
 }
 
 export interface WatchSetup {
   readonly checkers: (locks: KnownLocks) => readonly Checker[]
   readonly counts: WorkCounts
   readonly now: () => Instant
+  readonly isLeftOut: (node: WorldNode) => boolean
   readonly onSession: (node: WorldNode, output: Extract<NodeOutput, { kind: 'session' }>) => void
   /** Called when a node asks the external fence about a failed node. */
   readonly onFence: (node: WorldNode, ghost: Extract<NodeOutput, { kind: 'fence' }>) => void
@@ -40,15 +43,18 @@ export function createWatch(setup: WatchSetup): Watch {
   const trusts = new Records<Incarnation, Trust>(() => ({ until: 0 }))
   const installed = new Map<Incarnation, Epoch>()
   const decided = new Set<Epoch>()
+  let forgotten: Epoch = 0
 
-  const noteInstalled = (node: WorldNode, process: Process): void => {
+  const noteInstalled = (node: WorldNode): void => {
+    const process = processOf(node)
     const view = node.machine?.view
     if (view === undefined || installed.get(process.incarnation) === view.epoch) return
     installed.set(process.incarnation, view.epoch)
-    if (!decided.has(view.epoch)) counts.viewChanges += 1
-    decided.add(view.epoch)
+    const epoch = forgotten + view.epoch
+    if (!decided.has(epoch)) counts.viewChanges += 1
+    decided.add(epoch)
     const members: readonly MemberFact[] = view.members
-    tell.onInstalled({ at: now(), process, epoch: view.epoch, members, content: viewText(view) })
+    tell.onInstalled({ at: now(), process, epoch, members, content: viewText(view) })
   }
   return {
     observer: {
@@ -77,11 +83,10 @@ export function createWatch(setup: WatchSetup): Watch {
       onHandled(node, input) {
         onlooker.afterTurn(node, input)
         // A call of a session cannot change what its node may do.
-        if (input.kind === 'session-call') return
-        const process = processOf(node)
-        noteInstalled(node, process)
-        const power = powerOf(node, process, now())
-        trusts.of(process.incarnation).until = power.mayContinueUntil
+        if (input.kind === 'session-call' || setup.isLeftOut(node)) return
+        noteInstalled(node)
+        const power = powerOf(node, now(), forgotten)
+        trusts.of(power.process.incarnation).until = power.mayContinueUntil
         tell.onPower(power)
       },
       onEnd(node, why) {
@@ -95,6 +100,9 @@ export function createWatch(setup: WatchSetup): Watch {
     inspect(nodes) {
       onlooker.read()
       inspect(nodes, tell)
+    },
+    forgetEpochs() {
+      forgotten = Math.max(0, ...decided)
     },
   }
 }
@@ -170,7 +178,7 @@ function processOf(node: WorldNode): Process {
   return { node: node.name, incarnation: node.incarnation as Incarnation }
 }
 
-function powerOf(node: WorldNode, process: Process, at: Instant): PowerFact {
+function powerOf(node: WorldNode, at: Instant, forgotten: Epoch): PowerFact {
   const { membership, view } = node.machine as NodeMachine
   const local = node.localNow()
   const leaseEnds = (): Instant => node.clock.virtual(local + membership.leaseRemaining(local))
@@ -178,8 +186,8 @@ function powerOf(node: WorldNode, process: Process, at: Instant): PowerFact {
   const until = continues ? leaseEnds() : at
   return {
     at,
-    process,
-    epoch: view?.epoch ?? 0,
+    process: processOf(node),
+    epoch: forgotten + (view?.epoch ?? 0),
     members: view?.members ?? [],
     mayContinueUntil: until,
     mayTakeOverUntil: membership.mayTakeOver(local) ? until : at,

@@ -1,5 +1,5 @@
 /** A world: whole nodes, virtual clients and the checkers, created from the drawn options. */
-import type { View } from '@holdfast/membership'
+import type { MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
 import { CLIENT_LIMITS } from '@holdfast/session'
@@ -46,6 +46,13 @@ export class World {
   /** Nodes that are not started again, and to which no client connects. */
   readonly abandoned = new Set<NodeName>()
   readonly switchFailures = new Map<Incarnation, number>()
+  /** The timing that an operator gives to the next start of a node. */
+  readonly givenTimings = new Map<NodeName, MembershipTiming>()
+  /**
+   * The identity of the cluster, in a script that lets a twin come about. Clients and checkers then leave out the
+   * processes that are not in this cluster.
+   */
+  rightfulCluster: string | undefined
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
   readonly #watch: Watch
@@ -62,6 +69,7 @@ export class World {
       checkers: (locks) => createCheckers(options, locks),
       counts: this.counts,
       now: () => this.simulation.now,
+      isLeftOut: (node) => this.#isLeftOut(node),
       onSession: (node, { session, event }) =>
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
       onFence: (node, ghost) => pressSwitch(this, this.#chance, node, ghost),
@@ -76,7 +84,7 @@ export class World {
         timerLateMs: options.timerLateMs,
         inputMs: options.inputMs,
       })),
-      program: createNodeProgram(options, this.addresses),
+      program: createNodeProgram(options, this.addresses, this.givenTimings),
       observer: this.#watch.observer,
       traceEntriesMax,
     })
@@ -138,6 +146,11 @@ export class World {
       if (view !== undefined && view.epoch > (newest?.epoch ?? 0)) newest = view
     }
     return newest
+  }
+
+  /** Tells the checkers that all disks were emptied or restored, so that epochs may come again. */
+  forgetEpochs(): void {
+    this.#watch.forgetEpochs()
   }
 
   inspect(): void {
@@ -230,9 +243,13 @@ export class World {
   /** A paused node still accepts connections; a dead node does not. */
   #pickNode(random: Random): WorldNode | undefined {
     const open = this.nodes.filter(
-      (node) => node.state !== 'down' && !this.abandoned.has(node.name),
+      (node) => node.state !== 'down' && !this.abandoned.has(node.name) && !this.#isLeftOut(node),
     )
     return open.length === 0 ? undefined : random.pick(open)
+  }
+
+  #isLeftOut({ machine }: WorldNode): boolean {
+    return this.rightfulCluster !== undefined && machine?.view?.clusterId !== this.rightfulCluster
   }
 
   #dialLater(client: Client, delayMs: Millis): void {

@@ -30,7 +30,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
   return {
     seed,
     ...cluster,
-    inMemory: false,
+    inMemory: [],
     timing,
     nodeLimits: {
       sessionLeaseMs: timing.promiseMs * random.pick([1, 2, 4]),

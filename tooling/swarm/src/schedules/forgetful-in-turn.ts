@@ -8,14 +8,13 @@ import { inRounds } from './stage.ts'
  */
 export const forgetfulInTurn: Schedule = inRounds({
   name: 'forgetful-in-turn',
-  prepare: (options) => ({ ...staged(options, voters(3)), inMemory: true }),
+  prepare: (options) => ({ ...staged(options, voters(3)), inMemory: ['n1', 'n2', 'n3'] }),
   promises: 12,
   round(stage) {
     const { promiseMs, random, world } = stage
     const { heartbeatMs } = world.options.timing
     const restart = (node: WorldNode): void => {
       node.crash()
-      node.disk.record = undefined
       node.start()
     }
     // Each node has heard of the cluster before the next one restarts and forgets it.

@@ -2,6 +2,7 @@ import { acceptorRestarts } from './acceptor-restarts.ts'
 import { busyOperator } from './busy-operator.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'
 import { deafToViews } from './deaf-to-views.ts'
+import { allDisksForget, majorityLost } from './disasters.ts'
 import { electorateMoves } from './electorate-moves.ts'
 import { firstNodeLost } from './first-node-lost.ts'
 import { forgetfulInTurn } from './forgetful-in-turn.ts'
@@ -16,12 +17,16 @@ import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
+import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
+import { someForgetful } from './some-forgetful.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
+import { triedAlone } from './tried-alone.ts'
+import { twinBehindACut } from './twin-behind-a-cut.ts'
 import { votePassesOn } from './vote-passes-on.ts'
 import { witnessRestarts } from './witness-restarts.ts'
 
@@ -54,6 +59,12 @@ export const schedules: readonly Schedule[] = [
   supportGoesAstray,
   busyOperator,
   shrinksQuickly,
+  triedAlone,
+  twinBehindACut,
+  majorityLost,
+  allDisksForget,
+  someForgetful,
+  retimedByRestarts,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -11,6 +11,8 @@ import type { Schedule } from './schedule.ts'
 
 /** How often a script checks a condition, ms. */
 const LOOK_MS = 0.5
+/** An expectation also counts when it held so long before its time, ms. */
+const EARLIER_MS = 10
 
 export interface Stage {
   readonly world: World
@@ -30,6 +32,8 @@ export interface Stage {
   isolate(node: WorldNode): void
   /** Nobody starts the node again before the end of the round. */
   abandon(node: WorldNode): void
+  /** Runs the action at the end of the round, before all nodes are started again. */
+  atEnd(action: () => void): void
   node(name: NodeName): WorldNode
   /** Runs the action once, as soon as the condition holds, unless the round has ended by then. */
   when(holds: () => boolean, action: () => void): void
@@ -135,10 +139,14 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     else after(LOOK_MS, () => when(holds, action))
   }
   const expect = (withinMs: Millis, missing: () => string | undefined): void =>
-    after(withinMs, () => {
-      const what = missing()
-      if (what !== undefined)
-        throw new Violation('service-returns', `${what}, after ${withinMs} ms`)
+    // Two looks, because one may meet an ordinary change of view, such as one for new tokens.
+    after(withinMs - EARLIER_MS, () => {
+      if (missing() === undefined) return
+      after(EARLIER_MS, () => {
+        const what = missing()
+        if (what !== undefined)
+          throw new Violation('service-returns', `${what}, after ${withinMs} ms`)
+      })
     })
   return {
     world,
@@ -169,6 +177,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
       world.abandoned.add(name)
       cleanUps.push(() => world.abandoned.delete(name))
     },
+    atEnd: (action) => void cleanUps.push(action),
     node: (name) => simulation.node(name),
     when,
     after,

@@ -1,0 +1,52 @@
+import { createMembership } from '@holdfast/membership'
+import { mayLoseDisk } from '../faults/lose-disk.ts'
+import type { WorldNode } from '../world-node.ts'
+import { type Schedule, staged, voters } from './schedule.ts'
+import { inRounds, type Stage } from './stage.ts'
+
+/**
+ * An operator tries a new machine alone, and then starts it as a peer with the folder of that trial. It must not serve
+ * the cluster of its folder, even while it reaches nobody. With an empty folder it joins.
+ */
+export const triedAlone: Schedule = inRounds({
+  name: 'tried-alone',
+  prepare: (options) => staged(options, voters(3)),
+  promises: 8,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const node = random.pick(stage.others())
+    if (!mayLoseDisk(world, node)) return
+    const { record } = node.disk
+    node.crash()
+    node.disk.record = recordOfTrial(stage, node)
+    if (random.chance(1, 2)) stage.isolate(node)
+    node.start()
+    stage.atEnd(() => {
+      node.crash()
+      node.disk.record = random.pick([undefined, record])
+    })
+    stage.expectService(6 * promiseMs, stage.others(node))
+  },
+})
+
+/** Lets a membership machine found a cluster of one, and returns its last record. */
+function recordOfTrial({ world, random }: Stage, { name: node }: WorldNode): unknown {
+  const machine = createMembership({
+    cluster: 'swarm',
+    self: { node, incarnation: random.hex16(), address: world.addresses.of(node), votes: 1 },
+    genesis: [{ node, votes: 1 }],
+    seeds: [],
+    timing: world.options.timing,
+    random,
+  })
+  let record: unknown
+  machine.handle({ kind: 'tick' }, 0)
+  for (let outputs = machine.drain(); outputs.length > 0; outputs = machine.drain()) {
+    for (const output of outputs) {
+      if (output.kind !== 'store') continue
+      record = output.record
+      machine.handle({ kind: 'stored', write: output.write }, 0)
+    }
+  }
+  return record
+}

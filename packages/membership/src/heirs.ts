@@ -1,5 +1,6 @@
 import type { NodeName } from '@holdfast/primitives'
 import { GHOSTS_MAX, REPLACED_MAX } from './limits.ts'
+import type { MembershipOptions } from './options.ts'
 import { type Electorate, isQuorum } from './quorum.ts'
 import { isVoterOf, type View, type ViewVoter } from './view.ts'
 
@@ -10,10 +11,14 @@ import { isVoterOf, type View, type ViewVoter } from './view.ts'
  * can come back, the heirs found another cluster in its place. An heir is a process that has the name of a
  * voter, with another disk.
  *
- * No second cluster can go on beside the new one. For all voters must answer, and each says that its disk is
- * not the one in the view. So no voter is left that could decide another view of the old cluster. A lease that
- * the lost disks backed ends while the first view of the heirs waits for its ghosts. If an operator brings an
- * old disk back later, its node meets the new cluster, which names the cluster that it replaces.
+ * All voters of the view must answer, and the records that they still have must be too few for a quorum. So no
+ * node can decide the next view of the old cluster any more. A lease that the lost disks backed ends while the first
+ * view of the heirs waits for its ghosts. If an operator brings an old disk back later, its node meets the new
+ * cluster, which names the cluster that it replaces.
+ *
+ * The heirs cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
+ * reach, and then two clusters serve until they meet. A node with its old disk may have a very old view, so it takes
+ * part only as a first voter (`canInherit`).
  */
 export type Power = 'go on' | 'found'
 
@@ -64,7 +69,13 @@ export function isHeir(view: View, voter: ViewVoter, storageId: string | undefin
  * The prefix of the identity of a record that is only in memory. It dies with its process and cannot come
  * back.
  */
-export const IN_MEMORY = 'memory-'
+const IN_MEMORY = 'memory-'
+
+/** The identity of a record that begins anew. A node without votes needs none. */
+export function newStorageId({ self, inMemory, random }: MembershipOptions): string | undefined {
+  const id = `${inMemory === true ? IN_MEMORY : ''}${random.hex16()}`
+  return self.votes > 0 ? id : undefined
+}
 
 function isInMemory(storageId: string): boolean {
   return storageId.startsWith(IN_MEMORY)

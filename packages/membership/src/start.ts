@@ -4,7 +4,7 @@ import { namesOf } from './cluster-order.ts'
 import { type LoadedRecord, loadRecord } from './durable-record.ts'
 import { createFailureDetector } from './failure-detector.ts'
 import { isFounder } from './founding.ts'
-import { IN_MEMORY } from './heirs.ts'
+import { newStorageId } from './heirs.ts'
 import { startFullWait, watchView } from './installation.ts'
 import { restartElectionTimer } from './leader-contact.ts'
 import { createLeaseHolder } from './lease/holder.ts'
@@ -128,9 +128,7 @@ function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): Memory {
     const { storageId, promised, accepted, view, formerEra } = loaded.record
     return { storageId, promised, accepted, view, formerEra }
   }
-  // A new disk gets a new identity. A node without votes needs none.
-  const id = `${options.inMemory === true ? IN_MEMORY : ''}${options.random.hex16()}`
-  const storageId = options.self.votes > 0 ? id : undefined
+  const storageId = newStorageId(options)
   return { storageId, promised: undefined, accepted: undefined, view: undefined }
 }
 

@@ -150,7 +150,7 @@ export interface Report {
 
 /** The part of the state that a restarted voter must find again. A node without a disk has a view only. */
 export interface Memory {
-  readonly storageId: string | undefined
+  storageId: string | undefined
   promised: Ballot | undefined
   accepted: AcceptedView | undefined
   view: View | undefined

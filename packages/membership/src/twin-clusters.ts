@@ -1,4 +1,5 @@
 import { givesWay, isKin, isOutranked, isReplaced, namesOf } from './cluster-order.ts'
+import { newStorageId } from './heirs.ts'
 import type { MembershipInput } from './inputs.ts'
 import type { MessageOf } from './messages.ts'
 import { sendView } from './spread.ts'
@@ -80,13 +81,17 @@ function strangersText(state: State, own: View, { node }: ProcessId): string {
  * Replaces the own cluster's view with the other one's, and ends this start of the process. The next start
  * joins the other cluster with nothing but its disk. It must begin after the view is on the disk, or it
  * would go on in the old cluster.
+ *
+ * The disk forgets what it has accepted, so it must never vote in its former cluster again. It gets a new identity,
+ * unless that cluster was replaced: no node returns to such a cluster.
  */
 export function moveTo(state: State, view: View): void {
   const { memory, options } = state
   const reason = `its cluster ${memory.view?.clusterId} gave way to ${view.clusterId}, also called ${options.cluster}`
   end(state)
-  const { founded, epoch } = memory.view ?? view
-  memory.formerEra = Math.max(memory.formerEra ?? 0, founded + epoch)
+  const former = memory.view ?? view
+  if (!isReplaced(former, view)) memory.storageId = newStorageId(options)
+  memory.formerEra = Math.max(memory.formerEra ?? 0, former.founded + former.epoch)
   memory.view = view
   memory.accepted = undefined
   save(state)

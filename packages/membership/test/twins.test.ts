@@ -121,6 +121,30 @@ describe('a voter that is told the view of another cluster with its name', () =>
     )
   })
 
+  it('has no vote any more when it comes back, because it has forgotten what it had accepted', () => {
+    const record = {
+      format: 1,
+      cluster: 'test',
+      node: 'b',
+      storageId: 'disk-b',
+      view: own,
+    } as const
+    const leaving = startLoneVoter(record, 'b', { inMemory: true })
+    const ballot = { round: 20, node: 'a' }
+    const accepts = (voter: LoneVoter, view: View): boolean =>
+      JSON.stringify(said(voter.hear('a', { kind: 'propose', ballot, view }))).includes(
+        '"accepted"',
+      )
+    expect(accepts(leaving, viewOf(6))).toBe(true)
+    tell(leaving, 'a', twin({ lastId: 2 }))
+    const returning = startLoneVoter(leaving.disk, 'b', { inMemory: true })
+    tell(returning, 'c', own)
+    expect(returning.disk).toMatchObject({ view: own })
+    expect(returning.disk?.storageId).toMatch(/^memory-/)
+    const back = startLoneVoter(returning.disk, 'b', { inMemory: true })
+    expect(accepts(back, viewOf(6, { reason: 'another view' }))).toBe(false)
+  })
+
   it('remembers the era of the cluster that it gave up until it is admitted', () => {
     const voter = startLoneVoter({
       format: 1,

@@ -17,8 +17,8 @@ import { isVoterOf, type View, type ViewVoter } from './view.ts'
  * cluster, which names the cluster that it replaces.
  *
  * The heirs cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
- * reach, and then two clusters serve until they meet. A node with its old disk may have a very old view, so it takes
- * part only as a first voter (`canInherit`).
+ * reach, and then two clusters serve until they meet. So a node with a disk takes part only as a first voter
+ * (`canInherit`).
  */
 export type Power = 'go on' | 'found'
 

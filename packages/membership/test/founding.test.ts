@@ -77,6 +77,20 @@ describe('a node whose disk is lost', () => {
     expect(serving(world)).toEqual(['a b c'])
   })
 
+  it('joins the later voters when all first voters have lost theirs', () => {
+    const first = { votes: 1, listenMs: LISTEN_MS }
+    const later = { votes: 1, genesis: [] }
+    const hosts = { a: first, b: first, c: first, d: later, e: later, f: later, g: later }
+    const world = new World({ seed: 1, genesis: ['a', 'b', 'c'], hosts, votersMax: 7 })
+    for (const node of 'abcdefg') world.start(node)
+    world.run(15_000)
+    for (const node of 'abc') world.crash(node)
+    world.run(10_000)
+    for (const node of 'abc') world.start(node, { disk: 'lost' })
+    runOn(world, 10_000)
+    expect(serving(world)).toEqual(['a b c d e f g'])
+  })
+
   it('gives up the cluster that it founded while it was cut off, and joins the old one', () => {
     const world = grown(['a', 'b', 'c'], true)
     world.crash('a')
@@ -240,7 +254,7 @@ describe('nodes that keep nothing', () => {
 
   it.each([
     ['wait beside a node with its old folder that may only join', false, 'kept', []],
-    ['serve beside such a node when its folder is new', false, 'lost', ['a b c']],
+    ['wait beside such a node when its folder is new', false, 'lost', []],
     ['serve beside such a node when its record is in memory', true, 'kept', ['a b c']],
   ] as const)('%s', (_, inMemory, disk, clusters) => {
     const forgets = { votes: 1, inMemory: true }
@@ -317,6 +331,37 @@ describe('nodes with folders', () => {
       /of a, b, c, d, but .* runs on a, b. .* by mistake.* an empty data folder/,
     )
     expect(living.map((process) => world.mayTakeOver(process))).toEqual([true, true])
+  })
+
+  it('found no cluster from an old view when they may only join, and do when they may found', () => {
+    const world = new World({
+      seed: 4,
+      genesis: ['a', 'b', 'c'],
+      hosts: { x: { votes: 1 } },
+      votersMax: 3,
+    })
+    for (const node of 'abcx') world.start(node)
+    world.run(10_000)
+    // `x` has no vote. Nobody can tell whether its view is the newest one.
+    for (const node of 'abcx') world.crash(node)
+    const startVoters = (genesisOf: (node: string) => string[]): void => {
+      for (const node of 'abc') {
+        world.crash(node)
+        world.host(node).options = {
+          votes: 1,
+          genesis: genesisOf(node),
+          peers: [...'abcx'],
+          listenMs: LISTEN_MS,
+        }
+        world.start(node, { disk: 'lost' })
+      }
+      runOn(world, 25_000)
+    }
+    world.start('x')
+    startVoters((self) => [...'abc'].filter((node) => node !== self))
+    expect(serving(world)).toEqual([])
+    startVoters(() => [...'abc'])
+    expect(serving(world)).toEqual(['a b c x'])
   })
 
   it('do not found another cluster while one of their old disks is left', () => {

@@ -104,11 +104,13 @@ function mayFollow(state: State, view: View): boolean {
   return listed.join() === proposed.join()
 }
 
-/** A disk that still has its vote may have missed many views. So it founds anew only if it is a first voter. */
-function canInherit(present: View, state: State): boolean {
-  const { self, memory, options } = state
+/**
+ * The present view may be an old one: see `heirs.ts`. So a node with a disk founds anew only as a first voter, and an
+ * operator can rule that out. A node without a disk could never serve again by that rule.
+ */
+function canInherit(present: View, { self, memory, options }: State): boolean {
   const isFirst = options.genesis.some(({ node }) => node === self.node)
-  if (isVoter(state) && options.inMemory !== true && !isFirst) return false
+  if (options.inMemory !== true && !isFirst) return false
   return present.voters.some(
     (voter) => voter.node === self.node && isHeir(present, voter, memory.storageId),
   )

@@ -64,6 +64,7 @@ describe('a voter that is told the view of another cluster with its name', () =>
       expect(endOf(orders)).toMatchObject([{ kind: 'evicted' }])
       expect(voter.disk?.view?.clusterId).toBe('y')
       expect(voter.disk?.accepted).toBeUndefined()
+      expect(voter.disk?.storageId).toMatch(/^[0-9a-f]{16}$/)
     }
   })
 

@@ -75,7 +75,7 @@ function placeOf(
   const others = options.nodes.filter(
     ({ name, startsAtMs }) =>
       name !== node &&
-      !isSingle(record) &&
+      !isSingle(node, record) &&
       (startsAtMs < Number.POSITIVE_INFINITY || addresses.isKnown(name)),
   )
   return {
@@ -97,9 +97,9 @@ function viewIn(record: unknown): View | undefined {
 }
 
 /** True for a node whose cluster nobody else has joined. */
-function isSingle(record: unknown): boolean {
+function isSingle(node: NodeName, record: unknown): boolean {
   const view = viewIn(record)
-  return view?.lastId === 1 && view.voters.length === 1
+  return view?.lastId === 1 && view.voters.length === 1 && view.voters[0]?.node === node
 }
 
 /**

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs'
+import { parseEnv } from 'node:util'
 import { readTypedAddresses } from './address.ts'
 import { readGivenFile } from './given-file.ts'
 
@@ -9,6 +11,8 @@ export interface Access {
    * The client token. `undefined`: the client looks for the one that a node on this machine left for its user.
    */
   readonly token: string | undefined
+  /** The certificate of a private authority, in PEM. */
+  readonly ca?: string
 }
 
 export interface AccessOptions {
@@ -19,24 +23,49 @@ export interface AccessOptions {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Reads the flags, then the environment, then the defaults. An empty variable counts as not set. */
+/** The variables for all users of a machine, also for those that get no environment, such as jobs of cron. */
+const MACHINE_FILE = '/etc/holdfast/client.env'
+
+/**
+ * Reads the flags, then the environment, then the file of the machine, then the defaults. An empty variable counts as
+ * not set.
+ */
 export async function readAccess(
   { address, cluster, tokenFile }: AccessOptions,
   environment: Environment,
 ): Promise<Access> {
-  const {
-    HOLDFAST_ADDRESS: addressThere,
-    HOLDFAST_CLUSTER: clusterThere,
-    HOLDFAST_CLIENT_TOKEN_FILE: fileThere,
-    HOLDFAST_CLIENT_TOKEN: tokenThere,
-  } = environment
-  const path = tokenFile ?? (fileThere || undefined)
+  const given = withoutEmpty({
+    ...environment,
+    HOLDFAST_ADDRESS: address ?? environment['HOLDFAST_ADDRESS'],
+    HOLDFAST_CLUSTER: cluster ?? environment['HOLDFAST_CLUSTER'],
+    HOLDFAST_CLIENT_TOKEN_FILE: tokenFile ?? environment['HOLDFAST_CLIENT_TOKEN_FILE'],
+  })
+  // The token in that file is for its own cluster only.
+  const isOwnChoice = 'HOLDFAST_ADDRESS' in given || 'HOLDFAST_CLUSTER' in given
+  const ofMachine = isOwnChoice ? {} : await readMachineFile(given['HOLDFAST_CLIENT_SETTINGS'])
+  const all = { ...ofMachine, ...given }
+  const authority = all['HOLDFAST_TLS_CA']
   return {
-    addresses: readTypedAddresses(address ?? (addressThere || 'localhost')),
-    cluster: cluster ?? (clusterThere || 'holdfast'),
-    token:
-      path === undefined
-        ? tokenThere || undefined
-        : (await readGivenFile('the token file', path)).trim(),
+    addresses: readTypedAddresses(address ?? all['HOLDFAST_ADDRESS'] ?? 'localhost'),
+    cluster: all['HOLDFAST_CLUSTER'] ?? 'holdfast',
+    token: (await tokenIn(given)) ?? (await tokenIn(ofMachine)),
+    ...(authority === undefined
+      ? {}
+      : { ca: await readGivenFile('the certificate of the authority', authority) }),
   }
+}
+
+async function readMachineFile(given: string | undefined): Promise<Environment> {
+  if (given === undefined && !existsSync(MACHINE_FILE)) return {}
+  return withoutEmpty(parseEnv(await readGivenFile('the settings file', given ?? MACHINE_FILE)))
+}
+
+async function tokenIn(variables: Environment): Promise<string | undefined> {
+  const path = variables['HOLDFAST_CLIENT_TOKEN_FILE']
+  if (path === undefined) return variables['HOLDFAST_CLIENT_TOKEN']
+  return (await readGivenFile('the token file', path)).trim()
+}
+
+function withoutEmpty(variables: Environment): Environment {
+  return Object.fromEntries(Object.entries(variables).filter(([, value]) => Boolean(value)))
 }

@@ -18,6 +18,7 @@ export function openCluster(
     ...options,
     cluster: access.cluster,
     ...(access.token === undefined ? {} : { token: access.token }),
+    ...(access.ca === undefined ? {} : { tls: { ca: access.ca } }),
   })
 }
 

@@ -1,8 +1,11 @@
 /** What people type: addresses, lengths of time, and variables that are there but empty. */
 
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { readDuration } from '@holdfast/lock-engine/script'
-import { expect, test } from 'vitest'
-import { readAccess } from '../src/access.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { type AccessOptions, readAccess } from '../src/access.ts'
 import { readTypedAddresses } from '../src/address.ts'
 import { parseDuration } from '../src/duration.ts'
 
@@ -39,4 +42,17 @@ test('an empty variable counts as one that is not set', async () => {
     HOLDFAST_CLIENT_TOKEN_FILE: '',
   }
   expect(await readAccess({}, empty)).toEqual(await readAccess({}, {}))
+})
+
+test('the settings file of the machine counts only when no other cluster is named', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-settings-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const HOLDFAST_CLIENT_SETTINGS = join(folder, 'client.env')
+  await writeFile(HOLDFAST_CLIENT_SETTINGS, 'HOLDFAST_ADDRESS=n1\nHOLDFAST_CLIENT_TOKEN=secret\n')
+  const read = (flags: AccessOptions, more = {}) =>
+    readAccess(flags, { HOLDFAST_CLIENT_SETTINGS, ...more })
+  expect(await read({})).toMatchObject({ addresses: ['wss://n1:7400'], token: 'secret' })
+  expect(await read({}, { HOLDFAST_CLIENT_TOKEN: 'own' })).toMatchObject({ token: 'own' })
+  expect(await read({ address: 'n2' })).toMatchObject({ token: undefined })
+  expect(await read({ cluster: 'story' })).toMatchObject({ addresses: ['ws://localhost:7400'] })
 })

@@ -36,6 +36,7 @@ test.runIf(process.platform === 'linux')(
       UNIT: here(read('examples/deploy/holdfast@.service')),
       COMMAND: pathOf('../cli/src/main.ts'),
       NODE: process.execPath,
+      HOLDFAST_CLIENT_SETTINGS: join(root, 'etc', 'client.env'),
       PORT: String(port),
       ROOT: root,
     }

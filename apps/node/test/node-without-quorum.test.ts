@@ -1,5 +1,5 @@
 /** Clients of a node that cannot grant, because it waits for its cluster. */
-import { type Cluster, connect } from '@holdfast/client'
+import { type Cluster, connect, LockTimeoutError, OrphanNotFoundError } from '@holdfast/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
 
@@ -59,4 +59,15 @@ test('a client that waits takes the first node that can grant', async () => {
   able = await createNode({ name: 'n1', listen: { port: Number(port) }, clientToken })
   expect((await lock).held).toBe(true)
   expect(client.node).toBe('n1')
+})
+
+test('the wait for an orphan ends with its own limit, too', async () => {
+  await using client = await open([alone.address])
+  const space = client.lockspace('test')
+  const signal = AbortSignal.timeout(50)
+  await expect(space.acquireOrphan('x', { signal })).rejects.toThrow('timeout')
+  await expect(space.acquireOrphan('x', { timeoutMs: 50 })).rejects.toThrow(LockTimeoutError)
+  await using other = await open([able.address])
+  const inTime = other.lockspace('test').acquireOrphan('x', { timeoutMs: 60_000 })
+  await expect(inTime).rejects.toThrow(OrphanNotFoundError)
 })

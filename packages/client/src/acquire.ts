@@ -34,7 +34,26 @@ export function acquire(place: Place, name: Name, options: AcquireOptions): Prom
   const { timeoutMs } = options
   return timeoutMs === undefined
     ? ask(place, name, options)
-    : askInTime(place, name, options, timeoutMs)
+    : askInTime(place, { name, options, timeoutMs }, ask)
+}
+
+/** An adoption never waits in a queue, so its limits end only the wait for a node. */
+export function acquireOrphan(place: Place, name: Name, given: AcquireOptions): Promise<Lock> {
+  assertObject(given, 'a lock', 'mode: "PR"')
+  assertSignal(given.signal)
+  const { timeoutMs, ...options } = given
+  return timeoutMs === undefined
+    ? adopt(place, name, options)
+    : askInTime(place, { name, options, timeoutMs }, adopt)
+}
+
+async function adopt(place: Place, name: Name, options: AcquireOptions): Promise<Lock> {
+  options.signal?.throwIfAborted()
+  return acquireLater(place, { kind: 'adopt', name, options, notify: true, alone: false })
+}
+
+interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
+  readonly timeoutMs: Millis
 }
 
 /** The node ends a wait first when it can, because it knows who has the lock. */
@@ -45,9 +64,8 @@ const REASON_MS = 150
 /** The node counts the time limit only while it can grant. A program wants its answer in any case. */
 async function askInTime(
   place: Place,
-  name: Name,
-  options: AcquireOptions,
-  timeoutMs: Millis,
+  { name, options, timeoutMs }: Limited,
+  get: typeof ask,
 ): Promise<Lock> {
   const { signal, mode = 'EX' } = options
   const limit = new AbortController()
@@ -65,7 +83,7 @@ async function askInTime(
     const asked = { ...options, signal: end }
     // With `noQueue` there is no wait for the node to end.
     if (options.noQueue === true) delete asked.timeoutMs
-    return await ask(place, name, asked)
+    return await get(place, name, asked)
   } finally {
     stop()
   }
@@ -110,7 +128,7 @@ function grant(place: Place, name: Name, options: AcquireOptions): EnqueuedLock 
 }
 
 /** Asks in the session of the parent, or otherwise in the next session. */
-export async function acquireLater(place: Place, wish: AcquireWish): Promise<Lock> {
+async function acquireLater(place: Place, wish: AcquireWish): Promise<Lock> {
   const parent = parentOf(place, wish.options.parent)
   // A lost parent takes the locks below it with it, so no lock can be granted there.
   parent?.assertHeld()
@@ -157,7 +175,8 @@ class Asking {
 
   constructor(asked: Asked) {
     this.#asked = asked
-    this.#signal = asked.wish.options.signal
+    // A lock that comes after an abort is unlocked, and that would be the end of an adopted orphan.
+    this.#signal = asked.wish.kind === 'adopt' ? undefined : asked.wish.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
     this.#signal?.addEventListener('abort', this, { once: true })

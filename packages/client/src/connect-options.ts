@@ -17,7 +17,7 @@ import type { DialOptions } from './dial.ts'
 import type { ClusterOptions } from './session-keeper.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
-export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'othersIn'>, DialOptions {
+export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'others'>, DialOptions {
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
@@ -33,8 +33,8 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
    */
   readonly mayBlockMs?: Millis
   /**
-   * For a program with one address. When that node leaves, the program asks it for the other nodes, and moves to one
-   * of them with its locks. Default true.
+   * For a program with one address. The program asks that node for the others. It takes backups of its locks there,
+   * and moves there when its node leaves or dies. Default true.
    */
   readonly follow?: boolean
 }

@@ -1,14 +1,11 @@
-import { CLIENT_LIMITS, type NodeStatus } from '@holdfast/session'
+import { CLIENT_LIMITS } from '@holdfast/session'
 import { readAddresses } from './addresses.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { assertConnectOptions, type ConnectOptions } from './connect-options.ts'
 import { createPortOpener, dialPatiently } from './dial.ts'
-import { otherAddresses, tryOut } from './follow.ts'
+import { createOtherNodes } from './follow.ts'
 import { rehearseDuring } from './rehearsal.ts'
 import { createThreadDial } from './thread/dial-in-thread.ts'
-
-/** How many other nodes a program tries out when its only node leaves. */
-const OTHERS_MAX = 4
 
 /**
  * Opens a session on the first node that answers. `addresses` are such as `localhost:7400` or
@@ -38,11 +35,8 @@ export async function connect(
       ? createThreadDial({ ...CLIENT_LIMITS, ...options.limits, mayBlockMs })
       : dialPatiently
   const openPort = createPortOpener(list, options, dial)
-  const othersIn = (status: NodeStatus, end: AbortSignal): readonly Promise<string>[] =>
-    otherAddresses(list[0] ?? '', status)
-      .slice(0, OTHERS_MAX)
-      .map((address) => tryOut(address, options, end))
-  const following = follow && list.length === 1 ? { othersIn } : {}
+  const following =
+    follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
   const opening = createCluster(
     { portsMax: list.length, ...following, ...clusterOptions, openPort },
     signal,

@@ -49,7 +49,7 @@ export const OUTLIVE_MS = 10_000
 /**
  * Returns a function that opens a port on the first node that answers. That function rejects with
  * `ConnectError` or with the signal's reason. Its next call begins with another node, because the last session
- * was lost or refused. `others` are further addresses, which a leaving node has named.
+ * was lost or refused. `others` are further addresses, which a node has named.
  */
 export function createPortOpener(
   addresses: readonly string[],

@@ -53,6 +53,11 @@ export class LockLostError extends LockError {
   /** The fencing token of the lost grant. `undefined` in modes that only read. */
   readonly token: bigint | undefined
   readonly reason: LockEnd['reason']
+  /**
+   * True when the lock was lost during a call that writes the value block, so that the outcome of the call is not
+   * known. The next lock with `useValue` tells it: the value is the new one, or it is not valid.
+   */
+  readonly mayHaveWritten: boolean = false
 
   constructor(subject: LockSubject, token: bigint | undefined, end: LockEnd) {
     super(subject, `lost: ${wordsOf(end)}`)
@@ -64,6 +69,13 @@ export class LockLostError extends LockError {
   static is(value: unknown): value is LockLostError {
     return hasCode(value, 'lock-lost')
   }
+}
+
+/** The same loss, for a call that was to write the value block. */
+export function duringWrite(lost: LockLostError): LockLostError {
+  const message = `${lost.message}; it is not known whether the value was written: read it with the next lock`
+  const error = new LockLostError(lost, lost.token, { reason: lost.reason })
+  return Object.assign(error, { message, mayHaveWritten: true })
 }
 
 /** Another program has the lock, and the call was not to wait. Try again later. */

@@ -1,32 +1,76 @@
-/** Finds other nodes for a program whose only node leaves. */
+/**
+ * Finds other nodes for a program that was given one address. The program needs them for backups of its locks, and
+ * when its node leaves.
+ */
 import type { NodeStatus } from '@holdfast/session'
 import { isLoopback } from '@holdfast/transport-ws'
 import { createPortOpener, type DialOptions } from './dial.ts'
+import type { Session } from './session/session.ts'
+
+/** How many other nodes a program knows at most. */
+const OTHERS_MAX = 4
+
+/** Further addresses of the cluster. */
+export interface OtherNodes {
+  /** The addresses at which a node has accepted this program. */
+  readonly addresses: readonly string[]
+  /**
+   * Forgets the nodes that are no members, and tries out new ones. Resolves when an address is known, or when all
+   * have failed.
+   */
+  learn(status: NodeStatus, signal: AbortSignal): Promise<void>
+}
+
+/** Rejects when the session ends before the answer. */
+export async function statusAt(session: Session): Promise<NodeStatus> {
+  const { status } = await session.ask({ kind: 'query', what: 'status' })
+  if (status === undefined) throw new Error('the node has told no status')
+  return status
+}
+
+export function createOtherNodes(given: string, options: DialOptions): OtherNodes {
+  const known = new Set<string>()
+  return {
+    get addresses(): readonly string[] {
+      return [...known]
+    },
+    async learn(status, signal) {
+      const others = otherAddresses(given, status, [...known])
+      for (const address of known) if (!others.includes(address)) known.delete(address)
+      const fresh = others.filter((address) => !known.has(address))
+      const tries = fresh
+        .slice(0, Math.max(0, OTHERS_MAX - known.size))
+        .map((address) => tryOut(address, options, signal).then(() => known.add(address)))
+      const first = Promise.any(tries).catch(() => undefined)
+      if (known.size === 0) await first
+    },
+  }
+}
 
 /**
  * The addresses of the other members, for a program that was given only this one. Through a tunnel, the loopback
- * addresses of the members would lead to other processes. So they count only if the given address is one of them.
+ * addresses of the members would lead to other processes. So they count only if the given address is one of them,
+ * or was so before: then `known` has such an address.
  */
-export function otherAddresses(given: string, { members }: NodeStatus): readonly string[] {
+export function otherAddresses(
+  given: string,
+  { members }: NodeStatus,
+  known: readonly string[] = [],
+): readonly string[] {
   const own = new URL(given)
   const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
   const isHere = ({ hostname }: URL): boolean => isLoopback(hostname)
   const isOwn = (url: URL): boolean =>
     url.host === own.host || (own.hostname === 'localhost' && isHere(url) && url.port === own.port)
-  const isLocal = isHere(own) && all.some(isOwn)
+  const isLocal = (isHere(own) && all.some(isOwn)) || known.some((one) => isHere(new URL(one)))
   return all.filter((url) => !isOwn(url) && (isLocal || !isHere(url))).map(({ origin }) => origin)
 }
 
 /**
- * Resolves with the address when a node there accepts this program. Behind a load balancer none may answer. The
- * search for a session must not dial such an address, because that would use up the time in which the node leaves.
+ * Resolves when a node at that address accepts this program. Behind a load balancer none may answer. The search for
+ * a session must not dial such an address, because that would use up the time in which the node leaves.
  */
-export async function tryOut(
-  address: string,
-  options: DialOptions,
-  signal: AbortSignal,
-): Promise<string> {
+async function tryOut(address: string, options: DialOptions, signal: AbortSignal): Promise<void> {
   const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
   port.close('the address was only tried out')
-  return address
 }

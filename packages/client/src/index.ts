@@ -54,6 +54,7 @@ export {
   SessionClosedError,
   ValueFormatError,
 } from './errors.ts'
+export type { OtherNodes } from './follow.ts'
 export type { Lock } from './lock.ts'
 export type { Completion, LockHandle } from './lock-handle.ts'
 export type { LockQuery, LockQueryFilter } from './lock-list.ts'

@@ -1,5 +1,5 @@
 import { textOfName } from '@holdfast/session'
-import { acquire, acquireLater } from './acquire.ts'
+import { acquire, acquireOrphan } from './acquire.ts'
 import { assertCallback, assertObject } from './check-options.ts'
 import { LockDeniedError, LockLostError } from './errors.ts'
 import { firstCall, newLock } from './first-call.ts'
@@ -135,7 +135,7 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
-    return acquireLater(this.#place, { kind: 'adopt', name, options, notify: true, alone: false })
+    return acquireOrphan(this.#place, name, options)
   }
 
   enqueue(options: EnqueueOptions): LockHandle {

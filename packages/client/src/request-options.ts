@@ -55,10 +55,13 @@ export interface AcquireOptions extends PlaceOptions {
   readonly noDeadlockBlock?: boolean
 }
 
-/** The options for taking over an orphan, which keeps its range and its priority. */
+/**
+ * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the wait for a
+ * node that can grant. An adoption that a node has got is waited for, because a late grant could not be given back.
+ */
 export interface AcquireOrphanOptions
   extends Omit<PlaceOptions, 'range'>,
-    Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'persistent'> {}
+    Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'persistent' | 'signal' | 'timeoutMs'> {}
 
 interface HandleOptions extends PlaceOptions {
   readonly name: Name

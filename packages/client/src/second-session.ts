@@ -14,8 +14,8 @@ export interface SecondSessionOptions {
   readonly open: () => Promise<Session>
   /** Prepares the session, so that it can ask for locks. */
   readonly prepare: (session: Session) => Promise<unknown>
-  /** How many addresses there are. */
-  readonly addresses: number
+  /** How many addresses there are. A program with one address asks its node for more. */
+  readonly countAddresses: (first: Session) => Promise<number>
   readonly now: () => Instant
 }
 
@@ -61,11 +61,11 @@ export class SecondSession {
   }
 
   async #open(first: Session): Promise<void> {
-    const { addresses, now } = this.#options
+    const { countAddresses, now } = this.#options
     if (this.#isOpening || now() < this.#openAt) return
     this.#isOpening = true
     try {
-      const second = await this.#findOther(first, addresses)
+      const second = await this.#findOther(first, await countAddresses(first))
       if (second !== undefined) await this.#options.prepare(second)
       if (second === undefined || this.#first !== first || first.ended !== undefined)
         second?.close()
@@ -81,7 +81,7 @@ export class SecondSession {
 
   /** Two addresses may lead to one node. */
   async #findOther(first: Session, addresses: number): Promise<Session | undefined> {
-    for (let tries = 0; tries < addresses; tries += 1) {
+    for (let tries = 0; addresses > 1 && tries < addresses; tries += 1) {
       const session = await this.#options.open()
       if (session.opened.node !== first.opened.node && session.canGrant) return session
       session.close()

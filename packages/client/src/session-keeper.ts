@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import type { NodeStatus, SessionEnd } from '@holdfast/session'
+import type { SessionEnd } from '@holdfast/session'
 import { CLIENT_LIMITS, type ClientLimits, type SessionMachineOptions } from '@holdfast/session'
 import { delay, queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
 import { SessionClosedError } from './errors.ts'
+import { type OtherNodes, statusAt } from './follow.ts'
 import { KeptLocks } from './kept-locks.ts'
 import { ReopenPace } from './reopen-pace.ts'
 import { SecondSession } from './second-session.ts'
@@ -25,8 +26,8 @@ export interface ClusterOptions {
     signal: AbortSignal | undefined,
     others?: readonly string[],
   ) => Promise<SessionPort>
-  /** Tries out the addresses in the status of a leaving node. `openPort` gets the good ones as `others`. */
-  readonly othersIn?: (status: NodeStatus, signal: AbortSignal) => readonly Promise<string>[]
+  /** Learns further addresses from the status of a node. `openPort` gets them as `others`. */
+  readonly others?: OtherNodes
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
   /** How many nodes `openPort` tries, one after the other. Default 1. */
@@ -94,8 +95,8 @@ export class SessionKeeper {
   #newest: Session | undefined
   #opening: Promise<Session> | undefined
   #search: SessionSearch | undefined
-  /** Further addresses. The list grows while they are tried out. */
-  #others: readonly string[] | undefined
+  /** True once a leaving node has named others. Their addresses come while the search runs. */
+  #isFollowing = false
   #isClosed = false
 
   constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
@@ -111,7 +112,10 @@ export class SessionKeeper {
     this.#second = new SecondSession({
       open: () => this.#openOne(),
       prepare: (session) => this.#moveInto(session),
-      addresses: options.portsMax ?? 1,
+      countAddresses: async (first) => {
+        await options.others?.learn(await statusAt(first), this.#closing.signal)
+        return (options.portsMax ?? 1) + (options.others?.addresses.length ?? 0)
+      },
       now: () => this.#clock.now(),
     })
   }
@@ -243,7 +247,8 @@ export class SessionKeeper {
   }
 
   async #find(): Promise<Session> {
-    const addresses = (this.#options.portsMax ?? 1) + (this.#others === undefined ? 0 : 1)
+    const { portsMax = 1, others } = this.#options
+    const addresses = portsMax + Math.max(others?.addresses.length ?? 0, this.#isFollowing ? 1 : 0)
     const search = new SessionSearch({
       open: () => this.#openAny(addresses),
       addresses,
@@ -286,7 +291,7 @@ export class SessionKeeper {
     const first = this.#openSignal
     const port = await this.#options.openPort(
       first === undefined ? signal : AbortSignal.any([signal, first]),
-      this.#others,
+      this.#options.others?.addresses,
     )
     const { onCallbackError } = this
     const { name } = this.#options
@@ -319,7 +324,7 @@ export class SessionKeeper {
 
   #survivalOn({ outliveMs = 0 }: SessionPort): SessionMachineOptions {
     const ticket = randomBytes(24).toString('hex')
-    const backups = (this.#options.portsMax ?? 1) > 1
+    const backups = (this.#options.portsMax ?? 1) > 1 || this.#options.others !== undefined
     return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups }
   }
 
@@ -334,13 +339,11 @@ export class SessionKeeper {
   }
 
   async #moveFrom(session: Session): Promise<void> {
-    const { othersIn } = this.#options
-    if (othersIn !== undefined) {
-      const report = await session.ask({ kind: 'query', what: 'status' }).catch(() => undefined)
-      const tries = report?.status ? othersIn(report.status, this.#closing.signal) : []
-      const others: string[] = []
-      if (tries.length > 0) this.#others = others
-      void Promise.allSettled(tries.map(async (address) => others.push(await address)))
+    const { others } = this.#options
+    const status = others && (await statusAt(session).catch(() => undefined))
+    if (status !== undefined) {
+      this.#isFollowing = status.members.length > 1
+      void others?.learn(status, this.#closing.signal)
     }
     if (this.#current === session) this.#replace(session)
   }

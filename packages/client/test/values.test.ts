@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ValueFormatError } from '../src/errors.ts'
+import type { Lock } from '../src/lock.ts'
 import { bytes, counter, json, readValue, type ValueType } from '../src/values.ts'
 import { granted, setting } from './setting.ts'
 
@@ -119,3 +120,23 @@ describe('a lock', () => {
     expect(() => lock.read(counter)).toThrow(TypeError)
   })
 })
+
+test.each([
+  ['an unlock with a value', (lock: Lock) => lock.unlock({ value: none }), true],
+  ['a conversion with a value', (lock: Lock) => lock.convert('NL', { value: none }), true],
+  ['a plain unlock', (lock: Lock) => lock.unlock(), false],
+])(
+  'a lock that is lost during %s says whether the value may be written',
+  async (_, call, mayHaveWritten) => {
+    const scene = await setting({ reconnect: false })
+    const calling = call(await granted(scene, { useValue: true }))
+    scene.node.cut('the cable')
+    const message = expect.stringMatching(mayHaveWritten ? /cable.*not known whether/ : /cable\)$/)
+    await expect(calling).rejects.toMatchObject({
+      code: 'lock-lost',
+      token: 7n,
+      mayHaveWritten,
+      message,
+    })
+  },
+)

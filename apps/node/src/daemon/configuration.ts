@@ -19,6 +19,7 @@ export type Configuration =
 /** Variables with the same prefix that are no settings of a node. */
 const otherVariables = [
   'HOLDFAST_ADDRESS',
+  'HOLDFAST_CLIENT_SETTINGS',
   'HOLDFAST_CLIENT_TOKEN_FILE',
   'HOLDFAST_CONFIG',
   'HOLDFAST_LOCK',

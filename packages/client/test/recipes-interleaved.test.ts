@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest'
-import { leaderElection, readWriteLock, requestAll, semaphore } from '../src/recipes/index.ts'
+import type { Lock } from '../src/lock.ts'
+import {
+  leaderElection,
+  readWriteLock,
+  requestAll,
+  runOnce,
+  semaphore,
+} from '../src/recipes/index.ts'
 import { webLocks } from '../src/web-locks/index.ts'
 import { playSeeds, Room } from './interleavings.ts'
 
@@ -81,6 +88,32 @@ test('leaderElection: one leads, with a higher token each time, and is the one t
       )
     }
   })
+})
+
+test('runOnce: a job never runs twice at a time, and none ends well that has lost its lock', async () => {
+  let lost = 0
+  await playSeeds(seeds, () => {
+    const room = new Room<object>((_, inside) => inside.length === 0)
+    return async ({ cluster, random, signal }) => {
+      const failure = new Error('the job failed')
+      let hasEndedWell = false
+      const job = async (lock: Lock): Promise<void> => {
+        for (let step = 0; step < 5 && lock.held; step += 1)
+          await room.visit({}, lock.signal, random)
+        if (random.chance(1, 4)) throw failure
+        hasEndedWell = lock.held
+        if (!lock.held) lost += 1
+      }
+      const options = { atLeastMs: 0, takeOver: random.chance(1, 2), signal }
+      try {
+        const hasRun = await runOnce(cluster.lockspace('s'), 'nightly', job, options)
+        expect(hasRun).toBe(hasEndedWell)
+      } catch (error) {
+        if (error !== failure) throw error
+      }
+    }
+  })
+  expect(lost).toBeGreaterThan(0)
 })
 
 test('web locks: exclusive ones are alone, shared ones are not, thieves win', async () => {

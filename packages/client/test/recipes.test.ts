@@ -239,3 +239,32 @@ describe('runOnce', () => {
     await expect(wrong).rejects.toThrow('atLeastMs must be 0 or more, not NaN')
   })
 })
+
+test('no recipe takes an option that would let several callers in, or one that it would ignore', async () => {
+  const work = vi.fn()
+  const slots = semaphore(here, 'exports', { slots: 1 })
+  const election = leaderElection(here, 'scheduler')
+  const calls: ((options: object) => Promise<unknown>)[] = [
+    (options) => slots.acquire(options),
+    (options) => slots.tryAcquire(options),
+    (options) => slots.request(work, options),
+    async (options) => semaphore(here, 'exports', { slots: 1, ...options }),
+    (options) => readWriteLock(here, 'catalogue').read(work, options),
+    (options) => readWriteLock(here, 'catalogue').write(work, options),
+    (options) => election.lead('me', work, options),
+    (options) => election.leader(options),
+    (options) => election.follow(options)[Symbol.asyncIterator]().next(),
+    (options) => runOnce(here, 'nightly', work, { atLeastMs: 0, ...options }),
+  ]
+  const wrong = { mode: 'PR', owner: 'all of us', range: { start: 1, end: 2 }, persistent: true }
+  for (const [option, value] of Object.entries(wrong)) {
+    const all = (options: object) => requestAll(here, ['a', 'b'], work, options)
+    for (const call of option === 'mode' ? calls : [...calls, all]) {
+      await expect(call({ [option]: value }), String(call)).rejects.toMatchObject({
+        name: 'TypeError',
+        message: expect.stringContaining(`has no option \`${option}\``),
+      })
+    }
+  }
+  expect([work.mock.calls, node.lockCount]).toEqual([[], 0])
+})

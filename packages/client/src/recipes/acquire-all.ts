@@ -12,6 +12,7 @@ import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
+import { assertKnown, waitOptions } from './known-options.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
@@ -36,6 +37,7 @@ export async function acquireAll(
   names: readonly Name[],
   options: AcquireAllOptions = {},
 ): Promise<LockSet> {
+  assertKnown(options, 'a set of locks', ['mode', ...waitOptions])
   const { mode = 'EX', signal } = options
   const timeLeft = deadline(options)
   const places = new Map(names.map((name) => [nameOf(name), name]))

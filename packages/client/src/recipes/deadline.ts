@@ -5,10 +5,9 @@ import type { AcquireOptions } from '../request-options.ts'
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
-export function deadline({ signal, timeoutMs, ...others }: WaitOptions): () => WaitOptions {
+export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
   const start = performance.now()
-  // Unknown options are passed on, so that `acquire` refuses them by their names.
-  const signals = signal === undefined ? others : { ...others, signal }
+  const signals = signal === undefined ? {} : { signal }
   return () => {
     if (timeoutMs === undefined) return signals
     // When the time is up, a free lock is still granted.

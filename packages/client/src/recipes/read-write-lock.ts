@@ -13,6 +13,7 @@
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import type { WaitOptions } from './deadline.ts'
+import { assertKnown } from './known-options.ts'
 
 /** A lock for many readers or one writer. */
 export interface ReadWriteLock {
@@ -25,7 +26,13 @@ export interface ReadWriteLock {
 /** Gives access to the lock of that name. Takes nothing before `read` or `write` is called. */
 export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
   return {
-    read: (body, options) => lockspace.request(name, { ...options, mode: 'PR', keep: true }, body),
-    write: (body, options) => lockspace.request(name, { ...options, mode: 'EX' }, body),
+    async read(body, options = {}) {
+      assertKnown(options, 'a read-write lock')
+      return await lockspace.request(name, { ...options, mode: 'PR', keep: true }, body)
+    },
+    async write(body, options = {}) {
+      assertKnown(options, 'a read-write lock')
+      return await lockspace.request(name, { ...options, mode: 'EX' }, body)
+    },
   }
 }

@@ -13,6 +13,7 @@ import { assertWork } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import { bytes } from '../values.ts'
+import { assertKnown } from './known-options.ts'
 
 /** How long other programs stay away from a job. */
 export interface RunOnceOptions {
@@ -48,6 +49,7 @@ export async function runOnce(
   options: RunOnceOptions,
 ): Promise<boolean> {
   assertWork(job, 'the third argument of `runOnce`')
+  assertKnown(options, '`runOnce`', ['atLeastMs', 'takeOver', 'signal'])
   const { atLeastMs, takeOver = false, signal } = options
   if (!(atLeastMs >= 0)) throw new RangeError(`atLeastMs must be 0 or more, not ${atLeastMs}`)
   const asked = signal && { signal }

@@ -12,6 +12,7 @@ import { assertWork } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
+import { assertKnown } from './known-options.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -37,12 +38,10 @@ const SLOTS_MAX = 1_000
 /** A call that may wait tries so many slots one after the other. Then it asks for all of them at once. */
 const TRIES_MAX = 16
 
-/** Throws `RangeError` for a wrong number of slots. */
-export function semaphore(
-  lockspace: Lockspace,
-  name: string,
-  { slots }: SemaphoreOptions,
-): Semaphore {
+/** Throws `RangeError` for a wrong number of slots, and `TypeError` for any other option. */
+export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOptions): Semaphore {
+  assertKnown(size, 'a semaphore', ['slots'])
+  const { slots } = size
   if (!Number.isInteger(slots) || slots < 1 || slots > SLOTS_MAX) {
     throw new RangeError(`slots must be a whole number from 1 to ${SLOTS_MAX}, not ${slots}`)
   }
@@ -66,6 +65,7 @@ export function semaphore(
     return undefined
   }
   const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
+    assertKnown(options, 'a slot')
     const timeLeft = deadline(options)
     const turn = await lockspace.acquire(`${name}/turn`, timeLeft())
     try {
@@ -79,7 +79,10 @@ export function semaphore(
   }
   return {
     acquire,
-    tryAcquire: async (options = {}) => findFree(deadline(options), slots),
+    async tryAcquire(options = {}) {
+      assertKnown(options, 'a slot')
+      return await findFree(deadline(options), slots)
+    },
     async request(body, options) {
       assertWork(body, 'the first argument of `request`')
       await using slot = await acquire(options)

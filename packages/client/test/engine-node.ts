@@ -7,6 +7,7 @@ import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/
 import { createRandom } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { type Cluster, createCluster } from '../src/cluster.ts'
+import { ConnectError } from '../src/errors.ts'
 import type { SessionPort, SessionPortEvents } from '../src/session-port.ts'
 
 export interface EngineNode {
@@ -16,6 +17,8 @@ export interface EngineNode {
   cut(): void
   /** False: a program that connects hears nothing. */
   isReachable: boolean
+  /** While this is above 0, an attempt to connect fails as it does when no node is up, and counts it down. */
+  refusals: number
   /** Locks of all programs, granted or not. */
   readonly lockCount: number
   /** Locks that are in somebody's way: in another mode than NL, and not kept for the next use. */
@@ -85,6 +88,10 @@ export function createEngineNode(seed = 1): EngineNode {
       await once(signal, 'abort')
       throw signal.reason
     }
+    if (node.refusals > 0) {
+      node.refusals -= 1
+      throw new ConnectError([{ address: '', code: 'unreachable', detail: 'away', mayPass: true }])
+    }
     sessions += 1
     const session = sessions
     engine.handle({ kind: 'session-opened', session, label: `program ${session}` }, now())
@@ -108,6 +115,7 @@ export function createEngineNode(seed = 1): EngineNode {
   }
   const node: EngineNode = {
     isReachable: true,
+    refusals: 0,
     connect: () => createCluster({ openPort, clock: { now, jumps: () => 0 } }),
     cut() {
       for (const [session, { client }] of [...lines]) {

@@ -273,7 +273,7 @@ describe('query', () => {
     expect(await there.request(other, { ifAvailable: true }, (lock) => lock?.name)).toBe(other)
     expect(await there.request(long, { ifAvailable: true }, (lock) => lock)).toBeNull()
     expect((await here.query()).held).toMatchObject([{ name: long }])
-    expect((await there.query()).held).toMatchObject([{ name: /^-sha256:[0-9a-f]{64}$/ }])
+    expect((await there.query()).held[0]?.name).toMatch(/^-sha256:[0-9a-f]{64}$/)
     holder.release('done')
   })
 })
@@ -286,6 +286,25 @@ describe('when the session is lost', () => {
     node.cut()
     await expect(holder.ended).rejects.toThrow('lost: connection-lost (the cable was cut)')
     expect(await waiting).toBe('granted')
+  })
+
+  test('requests wait for a node in their order, and calls that must not wait give up', async () => {
+    node.refusals = Number.MAX_SAFE_INTEGER
+    node.cut()
+    const order: string[] = []
+    const { signal } = new AbortController()
+    const first = here.request('a', { signal }, () => order.push('with a signal'))
+    const impatient = [here.request('b', { ifAvailable: true }, () => 0), here.query()]
+    const requests = Promise.allSettled([
+      first,
+      here.request('c', () => order.push('plain')),
+      here.request('d', { steal: true }, () => order.push('thief')),
+    ])
+    const failed = { reason: { code: 'connect-failed' } }
+    expect(await Promise.allSettled(impatient)).toMatchObject([failed, failed])
+    node.refusals = 3
+    await requests
+    expect(order).toEqual(['with a signal', 'plain', 'thief'])
   })
 
   test('by `close`, a waiting request rejects', async () => {

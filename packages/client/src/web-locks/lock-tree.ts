@@ -14,7 +14,7 @@
 import type { LockReport } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import type { Cluster } from '../cluster.ts'
-import { CallRefusedError, LockDeniedError, SessionClosedError } from '../errors.ts'
+import { CallRefusedError, ConnectError, LockDeniedError, SessionClosedError } from '../errors.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
@@ -27,6 +27,8 @@ const THEFT_MS = 250
 /** A query fails when the cluster changes meanwhile. It is repeated so often, after such a pause in ms. */
 const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
+/** The pause between two searches for a node, in ms. */
+const SEARCH_PAUSE_MS = 100
 
 interface TreeReport {
   readonly reports: readonly LockReport[]
@@ -75,7 +77,7 @@ export class LockTree {
   }
 
   async #ask({ name, mode, ifAvailable, signal }: LockRequest): Promise<Lock> {
-    const parent = await this.#rootInTurn()
+    const parent = await this.#rootInTurn(() => !ifAvailable && signal?.aborted !== true)
     return await this.#lockspace.acquire(resourceOf(name), {
       parent,
       mode: mode === 'shared' ? 'PR' : 'PW',
@@ -91,7 +93,7 @@ export class LockTree {
    * all requests, in their order. So the last thief has the lock in the end.
    */
   async #steal({ name }: LockRequest): Promise<Lock> {
-    const stealing = this.#rootInTurn().then(async (parent) => {
+    const stealing = this.#rootInTurn(() => true).then(async (parent) => {
       const options = { parent, mode: 'NL', anyOrder: true } as const
       const lock = await this.#lockspace.acquire(resourceOf(name), options)
       return { lock, converted: lock.convert('EX', { noDeadlockWait: true }) }
@@ -104,10 +106,17 @@ export class LockTree {
     return lock
   }
 
-  async #rootInTurn(): Promise<Lock> {
+  /** While no node is up, searches again for as long as the caller waits. All callers share each search. */
+  async #rootInTurn(isWaiting: () => boolean): Promise<Lock> {
     await this.#turn
-    this.#root ??= this.#lockRoot()
-    return await this.#root
+    for (;;) {
+      this.#root ??= this.#lockRoot()
+      try {
+        return await this.#root
+      } catch (error) {
+        if (!(mayPass(error) && isWaiting())) throw error
+      }
+    }
   }
 
   /**
@@ -121,7 +130,7 @@ export class LockTree {
 
   async #lockRoot(): Promise<Lock> {
     try {
-      // This is never denied. `noQueue` ends the wait when no node is up, because a query has no signal.
+      // This is never denied. `noQueue` ends the wait when no node is up, so that each caller can decide.
       const root = await this.#lockspace.acquire(rootName, {
         mode: 'NL',
         anyOrder: true,
@@ -130,6 +139,7 @@ export class LockTree {
       root.signal.addEventListener('abort', () => this.#leaveRoot())
       return root
     } catch (error) {
+      if (mayPass(error)) await delay(SEARCH_PAUSE_MS)
       this.#root = undefined
       throw error
     }
@@ -137,7 +147,7 @@ export class LockTree {
 
   /** The locks and requests of all programs. Earlier requests of this program are included, and later ones are not. */
   report(): Promise<TreeReport> {
-    const report = this.#rootInTurn().then((root) => this.#readPatiently(root))
+    const report = this.#rootInTurn(() => false).then((root) => this.#readPatiently(root))
     const end = (): void => {
       if (this.lastQuery === over) this.lastQuery = undefined
     }
@@ -167,4 +177,9 @@ export class LockTree {
     }
     return { reports, session: handle.session }
   }
+}
+
+/** True when no node is up, and one may come. */
+function mayPass(error: unknown): boolean {
+  return ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
 }

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util'
 import type { Paint } from '../terminal.ts'
 
 /** The output of the story. On a terminal a live line stands below the others. */
@@ -36,7 +37,8 @@ export function createScreen({ stream, paint, isLive, elapsed }: ScreenOptions):
   }
   const draw = (): void => {
     if (liveLine === undefined) return
-    stream.write(`${CLEAR_LINE}${liveLine(stream.columns ?? 80)}`)
+    const columns = stream.columns || 80
+    stream.write(`${CLEAR_LINE}${cut(liveLine(columns), columns)}`)
     drawn = true
   }
   const line = (text: string): void => {
@@ -63,4 +65,10 @@ export function createScreen({ stream, paint, isLive, elapsed }: ScreenOptions):
       liveLine = undefined
     },
   }
+}
+
+/** A line that wraps could not be drawn again in place. A line that is cut loses its colours. */
+function cut(line: string, columns: number): string {
+  const plain = stripVTControlCharacters(line)
+  return plain.length < columns ? line : plain.slice(0, columns - 1)
 }

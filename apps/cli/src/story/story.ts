@@ -107,7 +107,6 @@ function liveLine(
   const written = last === undefined ? '' : `, last by ${last.worker} with token ${last.token}`
   const line = (detail: string): string =>
     `  ${nodes.join('  ')}  ${ledger.confirmed.length} lines${detail}`
-  // A line that wraps could not be drawn again in place.
   const fits = stripVTControlCharacters(line(written)).length < columns
   return line(fits ? written : '')
 }

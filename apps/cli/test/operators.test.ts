@@ -1,5 +1,10 @@
+import { hostname, userInfo } from 'node:os'
+import type { Cluster } from '@holdfast/client'
 import { afterAll, describe, expect, test } from 'vitest'
+import { drain } from '../src/commands/drain.ts'
+import type { Terminal } from '../src/terminal.ts'
 import { type Ended, startPlayCluster } from './play-cluster.ts'
+import { runLines } from './run-lines.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 const other = await cluster.connect(1)
@@ -7,13 +12,33 @@ afterAll(() => other.close())
 
 const holdfast = (...args: readonly string[]): Promise<Ended> => cluster.holdfast(args).ended
 
+/** The objects of a stream. Throws for a line that is no JSON. */
+function objectsOf(text: string): readonly unknown[] {
+  return text
+    .split('\n')
+    .slice(0, text === '' || text.endsWith('\n') ? -1 : undefined)
+    .map((line) => JSON.parse(line))
+}
+
+/** Runs a command with `--json`. */
+async function inJson(...args: readonly string[]): Promise<unknown> {
+  const { code, stdout, stderr } = await holdfast(...args, '--json')
+  return { code, stdout: objectsOf(stdout), stderr: objectsOf(stderr) }
+}
+
+/** The sentences that the nodes have logged for one kind of event. */
+const logged = (kind: string): readonly unknown[] =>
+  cluster.log.filter(({ event }) => event === kind).map(({ message }) => message)
+
 /** A program that holds a lock until it is ended. */
 async function program(
   name: string,
+  ...flags: readonly string[]
 ): Promise<{ readonly pid: number; readonly ended: Promise<Ended> }> {
   const script = 'console.log("works"); setInterval(() => {}, 1000)'
   const { child, ended, said } = cluster.holdfast([
     'run',
+    ...flags,
     name,
     '--',
     process.execPath,
@@ -26,7 +51,7 @@ async function program(
 
 describe('a lock', () => {
   test('is traced to the program that has it, and to the one at the end of the chain', async () => {
-    const { pid, ended } = await program('payroll')
+    const { pid, ended } = await program('payroll', '--json', '-v')
     const ledger = await other.lockspace('default').acquire('ledger')
     const waiting = other.lockspace('default').enqueue({ name: 'payroll', mode: 'EX' })
     const words = new RegExp(String.raw`node on \S+ \(pid ${pid}\)`)
@@ -45,8 +70,30 @@ describe('a lock', () => {
     const { steps, isCircle } = JSON.parse((await holdfast('why', 'ledger', '--json')).stdout)
     expect([steps.length, isCircle]).toEqual([2, false])
     expect(steps[1].holder.program).toMatchObject({ name: 'node', pid })
-    await holdfast('release', 'payroll', '--force', '--yes')
-    expect((await ended).code).toBe(76)
+    await expect
+      .poll(() => logged('session-opened'))
+      .toContainEqual(expect.stringContaining(`for node on ${hostname()} (pid ${pid})`))
+    const [watched, seen, status] = await Promise.all([
+      holdfast('watch', '--once'),
+      inJson('watch', '--once'),
+      inJson('status'),
+    ])
+    expect([watched.code, watched.stderr]).toEqual([0, ''])
+    expect(watched.stdout).toContain('3 of 3 votes heard')
+    expect(watched.stdout).toMatch(new RegExp(`^default/payroll .* EX .* ${words.source}$`, 'm'))
+    const waits = [{ resource: { name: 'payroll' }, wanted: 'EX' }]
+    expect(seen).toMatchObject({ code: 0, stdout: [{ waits }], stderr: [] })
+    expect(status).toMatchObject({ code: 0, stdout: [{ use: { waiting: 1 } }], stderr: [] })
+    expect(await inJson('release', 'payroll', '--force', '--yes')).toMatchObject({
+      code: 0,
+      stdout: [],
+      stderr: [{ event: 'asked' }, { event: 'free' }],
+    })
+    const { code, stdout, stderr } = await ended
+    expect([code, stdout]).toEqual([76, 'works\n'])
+    expect(objectsOf(stderr)).toMatchObject(
+      ['granted', 'lost', 'ended'].map((event) => ({ event })),
+    )
     expect(await waiting.completion).toMatchObject({ outcome: 'granted' })
     await Promise.all([waiting.unlock(), ledger.unlock()])
   })
@@ -61,6 +108,8 @@ describe('a lock', () => {
     expect([taken.code, taken.stderr]).toEqual([0, expect.stringContaining('its locks are free')])
     const { code, stderr } = await ended
     expect([code, stderr]).toEqual([76, expect.stringContaining('lost')])
+    const record = `from node on .*${userInfo().username} on ${hostname()} .*it hangs`
+    await expect.poll(() => logged('revoked')).toContainEqual(expect.stringMatching(record))
     await using lock = await next
     expect(lock.token).toBeGreaterThan(BigInt(before.token))
     expect((await holdfast('release', 'nobody-has-it', '--force')).stderr).toBe(
@@ -119,7 +168,11 @@ test('a program that holds a lock for long is counted once, and so is its lock',
 
 test('a drained node is shown, until it grants locks again', async () => {
   expect((await holdfast('drain', 'n9')).code).toBe(64)
-  await holdfast('drain', 'n3')
+  expect(await inJson('drain', 'n3')).toMatchObject({
+    code: 0,
+    stdout: [],
+    stderr: expect.arrayContaining([expect.objectContaining({ event: 'drained' })]),
+  })
   const hint = 'n3 is drained, and grants no new locks. To end that: holdfast resume n3'
   for (const command of ['status', 'members']) {
     expect((await holdfast(command)).stdout).toContain(hint)
@@ -129,6 +182,16 @@ test('a drained node is shown, until it grants locks again', async () => {
   expect([waited.code, waited.stderr]).toEqual([69, expect.stringContaining('n3 is drained')])
   await holdfast('resume', 'n3')
   expect((await holdfast('status')).stdout).toContain('All is well')
+})
+
+test('a node is not called drained by a node that has lost its majority meanwhile', async () => {
+  const trouble = { why: 'n1 hears 1 of 3 votes', help: 'start n2' }
+  const alone = { order: () => undefined, sessions: () => [], status: () => ({ trouble }) }
+  const terminal = { tell: () => undefined } as unknown as Terminal
+  await expect(drain(alone as unknown as Cluster, 'n3', terminal)).rejects.toMatchObject({
+    exitCode: 69,
+    message: 'the locks at n3 are not known now: n1 hears 1 of 3 votes; to help: start n2',
+  })
 })
 
 test('end-session tells the program, frees its locks, and asks before', async () => {
@@ -142,8 +205,11 @@ test('end-session tells the program, frees its locks, and asks before', async ()
     64,
     expect.stringMatching(/which loses default\/hangs/),
   ])
-  const done = await holdfast('end-session', `${node}/${session}`, '--yes')
-  expect([done.code, done.stderr]).toEqual([0, expect.stringContaining('its locks are free')])
+  expect(await inJson('end-session', `${node}/${session}`, '--yes')).toMatchObject({
+    code: 0,
+    stdout: [],
+    stderr: [{ event: 'asked' }, { event: 'free' }],
+  })
   expect((await ended).code).toBe(76)
   expect((await holdfast('end-session', `${node}/${session}`, '--yes')).code).toBe(64)
 })
@@ -160,10 +226,16 @@ test('without a majority each command says so, and what helps', async () => {
     'release x --force',
     'watch --once',
     'locks',
+    'members',
+    'end-session n1/1 --yes',
+    'drain n2',
+    'remove n3',
   ]
   const all = await Promise.all(calls.map((call) => holdfast(...call.split(' '))))
   for (const [at, { code, stdout, stderr }] of all.entries()) {
     expect([calls[at], code]).toEqual([calls[at], 69])
-    expect(stdout + stderr).toContain('n1 hears 1 of 3 votes')
+    expect(stdout + stderr, calls[at]).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /is)
   }
+  const { complaints } = await runLines(cluster.access, ['session a'])
+  expect(complaints).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /)
 })

@@ -10,7 +10,7 @@ import { afterAll } from 'vitest'
 import type { Access } from '../src/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
 import { createHousehold } from '../src/processes/household.ts'
-import { type NodeProcess, startNodeProcess } from '../src/processes/node-process.ts'
+import { type NodeNews, type NodeProcess, startNodeProcess } from '../src/processes/node-process.ts'
 
 export const command: string = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const SOURCE = '--conditions=@holdfast/source'
@@ -48,6 +48,7 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
   const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
   const household = createHousehold()
   const started = new Map<string, NodeProcess>()
+  const log: NodeNews[] = []
   const environment = {
     ...process.env,
     HOLDFAST_ADDRESS: addresses.join(','),
@@ -76,6 +77,8 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
     /** What a command is told by its environment. */
     access: { addresses, cluster: 'play', token: clientToken } satisfies Access,
     nodes: started,
+    /** The lines of the logs of all nodes. */
+    log,
     startNode(name: string): NodeProcess {
       const index = names.indexOf(name)
       const others = names.filter((other) => other !== name)
@@ -92,7 +95,7 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
         peerToken,
         household,
         moreFlags: sessionLeaseMs === undefined ? [] : ['--session-lease-ms', `${sessionLeaseMs}`],
-        onNews: () => undefined,
+        onNews: (news) => void log.push(news),
       })
       started.set(name, node)
       void node.gone.then((how) => {

@@ -51,6 +51,11 @@ describe('a script', () => {
     expect(stdout).toMatch(/^x +a +space-\d+\/r +EX +PR +\d+$/m)
   })
 
+  test('that begins with a call gets a session for it', async () => {
+    const lines = ['request a x EX', 'expect a granted', 'session a', 'main: unlock a']
+    expect(await runLines(cluster.access, lines)).toEqual({ code: 0, complaints: '' })
+  })
+
   test('ends with 65 at the first line that is not met, and tells what was heard', async () => {
     const file = await script('unmet.hold', [
       'session a n1',
@@ -141,10 +146,10 @@ describe('the words of the shell', () => {
     const { complaints, code } = await runLines(cluster.access, [
       'session a n1',
       'request x r EX',
-      'unlock x',
-      'unlock x',
       'expect x granted',
+      'unlock x',
       'expect x unlocked',
+      'unlock x',
       'expect x refused reason="there is no lock x in this session"',
       'request y r EX no-queue at-head',
       'expect y refused reason="at-head: nothing is queued with no-queue"',

@@ -3,6 +3,7 @@ import type { Cluster } from '@holdfast/client'
 import { EXIT } from '../exit-code.ts'
 import type { Terminal } from '../terminal.ts'
 import { giveOrder } from './give-order.ts'
+import { assertActing } from './trouble.ts'
 
 /**
  * Keeps new work from a node, and waits until no program has a lock there. If the operator ends the command
@@ -14,6 +15,8 @@ export async function drain(cluster: Cluster, node: string, terminal: Terminal):
   let before = 0
   for (;;) {
     const held = await heldAt(cluster, node)
+    // A node without a majority knows only its own sessions.
+    await assertActing(cluster, `the locks at ${node} are not known now`)
     if (held === 0) break
     if (held !== before) {
       terminal.tell(`waiting for ${held} locks that are held there: holdfast sessions`, { held })

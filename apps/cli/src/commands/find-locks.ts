@@ -1,10 +1,10 @@
 /** Finds locks for the commands of an operator. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
-import { EXIT, ExitError } from '../exit-code.ts'
 import { typedName, writeResource } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { readLocksFlags } from './locks-flags.ts'
+import { assertActing } from './trouble.ts'
 
 /** A lock as the command line names it. */
 export interface NamedLock {
@@ -86,12 +86,4 @@ async function untilHelpless(cluster: Cluster, answered: AbortSignal): Promise<n
     await delay(LOOK_MS, undefined, { signal: answered })
     await assertActing(cluster)
   }
-}
-
-async function assertActing(cluster: Cluster): Promise<void> {
-  const { trouble } = await cluster.status()
-  if (trouble === undefined) return
-  throw new ExitError(`nothing is granted now: ${trouble.why}; to help: ${trouble.help}`, {
-    exitCode: EXIT.unavailable,
-  })
 }

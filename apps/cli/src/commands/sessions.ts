@@ -3,6 +3,7 @@ import { visible } from '@holdfast/session'
 import { EXIT } from '../exit-code.ts'
 import { formatMillis, formatTable } from '../table.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
+import { wordsOfTrouble } from './trouble.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {
@@ -13,7 +14,7 @@ export async function sessions(cluster: Cluster, terminal: Terminal): Promise<nu
     terminal.json ? toJson({ sessions: found }) : formatSessions(found, terminal.paint),
   )
   if (trouble === undefined) return EXIT.ok
-  terminal.tell(`only the sessions of ${cluster.node} are known now: ${trouble.why}`, {
+  terminal.tell(`only the sessions of ${cluster.node} are known now: ${wordsOfTrouble(trouble)}`, {
     event: 'partial',
   })
   return EXIT.unavailable

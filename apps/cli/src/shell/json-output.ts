@@ -23,6 +23,7 @@ export function createJsonOutput(print: (text: string) => void): Output {
     // An event belongs to the call with its number, not to the line that runs.
     heard: (heard) => print(JSON.stringify(heardFields(heard), asPlain)),
     opened: (session, node, id) => tell('opened', { session, node, id }),
+    trouble: (message) => tell('trouble', { message }),
     met: () => tell('met', {}),
     show: (world) => tell('show', worldFields(world)),
     help: (text) => tell('help', { text }),

@@ -26,6 +26,8 @@ export interface Output {
   sent(session: string, command: string, call: number): void
   heard(heard: Heard): void
   opened(session: string, node: string, id: string): void
+  /** The node of a new session grants nothing. The sentence has the reason, and what helps. */
+  trouble(sentence: string): void
   /** A `wait` or `expect` has succeeded. */
   met(): void
   show(world: World): void

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { RawEvent } from '@holdfast/client'
+import type { NumberlessCall, RawEvent } from '@holdfast/client'
 import {
   compare,
   expectedWords,
@@ -11,6 +11,7 @@ import {
 } from '@holdfast/lock-engine/script'
 import type { SessionEnd } from '@holdfast/session'
 import type { Access } from '../access.ts'
+import { wordsOfTrouble } from '../commands/trouble.ts'
 import { EXIT } from '../exit-code.ts'
 import { after } from '../timer.ts'
 import type { Step } from './commands.ts'
@@ -36,6 +37,9 @@ export interface ShellOptions {
 interface StepLine extends Line {
   readonly signal: AbortSignal
 }
+
+/** The name of the session that the shell opens for a call when there is none yet. */
+const FIRST_SESSION = 'main'
 
 /** Runs one line after the other. */
 export class Shell {
@@ -64,6 +68,8 @@ export class Shell {
    */
   async run(line: Line, signal: AbortSignal): Promise<'on' | 'quit'> {
     if (line.command.sort === 'step') return this.#step({ ...line, signal })
+    const isFirst = this.world.sessions.size === 0 && line.session === undefined
+    if (isFirst && !isOnLock(line.command.word)) await this.#open(FIRST_SESSION, undefined, signal)
     this.#call(line)
     return 'on'
   }
@@ -87,10 +93,13 @@ export class Shell {
   async settled(): Promise<void> {
     if (this.#caller === undefined) return
     const living = [...this.world.sessions.values()].filter(({ raw }) => raw.ended === undefined)
-    await settle(this.#caller, living, ({ label, raw }, query) => {
-      const number = raw.send(query)
-      return new Promise((resolve) => this.#questions.set(`${label} ${number}`, resolve))
-    })
+    await settle(this.#caller, living, (session, query) => this.#ask(session, query))
+  }
+
+  /** Asks a question of the shell itself, without showing the answer. */
+  #ask({ label, raw }: SessionEntry, query: NumberlessCall): Promise<Report | undefined> {
+    const number = raw.send(query)
+    return new Promise((resolve) => this.#questions.set(`${label} ${number}`, resolve))
   }
 
   /**
@@ -130,8 +139,7 @@ export class Shell {
   /** The session for a call: the one in front of it, that of its lock, or the current one. */
   #sessionOf({ command: { word }, given, session: prefix }: Line): SessionEntry {
     const label = given.get('lock')
-    const hasLock = word === 'convert' || word === 'unlock' || word === 'cancel'
-    if (!hasLock || label === undefined) return this.#livingSession(prefix)
+    if (!isOnLock(word) || label === undefined) return this.#livingSession(prefix)
     const { session } = this.world.lock(label.value)
     return this.#livingSession(prefix ?? { ...label, value: session.label })
   }
@@ -225,6 +233,15 @@ export class Shell {
     this.#output.opened(label, raw.opened.node, raw.opened.session)
     // The session may have ended before this entry existed.
     if (raw.ended !== undefined) this.#onEnd(entry, raw.ended)
+    else await this.#tellTrouble(entry)
+  }
+
+  /** Without this the calls of the session would wait, and nobody would say why. */
+  async #tellTrouble(session: SessionEntry): Promise<void> {
+    const report = await this.#ask(session, { kind: 'query', what: 'status' })
+    const trouble = report?.status?.trouble
+    if (trouble === undefined) return
+    this.#output.trouble(`nothing is granted now: ${wordsOfTrouble(trouble)}`)
   }
 
   #onEvent(session: SessionEntry, event: RawEvent): void {
@@ -259,4 +276,8 @@ export class Shell {
 
 function isNewLock(kind: string): boolean {
   return kind === 'request' || kind === 'adopt'
+}
+
+function isOnLock(word: string): boolean {
+  return word === 'convert' || word === 'unlock' || word === 'cancel'
 }

@@ -38,6 +38,7 @@ export function createTextOutput({ paint, print, tell }: TextOutputOptions): Out
     sent: () => undefined,
     heard: (heard) => print(formatHeard(heard, paint)),
     opened: (session, node, id) => print(`${paint.bold(`${session}:`)} open on ${node} as ${id}`),
+    trouble: (sentence) => tell(paint.yellow(sentence)),
     met: () => undefined,
     show: (world) => print(formatWorld(world, paint)),
     help: print,

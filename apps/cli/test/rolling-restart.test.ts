@@ -65,7 +65,9 @@ async function holdLong(client: Cluster, prefix: string): Promise<() => Promise<
   const useValue = true
   const top = await space.acquire(`${prefix}-top`, { mode: 'CW', owner: prefix, useValue })
   const part = await space.acquire('part', { parent: top, range: { start: 1, end: 9 } })
-  const alone = await space.acquire(`${prefix}-alone`)
+  const alone = await space.acquire(`${prefix}-alone`, { useValue })
+  const bytes = new TextEncoder().encode(prefix)
+  await alone.convert('EX', { value: bytes })
   const had = [top, part, alone].map(({ mode, token, range }) => ({ mode, token, range }))
   return async () => {
     const has = [top, part, alone].map(({ mode, token, range }) => ({ mode, token, range }))
@@ -76,6 +78,9 @@ async function holdLong(client: Cluster, prefix: string): Promise<() => Promise<
       false,
     ])
     expect(has).toEqual(had)
+    await space.request(`${prefix}-alone`, { mode: 'NL', useValue }, ({ value }) => {
+      expect([value?.valid, Uint8Array.from(value?.bytes ?? [])]).toEqual([true, bytes])
+    })
     await alone.convert('PR')
     await alone.unlock()
     await part.unlock()

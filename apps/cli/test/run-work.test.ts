@@ -96,6 +96,14 @@ test('the shortest wait takes a free lock, and an empty command cannot be starte
   expect(ends.map(({ code }) => code)).toEqual([0, 126])
 })
 
+test('a grace that is longer than any timer lets the command end by itself', async () => {
+  const slow = `process.on('SIGTERM', () => setTimeout(() => { console.log('tidy'); process.exit() }, 300)); console.log('up'); setInterval(() => {}, 1e3)`
+  const running = run('--grace', '36000m', 'graceful', node, '-e', slow)
+  await running.said('up')
+  await cluster.holdfast(['release', 'graceful', '--force', '--yes']).ended
+  expect(await running.ended).toMatchObject({ code: 76, stdout: 'up\ntidy\n' })
+})
+
 test('a lost lock ends all processes, also those that do not listen', async () => {
   const running = run(
     '--grace',

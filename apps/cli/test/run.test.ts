@@ -106,7 +106,8 @@ describe('holdfast run', () => {
   })
 
   test('ends with 127 when there is no such command', async () => {
-    expect((await run('none', '--', 'no-such-command-here').ended).code).toBe(127)
+    const { code, stderr } = await run('none', '--', 'echo hi && date').ended
+    expect([code, stderr]).toEqual([127, expect.stringContaining("write: sh -c 'echo hi && date'")])
   })
 
   test('passes signals on', async () => {

@@ -248,3 +248,10 @@ describe('completion by the tab key', () => {
     expect(complete(line)).toEqual(hits)
   })
 })
+
+test.each(['sleep', 'expect-nothing'] as const)('%s lasts longer than any timer', async (kind) => {
+  const signal = AbortSignal.timeout(30)
+  const step = { kind, forMs: 36_000 * 60_000 }
+  const listening = listen(step, { ear: new Ear(), words: new Map(), signal })
+  await expect(listening).rejects.toMatchObject({ name: 'TimeoutError' })
+})

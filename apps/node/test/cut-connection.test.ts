@@ -66,6 +66,17 @@ afterAll(async () => {
 const away = (mayBlockMs = 0): Promise<Cluster> =>
   connect(address, { token, outliveMs: 10_000, mayBlockMs })
 
+const written = Uint8Array.of(1, 2, 3)
+
+/** The value block of a lock of `holdOne`, as another program finds it. */
+async function valueSeenBy(cluster: Cluster, name: string): Promise<unknown> {
+  const space = cluster.lockspace('cut')
+  const look = { mode: 'NL', anyOrder: true } as const
+  await using parent = await space.acquire(`${name}-top`, look)
+  await using lock = await space.acquire(name, { ...look, parent, useValue: true })
+  return lock.value
+}
+
 /** A lock with all that it can have, and what it had at first. */
 async function holdOne(cluster: Cluster, name: string) {
   const space = cluster.lockspace('cut')
@@ -75,6 +86,7 @@ async function holdOne(cluster: Cluster, name: string) {
     range: { start: 1, end: 5 },
     useValue: true,
   })
+  await lock.convert('EX', { value: written })
   const { mode, token: fence, range, value } = lock
   return { top, lock, had: { mode, token: fence, range, value } }
 }
@@ -88,19 +100,21 @@ test.each([
   '%s: a held lock stays, with all that it has, when the program may block for %d ms',
   async (how, mayBlockMs) => {
     await using cluster = await away(mayBlockMs)
-    await using here = await connect(node.address ?? '', { token })
+    await using here = await connect(node.address ?? '', {
+      token,
+      limits: { openMs: Number.POSITIVE_INFINITY },
+    })
     const { top, lock, had } = await holdOne(cluster, how)
     const ends: unknown[] = []
     cluster.onClosed((end) => ends.push(end))
     const waiting = here.lockspace('cut').acquire(`${how}-top`, { owner: 'other' })
+    const former = lock.handle.session
     line[how]()
-    await expect.poll(() => lock.handle.session).not.toBe('n1/1')
-    const former = top.handle.session
-    await expect
-      .poll(() => [top, lock].map(({ handle }) => handle.session))
-      .toEqual([former, former])
+    await expect.poll(() => [top, lock].map(({ handle }) => handle.session)).not.toContain(former)
+    expect(lock.handle.session).toBe(top.handle.session)
     expect([lock.held, top.held, lock.signal.aborted, ends]).toEqual([true, true, false, []])
     expect(lock).toMatchObject(had)
+    expect(await valueSeenBy(here, how)).toMatchObject({ bytes: written, valid: true })
     await lock.unlock({ value: new Uint8Array([7]) })
     await top.unlock()
     await using next = await waiting

@@ -1,8 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
-import { type AdmissionLimits, webSocketTransport } from '@holdfast/transport-ws'
+import { type AdmissionLimits, type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, test } from 'vitest'
 import { createPortOpener, type DialOptions } from '../src/dial.ts'
 import type { SessionPort } from '../src/session-port.ts'
@@ -14,7 +15,7 @@ afterEach(async () => {
 })
 
 /** Listens like a node, with nothing behind it. */
-function door(port = 0, admission: Partial<AdmissionLimits> = {}): Transport {
+function door(port = 0, admission: Partial<AdmissionLimits> = {}, tls?: TlsSettings): Transport {
   const identity: PeerIdentity = {
     cluster: 'holdfast',
     node: 'n1',
@@ -23,7 +24,7 @@ function door(port = 0, admission: Partial<AdmissionLimits> = {}): Transport {
   }
   const tokens = { peer: 'the-token-of-all-peers', client: token }
   const listen = { host: '127.0.0.1', port }
-  const transport = webSocketTransport({ identity, tokens, listen, admission })
+  const transport = webSocketTransport({ identity, tokens, listen, admission, ...(tls && { tls }) })
   transport.onChannel((channel: Channel) =>
     channel.receive({ onFrame: () => undefined, onClose: () => undefined }),
   )
@@ -84,6 +85,15 @@ test.each(['ws://127.0.0.1:9/path', 'ws://me@127.0.0.1:9', 'http://127.0.0.1:9',
     await expect(dial(address)).rejects.toThrow('an address looks like ws://127.0.0.1:7400')
   },
 )
+
+test('a node with TLS: the error names what the client lacks', async () => {
+  const folder = new URL('../../transport-ws/test/certificates/', import.meta.url)
+  const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, folder), 'utf8')
+  const address = await door(0, {}, { cert: pem('n1-cert'), key: pem('n1-key') }).listen()
+  await expect(dial(address)).rejects.toThrow('authority in NODE_EXTRA_CA_CERTS')
+  const plain = dial(address.replace('wss:', 'ws:'), { patienceMs: 0 })
+  await expect(plain).rejects.toThrow('if the node uses TLS, write wss://')
+})
 
 test('the signal ends the waiting', async () => {
   const signal = AbortSignal.timeout(20)

@@ -254,9 +254,6 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../primitives
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
     devDependencies:
       '@holdfast/simulator':
         specifier: workspace:*

@@ -1,9 +1,8 @@
-import { isNodeName, type NodeName } from '@holdfast/primitives'
-import { z } from 'zod'
+import { hasShape, isNodeName, isOneOf, isText, type NodeName } from '@holdfast/primitives'
 import type { Ballot } from './ballot.ts'
+import { isAccepted, isBallot, isEpoch, isId, isView } from './check-view.ts'
 import type { AcceptedView } from './messages.ts'
 import type { View } from './view.ts'
-import { acceptedSchema, ballotSchema, epochSchema, viewSchema } from './view-schema.ts'
 
 /**
  * What a voter must remember over a restart. The disk replaces the previous record atomically. A message
@@ -27,16 +26,15 @@ export interface DurableRecord {
   readonly formerEra?: number
 }
 
-const recordSchema: z.ZodType<DurableRecord> = z.object({
-  format: z.literal(1),
-  cluster: z.string(),
-  node: z.string().refine(isNodeName),
-  storageId: z.string().min(1).max(64),
-  promised: ballotSchema.exactOptional(),
-  accepted: acceptedSchema.exactOptional(),
-  view: viewSchema.exactOptional(),
-  formerEra: epochSchema.exactOptional(),
-})
+const isRecord = hasShape<DurableRecord>(
+  {
+    format: isOneOf([1]),
+    cluster: isText(Number.POSITIVE_INFINITY),
+    node: isNodeName,
+    storageId: isId,
+  },
+  { promised: isBallot, accepted: isAccepted, view: isView, formerEra: isEpoch },
+)
 
 export type LoadedRecord =
   | { readonly kind: 'none' }
@@ -50,11 +48,10 @@ export function loadRecord(value: unknown, cluster: string, node: NodeName): Loa
   if (typeof format === 'number' && format > 1) {
     return { kind: 'refused', reason: `the record has format ${format}; this version reads 1` }
   }
-  const parsed = recordSchema.safeParse(value)
-  if (!parsed.success) {
+  if (!isRecord(value)) {
     return { kind: 'refused', reason: 'the record is damaged, so this node must not vote with it' }
   }
-  const record = parsed.data
+  const record = value as DurableRecord
   if (record.cluster !== cluster) {
     return { kind: 'refused', reason: `the record is of cluster ${record.cluster}, not ${cluster}` }
   }

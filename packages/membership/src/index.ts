@@ -7,6 +7,7 @@
  * may do.
  */
 export type { Ballot } from './ballot.ts'
+export { parseMessage } from './check-message.ts'
 export type { DurableRecord } from './durable-record.ts'
 export type { MembershipFact } from './facts.ts'
 export type { FoundAnewOptions, FoundedAnew } from './found-anew.ts'
@@ -14,7 +15,6 @@ export { foundAnew } from './found-anew.ts'
 export type { MembershipInput } from './inputs.ts'
 export type { Membership } from './membership.ts'
 export { createMembership } from './membership.ts'
-export { parseMessage } from './message-schema.ts'
 export type { MembershipMessage } from './messages.ts'
 export type { MembershipOptions } from './options.ts'
 export type { MembershipOutput } from './outputs.ts'

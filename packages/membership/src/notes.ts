@@ -1,9 +1,9 @@
+import { areNotes } from './check-view.ts'
 import { isHalfSure } from './evidence.ts'
 import { NOTES_LENGTH_MAX, NOTES_MAX } from './limits.ts'
 import type { MessageOf } from './messages.ts'
 import { epochOf, isSelfMember, type State, send } from './state.ts'
 import { isMember, type ProcessId, type View, type ViewNote } from './view.ts'
-import { notesSchema } from './view-schema.ts'
 
 /**
  * Notes: short texts of the layer above that become a part of the agreed view.
@@ -14,7 +14,7 @@ import { notesSchema } from './view-schema.ts'
  */
 export function onProposeNotes(state: State, texts: readonly string[]): void {
   if (!isSelfMember(state)) return
-  if (!notesSchema.safeParse(texts).success) {
+  if (!areNotes(texts)) {
     const reason = 'notes beyond their limits'
     state.out.observe({ kind: 'rejected', from: state.self.node, reason })
     return

@@ -1,11 +1,11 @@
 import { foundAnew } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
+import { isView } from '../src/check-view.ts'
 import { firstView } from '../src/founding.ts'
 import { powerOf, successorOf } from '../src/heirs.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/limits.ts'
 import type { Reply, State } from '../src/state.ts'
-import { viewSchema } from '../src/view-schema.ts'
 import { processOf, startLoneVoter, viewOf } from './world/lone-voter.ts'
 
 /** Who may found a cluster in the place of one that cannot go on. */
@@ -83,6 +83,6 @@ describe('a cluster that an operator founds anew', () => {
     const heir = { memory: { view: old }, options: {}, random: createRandom('heir') }
     const last = firstView(heir as unknown as State, [reply])
     expect(last.replaces.slice(0, 2)).toEqual(['z', 'x'])
-    for (const any of [old, next, last]) expect(viewSchema.safeParse(any).success).toBe(true)
+    for (const any of [old, next, last]) expect(isView(any)).toBe(true)
   })
 })

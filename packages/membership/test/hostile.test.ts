@@ -25,6 +25,17 @@ const HOSTILE: readonly unknown[] = [
   Array.from({ length: 5000 }, () => 'a'),
 ]
 
+/** The fields that a message may lack. */
+const OPTIONAL = [
+  'clusterId',
+  'storageId',
+  'leading',
+  'founding',
+  'accepted',
+  'formerEra',
+  'leader',
+]
+
 /** One genuine message of each kind that a busy cluster sends. */
 function genuineMessages(): readonly Record<string, unknown>[] {
   const seen = new Map<string, Record<string, unknown>>()
@@ -165,7 +176,8 @@ describe('a message that is not for this process', () => {
 
 /** Hostile values that the schema lets through in a field. */
 function survivors(message: Record<string, unknown>, field: string): readonly unknown[] {
-  return HOSTILE.filter((value) => !isHarmless(message[field], value)).filter(
+  const isAbsent = (value: unknown): boolean => value === undefined && OPTIONAL.includes(field)
+  return HOSTILE.filter((value) => !isAbsent(value) && !isHarmless(message[field], value)).filter(
     (value) => parseMessage({ ...message, [field]: value }) !== undefined,
   )
 }

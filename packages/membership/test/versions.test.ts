@@ -118,14 +118,14 @@ function fromNextRelease(message: MembershipMessage): unknown {
 }
 
 describe('a message of another release', () => {
-  it('is understood without the fields that are new, and a view keeps them', () => {
+  it('is understood in spite of the fields that are new, and a view keeps them', () => {
     const world = settled()
     const seen = new Set<string>()
     world.rule = (_from, _to, message) => {
       const { kind } = message
       const read = parseMessage(fromNextRelease(message))
       expect(read?.kind).toBe(kind)
-      if (!('view' in message)) expect(read).toEqual(message)
+      if (!('view' in message)) expect(read).toMatchObject(message)
       else expect(read).toHaveProperty('view.members.0.later')
       seen.add(kind)
       return undefined

@@ -1,7 +1,7 @@
 import { isNewcomer, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import { expect, it } from 'vitest'
+import { isView } from '../src/check-view.ts'
 import { isSameElectorate, isSameProcess, isVoterOf } from '../src/view.ts'
-import { viewSchema } from '../src/view-schema.ts'
 import { processOf, viewOf } from './world/lone-voter.ts'
 
 const [a, b, c] = viewOf(5).voters
@@ -33,7 +33,7 @@ it('a process is one start of one node, and a voter is a node with its disk', ()
 })
 
 it('a view may be as large as its limits, and its lists name nobody twice', () => {
-  const isFine = (change: Partial<View>): boolean => viewSchema.safeParse(viewOf(5, change)).success
+  const isFine = (change: Partial<View>): boolean => isView(viewOf(5, change))
   const notes = ['x'.repeat(384), ...Array.from({ length: 25 }, () => 'x'.repeat(640))].map(
     (text) => ({ epoch: 5, text }),
   )

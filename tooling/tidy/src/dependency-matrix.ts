@@ -37,7 +37,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/primitives': { workspace: [], registry: [] },
   'packages/membership': {
     workspace: ['primitives'],
-    registry: ['zod'],
+    registry: [],
     testing: ['simulator'],
   },
   'packages/lock-engine': {

@@ -1,0 +1,165 @@
+/**
+ * The checks of a view from a peer or a disk. They let fields through that this release does not know, because nodes
+ * pass views on, and all must have the same view.
+ */
+import {
+  type Check,
+  hasShape,
+  isFlag,
+  isIncarnation,
+  isListOf,
+  isNodeName,
+  isText,
+  isUint,
+} from '@holdfast/primitives'
+import type { Ballot } from './ballot.ts'
+import {
+  ADDRESS_LENGTH_MAX,
+  FOUNDED_MAX,
+  GHOSTS_MAX,
+  MEMBERS_MAX,
+  NAMES_MAX,
+  NOTE_LENGTH_MAX,
+  NOTES_LENGTH_MAX,
+  NOTES_MAX,
+  REASON_LENGTH_MAX,
+  REPLACED_MAX,
+  ROUND_MAX,
+  VOTERS_MAX,
+  VOTES_MAX,
+  WEIGHT_MAX,
+} from './limits.ts'
+import type { AcceptedView } from './messages.ts'
+import { checkTiming, LENGTH_MAX, type MembershipTiming, RHO_MAX } from './timing.ts'
+import type { FormerTiming, Ghost, View, ViewMember, ViewNote, ViewVoter } from './view.ts'
+
+/** Accepts what `check` accepts, if it also keeps the rule. */
+function keeping<Value>(check: Check, rule: (value: Value) => boolean): Check {
+  return (value) => check(value) && rule(value as Value)
+}
+
+/** A whole number from 1 to `max`. */
+const isCount = (max?: number): Check => keeping(isUint(max), (count: number) => count > 0)
+const isNumber: Check = (value) => Number.isFinite(value)
+
+/** A number from 0 to `max`, fractions allowed. */
+export const isUpTo = (max: number): Check =>
+  keeping(isNumber, (value: number) => value >= 0 && value <= max)
+
+/** A text of 1 to `lengthMax` characters. */
+export const isFilled = (lengthMax: number): Check =>
+  keeping(isText(lengthMax), (text: string) => text !== '')
+
+export const isEpoch: Check = isUint(ROUND_MAX)
+export const isAddress: Check = isText(ADDRESS_LENGTH_MAX)
+export const isVotes: Check = isUint(VOTES_MAX)
+export const isWeight: Check = isUint(WEIGHT_MAX)
+export const isProtocol: Check = isCount(1_000_000)
+export const isId: Check = isFilled(64)
+export const isBallot: Check = hasShape<Ballot>({ round: isCount(ROUND_MAX), node: isNodeName }, {})
+
+const isMember = hasShape<ViewMember>(
+  {
+    node: isNodeName,
+    id: isCount(),
+    incarnation: isIncarnation,
+    joined: isEpoch,
+    address: isAddress,
+    votes: isVotes,
+    weight: isWeight,
+    speaks: isProtocol,
+    leaving: isFlag,
+  },
+  { storageId: isId, drained: isFlag },
+)
+
+const isVoter = hasShape<ViewVoter>(
+  { node: isNodeName, storageId: isId, votes: isCount(VOTES_MAX), address: isAddress },
+  {},
+)
+
+const isGhost = hasShape<Ghost>({ node: isNodeName, incarnation: isIncarnation }, {})
+
+const isName = hasShape<View['names'][number]>(
+  { node: isNodeName, id: isCount() },
+  { address: isAddress },
+)
+
+const isTiming = keeping(
+  hasShape<MembershipTiming>(
+    {
+      heartbeatMs: isNumber,
+      suspectMs: isNumber,
+      promiseMs: isNumber,
+      rho: isNumber,
+      guardMs: isNumber,
+      electionMs: isNumber,
+      batchMs: isNumber,
+      installMs: isNumber,
+      retryMs: isNumber,
+      notesMs: isNumber,
+    },
+    {},
+  ),
+  (timing: MembershipTiming) => checkTiming(timing).length === 0,
+)
+
+const isFormer = hasShape<FormerTiming>(
+  { epoch: isEpoch, promiseMs: isUpTo(LENGTH_MAX), rho: isUpTo(RHO_MAX) },
+  {},
+)
+
+/** A lone surrogate is refused, because codecs change such text. */
+const isNote = keeping(isFilled(NOTE_LENGTH_MAX), (text: string) => text.isWellFormed())
+
+/** The notes that one member may propose at once. A view may have no more characters than that in total. */
+export const areNotes: Check = keeping(isListOf(isNote, NOTES_MAX), fitsTogether)
+
+function fitsTogether(texts: readonly string[]): boolean {
+  return texts.reduce((sum, text) => sum + text.length, 0) <= NOTES_LENGTH_MAX
+}
+
+/** A list in which no node comes twice. */
+function isListOfNodes(check: Check, lengthMax: number): Check {
+  return keeping(
+    isListOf(check, lengthMax),
+    (items: readonly Pick<Ghost, 'node'>[]) =>
+      new Set(items.map((item) => item.node)).size === items.length,
+  )
+}
+
+/** True when every note is from a view after `settled`, and the oldest comes first. */
+function hasItsNotes({ epoch, settled, notes }: View): boolean {
+  let least = settled + 1
+  for (const note of notes) {
+    if (note.epoch < least || note.epoch > epoch) return false
+    least = note.epoch
+  }
+  return fitsTogether(notes.map(({ text }) => text))
+}
+
+export const isView: Check = keeping(
+  hasShape<View>(
+    {
+      clusterId: isId,
+      epoch: isCount(ROUND_MAX),
+      founded: isUint(FOUNDED_MAX),
+      settled: isEpoch,
+      members: isListOfNodes(isMember, MEMBERS_MAX),
+      voters: isListOfNodes(isVoter, VOTERS_MAX),
+      protocol: isProtocol,
+      timing: isTiming,
+      // A view of an older version may be at its limit of members, and each of them may still become a ghost.
+      ghosts: isListOf(isGhost, GHOSTS_MAX + MEMBERS_MAX),
+      names: isListOfNodes(isName, NAMES_MAX),
+      lastId: isUint(),
+      notes: isListOf(hasShape<ViewNote>({ epoch: isEpoch, text: isNote }, {}), NOTES_MAX),
+      replaces: isListOf(isId, REPLACED_MAX),
+      reason: isText(REASON_LENGTH_MAX),
+    },
+    { votersMax: isCount(VOTERS_MAX), tieBreaker: isNodeName, former: isFormer },
+  ),
+  (view: View) => view.voters.length > 0 && hasItsNotes(view),
+)
+
+export const isAccepted: Check = hasShape<AcceptedView>({ ballot: isBallot, view: isView }, {})

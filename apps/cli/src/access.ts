@@ -26,6 +26,13 @@ type Environment = Readonly<Record<string, string | undefined>>
 /** The variables for all users of a machine, also for those that get no environment, such as jobs of cron. */
 const MACHINE_FILE = '/etc/holdfast/client.env'
 
+const CHOICES = [
+  'HOLDFAST_ADDRESS',
+  'HOLDFAST_CLUSTER',
+  'HOLDFAST_CLIENT_TOKEN',
+  'HOLDFAST_CLIENT_TOKEN_FILE',
+]
+
 /**
  * Reads the flags, then the environment, then the file of the machine, then the defaults. An empty variable counts as
  * not set.
@@ -40,15 +47,15 @@ export async function readAccess(
     HOLDFAST_CLUSTER: cluster ?? environment['HOLDFAST_CLUSTER'],
     HOLDFAST_CLIENT_TOKEN_FILE: tokenFile ?? environment['HOLDFAST_CLIENT_TOKEN_FILE'],
   })
-  // The token in that file is for its own cluster only.
-  const isOwnChoice = 'HOLDFAST_ADDRESS' in given || 'HOLDFAST_CLUSTER' in given
+  // A token is for its own cluster only, so the file and the caller never supply a half each.
+  const isOwnChoice = CHOICES.some((name) => name in given)
   const ofMachine = isOwnChoice ? {} : await readMachineFile(given['HOLDFAST_CLIENT_SETTINGS'])
   const all = { ...ofMachine, ...given }
   const authority = all['HOLDFAST_TLS_CA']
   return {
     addresses: readTypedAddresses(address ?? all['HOLDFAST_ADDRESS'] ?? 'localhost'),
     cluster: all['HOLDFAST_CLUSTER'] ?? 'holdfast',
-    token: (await tokenIn(given)) ?? (await tokenIn(ofMachine)),
+    token: await tokenIn(all),
     ...(authority === undefined
       ? {}
       : { ca: await readGivenFile('the certificate of the authority', authority) }),

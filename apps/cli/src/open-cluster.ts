@@ -16,10 +16,16 @@ export function openCluster(
   return connect(access.addresses, {
     name: userName(),
     ...options,
-    cluster: access.cluster,
-    ...(access.token === undefined ? {} : { token: access.token }),
-    ...(access.ca === undefined ? {} : { tls: { ca: access.ca } }),
+    ...dialOptionsOf(access),
   })
+}
+
+export function dialOptionsOf({ cluster, token, ca }: Access): ConnectOptions {
+  return {
+    cluster,
+    ...(token === undefined ? {} : { token }),
+    ...(ca === undefined ? {} : { tls: { ca } }),
+  }
 }
 
 /** In a container a user may have a number and no name. */

@@ -52,7 +52,10 @@ test('the settings file of the machine counts only when no other cluster is name
   const read = (flags: AccessOptions, more = {}) =>
     readAccess(flags, { HOLDFAST_CLIENT_SETTINGS, ...more })
   expect(await read({})).toMatchObject({ addresses: ['wss://n1:7400'], token: 'secret' })
-  expect(await read({}, { HOLDFAST_CLIENT_TOKEN: 'own' })).toMatchObject({ token: 'own' })
+  expect(await read({}, { HOLDFAST_CLIENT_TOKEN: 'own' })).toMatchObject({
+    addresses: ['ws://localhost:7400'],
+    token: 'own',
+  })
   expect(await read({ address: 'n2' })).toMatchObject({ token: undefined })
   expect(await read({ cluster: 'story' })).toMatchObject({ addresses: ['ws://localhost:7400'] })
 })

@@ -21,12 +21,6 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
   /**
-   * Runs the client's code once with pretended locks, at the first `connect` of a process. That `connect` takes
-   * about 0.2 s longer, and the first locks take half the time. For a server that starts before it is needed.
-   * Default false.
-   */
-  readonly rehearse?: boolean
-  /**
    * How long this program may block its event loop without losing its locks, ms. Above 0 the connection gets a
    * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
    * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
@@ -64,7 +58,6 @@ const shapes: Shapes<ConnectOptions & { readonly kind: 'connect' }> = {
       patienceMs: isMillis,
       outliveMs: isMillis,
       signal: isSignal,
-      rehearse: isSwitch,
       follow: isSwitch,
       mayBlockMs: isMillis,
       name: isString,

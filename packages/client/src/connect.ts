@@ -4,7 +4,6 @@ import { type Cluster, createCluster } from './cluster.ts'
 import { assertConnectOptions, type ConnectOptions } from './connect-options.ts'
 import { createPortOpener, dialPatiently } from './dial.ts'
 import { createOtherNodes } from './follow.ts'
-import { rehearseDuring } from './rehearsal.ts'
 import { createThreadDial } from './thread/dial-in-thread.ts'
 
 /**
@@ -37,9 +36,8 @@ export async function connect(
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
-  const opening = createCluster(
+  return await createCluster(
     { portsMax: list.length, ...following, ...clusterOptions, openPort },
     signal,
   )
-  return options.rehearse === true ? rehearseDuring(opening) : opening
 }

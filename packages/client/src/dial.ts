@@ -12,6 +12,7 @@ import {
 } from '@holdfast/transport-ws'
 import { createChannelPort } from './channel-port.ts'
 import { type ConnectAttempt, ConnectError } from './errors.ts'
+import { firstToAnswer } from './first-to-answer.ts'
 import type { SessionPort } from './session-port.ts'
 import { Turns } from './turns.ts'
 
@@ -49,22 +50,25 @@ export const OUTLIVE_MS = 10_000
 /**
  * Returns a function that opens a port on the first node that answers. That function rejects with
  * `ConnectError` or with the signal's reason. Its next call begins with another node, because the last session
- * was lost or refused. `others` are further addresses, which a node has named.
+ * was lost or refused. `others` are further addresses, which a node has named, with their tokens.
  */
 export function createPortOpener(
   addresses: readonly string[],
   options: DialOptions,
   dial: Dial = dialPatiently,
-): (signal: AbortSignal | undefined, others?: readonly string[]) => Promise<SessionPort> {
+): (signal: AbortSignal | undefined, others?: ReadonlyMap<string, string>) => Promise<SessionPort> {
   const dialing = {
     ...options,
     cluster: options.cluster ?? 'holdfast',
   }
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
-  return async (signal, others = []) => {
+  let isLater = false
+  return async (signal, tokens = new Map()) => {
+    const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
     turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
-    const { port, at } = await dial(turn, dialing, signal)
+    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: isLater }, signal)
+    isLater = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
   }
@@ -85,6 +89,10 @@ function dialsTo(address: string): Turns {
 
 export interface Dialing extends DialOptions {
   readonly cluster: string
+  /** The tokens of single addresses. */
+  readonly tokens: ReadonlyMap<string, string>
+  /** True when locks may depend on the next session, so that a silent address must not hold the others up. */
+  readonly isUrgent: boolean
 }
 
 /** Advice for the caller on errors of the transport. */
@@ -134,27 +142,30 @@ function pauseMs(round: number): Millis {
   return randomInt(50, 100) * 2 ** Math.min(round, 4)
 }
 
+/** After this time an urgent dial tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
+const HEAD_START_MS = 1_000
+
 async function dialFirst(
   addresses: readonly string[],
   dialing: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<Dialed | readonly ConnectAttempt[]> {
-  const failures: ConnectAttempt[] = []
-  for (const [at, address] of addresses.entries()) {
-    const outcome = await dialOne(address, dialing, signal)
-    if (!('mayPass' in outcome)) return { port: outcome, at }
-    failures.push(outcome)
-  }
-  return failures.length > 0 ? failures : [fault('', 'no address was given')]
+  if (addresses.length === 0) return [fault('', 'no address was given')]
+  return await firstToAnswer(
+    addresses.map((address) => (over) => dialOne(address, dialing, over)),
+    dialing.isUrgent ? HEAD_START_MS : Number.POSITIVE_INFINITY,
+    signal,
+  )
 }
 
 async function dialOne(
   address: string,
-  { cluster, token: given, tls, outliveMs }: Dialing,
+  { cluster, token: forAll, tokens, tls, outliveMs }: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
   const wrong = faultIn(address)
   if (wrong !== undefined) return fault(address, wrong)
+  const given = tokens.get(address) ?? forAll
   const token = given ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
@@ -180,7 +191,9 @@ async function dialOne(
     const detail = error.message + adviceOn(error, address, cluster)
     // A killed node leaves its old token behind, until the next node writes a new one.
     const isOld = given === undefined && error.code === 'refused'
-    return { address, code: error.code, detail, mayPass: isOld || mayPass(error) }
+    // An address that a node has named is only a guess, and must not end the wait for the given ones.
+    const isGuess = tokens.has(address)
+    return { address, code: error.code, detail, mayPass: isOld || isGuess || mayPass(error) }
   }
 }
 

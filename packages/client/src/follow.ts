@@ -3,7 +3,7 @@
  * when its node leaves.
  */
 import type { NodeStatus } from '@holdfast/session'
-import { isLoopback } from '@holdfast/transport-ws'
+import { isLoopback, readLoopbackToken } from '@holdfast/transport-ws'
 import { createPortOpener, type DialOptions } from './dial.ts'
 import type { Session } from './session/session.ts'
 
@@ -12,8 +12,11 @@ const OTHERS_MAX = 4
 
 /** Further addresses of the cluster. */
 export interface OtherNodes {
-  /** The addresses at which a node has accepted this program. */
-  readonly addresses: readonly string[]
+  /**
+   * The addresses at which a node has accepted this program, each with its token. A later process at such an address
+   * may belong to another cluster, so the program must not look for that one's token.
+   */
+  readonly tokens: ReadonlyMap<string, string>
   /**
    * Forgets the nodes that are no members, and tries out new ones. Resolves when an address is known, or when all
    * have failed.
@@ -29,20 +32,21 @@ export async function statusAt(session: Session): Promise<NodeStatus> {
 }
 
 export function createOtherNodes(given: string, options: DialOptions): OtherNodes {
-  const known = new Set<string>()
+  const tokens = new Map<string, string>()
+  const note = async (address: string, signal: AbortSignal): Promise<void> => {
+    const token = options.token ?? (await readLoopbackToken(address))
+    if (token === undefined) throw new Error(`there is no token for ${address}`)
+    if (!tokens.has(address)) await tryOut(address, { ...options, token }, signal)
+    tokens.set(address, token)
+  }
   return {
-    get addresses(): readonly string[] {
-      return [...known]
-    },
+    tokens,
     async learn(status, signal) {
-      const others = otherAddresses(given, status, [...known])
-      for (const address of known) if (!others.includes(address)) known.delete(address)
-      const fresh = others.filter((address) => !known.has(address))
-      const tries = fresh
-        .slice(0, Math.max(0, OTHERS_MAX - known.size))
-        .map((address) => tryOut(address, options, signal).then(() => known.add(address)))
-      const first = Promise.any(tries).catch(() => undefined)
-      if (known.size === 0) await first
+      const others = otherAddresses(given, status, [...tokens.keys()])
+      for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
+      const chosen = [...new Set([...tokens.keys(), ...others])].slice(0, OTHERS_MAX)
+      const first = Promise.any(chosen.map((address) => note(address, signal)))
+      await first.catch(() => undefined)
     },
   }
 }

@@ -1,4 +1,4 @@
-import type { Recovery } from '@holdfast/session'
+import type { RecoveryEvent } from '@holdfast/session'
 import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/session'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from './errors.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
@@ -28,7 +28,7 @@ export interface OpenLockspaceOptions {
 }
 
 /** A step of the cluster's recovery after a change of its members. */
-export type RecoveryNews = Omit<Recovery, 'kind' | 'space'>
+export type RecoveryNews = Omit<RecoveryEvent, 'kind' | 'space'>
 
 /** How to leave a lockspace. */
 export interface LeaveOptions {
@@ -68,14 +68,14 @@ export async function openLockspace(
     throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
   }
   const session = await keeper.next(undefined)
-  const membership = new Membership(keeper, space, options)
-  await membership.openIn(session, options)
-  keeper.tenants.set(space, membership)
-  return new OpenedLockspace(membership)
+  const tenancy = new Tenancy(keeper, space, options)
+  await tenancy.openIn(session, options)
+  keeper.tenants.set(space, tenancy)
+  return new OpenedLockspace(tenancy)
 }
 
 /** Keeps a lockspace open from session to session. */
-class Membership implements SessionTenant {
+class Tenancy implements SessionTenant {
   readonly keeper: SessionKeeper
   readonly space: string
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
@@ -153,7 +153,7 @@ class Membership implements SessionTenant {
     return new LockspaceLeftError(textOfName(this.space), cause)
   }
 
-  #tell({ kind: _, space, ...news }: Recovery): void {
+  #tell({ kind: _, space, ...news }: RecoveryEvent): void {
     const callback = this.#onRecovery
     if (callback === undefined || space !== this.space || this.#isOver) return
     tellCallback(() => callback(news), this.keeper.onCallbackError)
@@ -161,24 +161,24 @@ class Membership implements SessionTenant {
 }
 
 class OpenedLockspace extends NamedLockspace implements OpenLockspace {
-  readonly #membership: Membership
+  readonly #tenancy: Tenancy
 
-  constructor(membership: Membership) {
-    const { keeper, space } = membership
-    super({ keeper, space, assertOpen: () => membership.assertOpen() })
-    this.#membership = membership
+  constructor(tenancy: Tenancy) {
+    const { keeper, space } = tenancy
+    super({ keeper, space, assertOpen: () => tenancy.assertOpen() })
+    this.#tenancy = tenancy
   }
 
   get attributes(): SpaceAttributes {
-    return this.#membership.attributes
+    return this.#tenancy.attributes
   }
 
   leave(options?: LeaveOptions): Promise<void> {
-    return this.#membership.leave(options)
+    return this.#tenancy.leave(options)
   }
 
   /** Never rejects, because its error would hide that of the block which it ends. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave().catch((error: unknown) => this.#membership.keeper.onCallbackError(error))
+    await this.leave().catch((error: unknown) => this.#tenancy.keeper.onCallbackError(error))
   }
 }

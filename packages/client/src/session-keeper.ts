@@ -24,9 +24,9 @@ export interface ClusterOptions {
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
-    others?: readonly string[],
+    others?: ReadonlyMap<string, string>,
   ) => Promise<SessionPort>
-  /** Learns further addresses from the status of a node. `openPort` gets them as `others`. */
+  /** Learns further addresses from the status of a node. `openPort` gets them with their tokens. */
   readonly others?: OtherNodes
   /** The name of this program in lists of sessions and locks. Default: the name of its file. */
   readonly name?: string
@@ -114,7 +114,7 @@ export class SessionKeeper {
       prepare: (session) => this.#moveInto(session),
       countAddresses: async (first) => {
         await options.others?.learn(await statusAt(first), this.#closing.signal)
-        return (options.portsMax ?? 1) + (options.others?.addresses.length ?? 0)
+        return (options.portsMax ?? 1) + (options.others?.tokens.size ?? 0)
       },
       now: () => this.#clock.now(),
     })
@@ -248,7 +248,7 @@ export class SessionKeeper {
 
   async #find(): Promise<Session> {
     const { portsMax = 1, others } = this.#options
-    const addresses = portsMax + Math.max(others?.addresses.length ?? 0, this.#isFollowing ? 1 : 0)
+    const addresses = portsMax + Math.max(others?.tokens.size ?? 0, this.#isFollowing ? 1 : 0)
     const search = new SessionSearch({
       open: () => this.#openAny(addresses),
       addresses,
@@ -291,7 +291,7 @@ export class SessionKeeper {
     const first = this.#openSignal
     const port = await this.#options.openPort(
       first === undefined ? signal : AbortSignal.any([signal, first]),
-      this.#options.others?.addresses,
+      this.#options.others?.tokens,
     )
     const { onCallbackError } = this
     const { name } = this.#options

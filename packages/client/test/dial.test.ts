@@ -3,7 +3,12 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
-import { type AdmissionLimits, type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
+import {
+  type AdmissionLimits,
+  publishLoopbackToken,
+  type TlsSettings,
+  webSocketTransport,
+} from '@holdfast/transport-ws'
 import { afterEach, expect, test } from 'vitest'
 import { createPortOpener, type DialOptions } from '../src/dial.ts'
 import type { SessionPort } from '../src/session-port.ts'
@@ -122,4 +127,40 @@ test('many who dial a node that never answers hold up nobody for long', async ()
   stop.abort(new Error('enough'))
   const ends = await Promise.allSettled(lost)
   expect(ends.every(({ status }) => status === 'rejected')).toBe(true)
+})
+
+test('a silent address does not hold up the way to the next session', async () => {
+  const address = await door().listen()
+  const sockets: Socket[] = []
+  const silent = createServer((socket) => sockets.push(socket.resume())).listen(0, '127.0.0.1')
+  await once(silent, 'listening')
+  open.push({ close: () => silent.close() })
+  const dead = `ws://127.0.0.1:${(silent.address() as AddressInfo).port}`
+  const openPort = createPortOpener([address, dead], { token })
+  const first = await openPort(undefined)
+  let wasSilentOpen = false
+  const onDial = (): void => {
+    wasSilentOpen ||= sockets.some((socket) => !socket.readableEnded && !socket.destroyed)
+  }
+  // The client dials the good address while it still waits for the silent one.
+  const channel = 'net.client.socket'
+  const second = openPort(undefined)
+  await once(silent, 'connection')
+  subscribe(channel, onDial)
+  ;(await second).close('the test is over')
+  unsubscribe(channel, onDial)
+  first.close('the test is over')
+  expect(wasSilentOpen).toBe(true)
+  await expect.poll(() => sockets.every((socket) => socket.destroyed)).toBe(true)
+})
+
+test('an address that a node has named gets only the token that it had then', async () => {
+  const [given, named] = [await freeAddress(), await door().listen()]
+  const withdraw = await publishLoopbackToken(Number(new URL(named).port), token)
+  open.push({ close: withdraw })
+  const openPort = createPortOpener([given], { patienceMs: 0 })
+  const dialing = openPort(undefined, new Map([[named, 'the-token-of-an-earlier-node']]))
+  await expect(dialing).rejects.toMatchObject({
+    attempts: [{ code: 'refused', mayPass: true }, {}],
+  })
 })

@@ -302,6 +302,7 @@ describe('when the session is lost', () => {
     ])
     const failed = { reason: { code: 'connect-failed' } }
     expect(await Promise.allSettled(impatient)).toMatchObject([failed, failed])
+    await expect(here.query(), 'behind the thief').rejects.toMatchObject(failed.reason)
     node.refusals = 3
     await requests
     expect(order).toEqual(['with a signal', 'plain', 'thief'])

@@ -27,12 +27,12 @@ export class SessionInputs {
   }
 
   /** True while the inputs of the session have to wait. */
-  isWaiting(session: number): boolean {
+  isLeaving(session: number): boolean {
     return this.#waiting.size > 0 && this.#waiting.has(session)
   }
 
   take(input: SessionInput): void {
-    if (this.isWaiting(input.session)) {
+    if (this.isLeaving(input.session)) {
       this.#wait(input)
       return
     }

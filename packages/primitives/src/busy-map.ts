@@ -7,7 +7,7 @@ const COPIED_MAX = 1_024
  * A map in the order of insertion, for entries that come and go quickly.
  *
  * V8 moves the entries of such a `Map` to a new table again and again, and each table points to the next one.
- * Once a table is in the old generation of the heap, it keeps all later tables and their deleted values, until
+ * A table in the old generation of the heap keeps all later tables and their deleted values, until
  * the next full garbage collection. This class ends that chain from time to time, by starting a new `Map`.
  */
 export class BusyMap<Key, Value extends object> {

@@ -13,8 +13,8 @@ const NONE = -1
 /**
  * A map from whole numbers, for entries that come and go quickly. Each step takes constant time.
  *
- * A `Map` is many times slower here. When many of its entries were deleted, V8 moves the others to a new table,
- * and the old table keeps a pointer to the new one. One old table that a full garbage collection has kept then
+ * A `Map` is many times slower here. When many of its entries were deleted, V8 moves the others to a new table.
+ * The old table keeps a pointer to the new one. One old table that a full garbage collection has kept then
  * keeps all later tables with their values, until the next full collection.
  */
 export class NumberMap<Value> {

@@ -20,7 +20,7 @@ export type {
   FormerSession,
   LockListener,
   Opened,
-  Recovery,
+  RecoveryEvent,
   SessionInput,
   SessionOutput,
   StandInNews,

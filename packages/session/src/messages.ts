@@ -7,8 +7,8 @@ import type {
   EngineCall,
   EngineEvent,
   LockName as EngineLockName,
-  LockReport as EngineLockReport,
   LockCall,
+  LockReport as MasterReport,
 } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
@@ -53,7 +53,7 @@ export interface LockName extends EngineLockName {
 }
 
 /** A lock as its master sees it, and the program that has it or waits for it. */
-export interface LockReport extends EngineLockReport {
+export interface LockReport extends MasterReport {
   /** Absent when the session has ended, or when its node did not answer in time. */
   readonly program?: Program
   readonly blockedBy?: readonly LockName[]

@@ -1,30 +1,40 @@
 import type { SourceFile } from './tree.ts'
 
-/** A sentence should have at most 25 words. This limit leaves some room for sentences that are lists. */
-const wordsMax = 30
+const wordsMax = 25
 
-/** Finds sentences in doc comments that are too long to be understood when they are read aloud. */
+/** Finds sentences in comments and in pages that are too long to be understood when they are read aloud. */
 export function findLongSentences(files: readonly SourceFile[]): readonly string[] {
   return files.flatMap(({ path, text }) =>
-    [...text.matchAll(/\/\*\*(.*?)\*\//gs)].flatMap(([, comment = '']) =>
-      sentencesOf(comment)
-        .filter((sentence) => sentence.split(' ').length > wordsMax)
-        .map((sentence) => `${path}: more than ${wordsMax} words: ${sentence}`),
-    ),
+    (path.endsWith('.md') ? [proseOf(text)] : commentsOf(text))
+      .flatMap(sentencesOf)
+      .filter((sentence) => sentence.split(' ').length > wordsMax)
+      .map((sentence) => `${path}: more than ${wordsMax} words: ${sentence}`),
   )
 }
 
-/** The sentences of the text. Leaves out indented lines, which are diagrams and tables. */
-function sentencesOf(comment: string): readonly string[] {
-  const lines = comment.split('\n').map((line) => line.replace(/^\s*\* ?/, ''))
-  const paragraphs = lines
-    .map((line) => (/^\s{2}/.test(line) ? '' : line.replace(/^(?=- |\d\. )/, '\n')))
-    .join('\n')
-    .split(/\n\s*\n/)
+/** The texts of the comments. Leaves out indented lines, which are diagrams and tables. */
+function commentsOf(source: string): readonly string[] {
+  return [...source.matchAll(/\/\*\*(.*?)\*\/|((?:^ *\/\/.*?\n)+)/gms)].map(([, block, lines]) =>
+    (block ?? lines ?? '').replace(/^ *(\*|\/\/) ?/gm, '').replace(/^ {2}.*$/gm, ''),
+  )
+}
+
+/** A page without its programs, tables and headings. A piece of code counts as one word. */
+function proseOf(page: string): string {
+  return page
+    .replace(/^ *```.*?^ *```/gms, '')
+    .replace(/^ *[|#].*$|^> ?/gm, '')
+    .replace(/`[^`]*`/g, 'code')
+    .replaceAll('**', '')
+}
+
+function sentencesOf(text: string): readonly string[] {
+  const paragraphs = text.replace(/^ *(?=- |\d+\. )/gm, '\n').split(/\n\s*\n/)
   return paragraphs.flatMap((paragraph) =>
     paragraph
       .trim()
       .replace(/\s+/g, ' ')
-      .split(/(?<=[.!?:;]\)?) /),
+      .replace(/^- /, '')
+      .split(/(?<=[.!?:;]["*)]?) /),
   )
 }

@@ -20,7 +20,7 @@ describe('the repository', () => {
   })
 
   test('has docs whose sentences are short enough to be read aloud', () => {
-    const sources = readFiles((path) => /\/src\/.*\.ts$/.test(path))
+    const sources = readFiles((path) => /\/src\/.*\.ts$|^(?!\.changeset).*\.md$/.test(path))
     expect(sources.length).toBeGreaterThan(500)
     expect(findLongSentences(sources)).toEqual([])
   })
@@ -67,12 +67,17 @@ describe('a seeded fault is seen', () => {
     expect(findWordFaults([{ path, text: 'A sentence on locks.\n' }])).toEqual([])
   })
 
-  test('in a doc comment with a sentence of more than 30 words', () => {
+  test('in a comment or a page with a sentence of more than 25 words', () => {
     const words = (count: number): string => Array.from({ length: count }, () => 'word').join(' ')
     const find = (...lines: readonly string[]): number =>
       findLongSentences([{ path: 'a.ts', text: `/**\n * ${lines.join('\n * ')}\n */` }]).length
-    expect(find('First.', words(20), words(11))).toBe(1)
-    expect(find(words(30), `- ${words(20)}`, `  ${words(40)}`)).toBe(0)
+    expect(find('First.', words(20), words(6))).toBe(1)
+    expect(find(words(25), `- ${words(20)}`, `  ${words(40)}`)).toBe(0)
+    const long = [
+      { path: 'a.ts', text: `  // ${words(20)}\n  // ${words(6)}\n` },
+      { path: 'a.md', text: `${words(26)}\n\n| ${words(30)} |\n` },
+    ]
+    expect(findLongSentences(long)).toHaveLength(2)
   })
 
   test('at the top level, in what is too much and in what is missing', () => {

@@ -166,7 +166,8 @@ function tellReady(
 ): (name: string) => void {
   const waiting = new Set(Array.from({ length: nodes }, (_, index) => `n${index + 1}`))
   const flags = [
-    ...(port === 7_400 ? [] : ['--address', `ws://127.0.0.1:${port}`]),
+    // Without an address the command might use the settings file of the machine, and another cluster.
+    `--address ws://127.0.0.1:${port}`,
     ...(cluster === 'holdfast' ? [] : ['--cluster', cluster]),
   ]
   const command = ['holdfast run', ...flags, 'my-lock -- sleep 10'].join(' ')

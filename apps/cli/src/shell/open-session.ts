@@ -9,7 +9,7 @@ import {
 import { Fault, orRather } from '@holdfast/lock-engine/script'
 import type { Access } from '../access.ts'
 import { EXIT } from '../exit-code.ts'
-import { openCluster } from '../open-cluster.ts'
+import { dialOptionsOf, openCluster } from '../open-cluster.ts'
 import { Hindrance } from './hindrance.ts'
 
 export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onEnd'> {
@@ -24,11 +24,9 @@ export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onE
 /** Opens a session. Rejects with a `Fault` when the node is unknown or does not answer. */
 export async function openSession(request: SessionRequest): Promise<RawSession> {
   const { access, name, node, ...callbacks } = request
-  const { cluster, token } = access
   try {
     const addresses = node === undefined ? access.addresses : [await addressOf(node, request)]
-    const options = { cluster, ...(token === undefined ? {} : { token }) }
-    const openPort = createPortOpener(addresses, options)
+    const openPort = createPortOpener(addresses, dialOptionsOf(access))
     return await openRawSession({ openPort, name, ...callbacks })
   } catch (cause) {
     if (!ConnectError.is(cause) && !SessionClosedError.is(cause)) throw cause

@@ -25,13 +25,13 @@ export class LineLimit {
     this.#tell = tell
   }
 
-  /** True when the line may be written. With `isStanding` the same line is written once a minute. */
-  takes(event: string, line: string, isStanding: boolean): boolean {
+  /** True when the line may be written. With `isRecurring` the same line is written once a minute. */
+  takes(event: string, line: string, isRecurring: boolean): boolean {
     this.#timer ??= setTimeout(() => this.#endMinute(), MINUTE_MS).unref()
     const lines = this.#lines.get(event) ?? { written: new Set(), leftOut: 0 }
     this.#lines.set(event, lines)
     this.#count += 1
-    const text = isStanding ? line : `${this.#count}`
+    const text = isRecurring ? line : `${this.#count}`
     const most = event.startsWith('session-') ? SESSION_LINES_MAX : LINES_MAX
     if (lines.written.has(text) || lines.written.size >= most) {
       lines.leftOut += 1

@@ -13,7 +13,7 @@ interface Words<Event> {
   /** The sentence without its subject: the name of the node comes before it. */
   readonly say: (event: Event) => string
   /** True for an event that repeats while its cause lasts. The log has the same sentence once a minute. */
-  readonly isStanding?: true
+  readonly isRecurring?: true
 }
 
 type WordsByKind = {
@@ -40,7 +40,7 @@ const saying =
 const info = saying('info')
 const warn = saying('warn')
 const error = saying('error')
-const standing = <Event>(words: Words<Event>): Words<Event> => ({ ...words, isStanding: true })
+const recurring = <Event>(words: Words<Event>): Words<Event> => ({ ...words, isRecurring: true })
 
 /** The sentences for operators. Other events appear with their fields only. */
 const words: WordsByKind = {
@@ -67,7 +67,7 @@ const words: WordsByKind = {
   'bad-frame': warn(
     ({ node, reason }) => `got a bad frame from ${node} and ended the connection: ${reason}`,
   ),
-  twins: standing(
+  twins: recurring(
     error(
       ({ node, addresses }) =>
         `finds two nodes called ${node}, at ${addresses.join(' and ')}: stop one, or give it another name`,
@@ -86,8 +86,8 @@ const words: WordsByKind = {
   ),
   away: warn(({ forMs }) => `stood still for ${seconds(forMs)}`),
   'clock-jumped': warn(() => 'was suspended, or its clock was set, and asks for a new lease'),
-  refused: standing(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),
-  rejected: standing(warn(({ from, reason }) => `ignores a message of ${from}: ${reason}`)),
+  refused: recurring(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),
+  rejected: recurring(warn(({ from, reason }) => `ignores a message of ${from}: ${reason}`)),
   'partial-partition': warn(
     ({ nodes }) => `hears that ${nodes.join(' and ')} cannot reach each other`,
   ),
@@ -99,7 +99,7 @@ const words: WordsByKind = {
       `ends session ${session} of ${client} after ${seconds(forMs)}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`,
   ),
   revoked: warn(({ target, owner, detail }) => `takes ${target} from ${owner}, ${detail}`),
-  'client-turned-away': standing(warn(({ client, reason }) => `turns ${client} away: ${reason}`)),
+  'client-turned-away': recurring(warn(({ client, reason }) => `turns ${client} away: ${reason}`)),
   'memory-short': warn(
     ({ usedMiB, ofMiB }) =>
       `is short of memory (${usedMiB} of ${ofMiB} MiB) and accepts no more locks and sessions`,
@@ -147,7 +147,7 @@ export interface Saying {
   readonly level: Level
   /** `undefined` when the event has only its fields. */
   readonly sentence: string | undefined
-  readonly isStanding: boolean
+  readonly isRecurring: boolean
 }
 
 export function levelOf({ kind }: LogEvent): Level {
@@ -159,6 +159,6 @@ export function sayingOf(event: LogEvent): Saying {
   return {
     level: levelOf(event),
     sentence: known?.say(event),
-    isStanding: known?.isStanding === true,
+    isRecurring: known?.isRecurring === true,
   }
 }

@@ -48,10 +48,10 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
       const inner = innerOf(event)
       // The most frequent events are minor ones, and cost only this check.
       if (!isWanted(levelOf(inner))) return
-      const { level, sentence, isStanding } = sayingOf(inner)
+      const { level, sentence, isRecurring } = sayingOf(inner)
       const fields = fieldsOf(inner)
       const message = sentence ?? `${inner.kind}${toText(fields)}`
-      if (limit.takes(inner.kind, message, isStanding))
+      if (limit.takes(inner.kind, message, isRecurring))
         write(level, inner.kind, { message, fields })
     },
   }

@@ -60,12 +60,13 @@ export class Departure {
 
   /**
    * The longest promise that the node may make now, in ms. It never reaches beyond the time for which the node
-   * certainly stays, because no view waits for it after that. It is shorter while the sessions are about to end.
+   * certainly stays, because no view waits for it after that. It is shorter while no locks move, because the sessions
+   * then end with the time to drain.
    */
   mayPromiseFor(now: Instant): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
-    const mayGoOn = this.#movedAt - this.#startedAt >= this.#drainMs / 2
-    const lengthMs = mayGoOn || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
+    const isLongMove = this.#prolongedMs > 0 || this.#movedAt - this.#startedAt >= this.#drainMs / 8
+    const lengthMs = isLongMove || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }
 

@@ -71,7 +71,9 @@ export class LockTree {
         return await (request.steal ? this.#steal(request) : this.#ask(request))
       } catch (error) {
         if (LockDeniedError.is(error)) return undefined
-        if (this.#rootsLeft === before || request.signal?.aborted === true) throw error
+        // A thief waits for a node outside of its turn, because queries would wait behind it.
+        const isAgain = this.#rootsLeft !== before || (request.steal && mayPass(error))
+        if (!isAgain || request.signal?.aborted === true) throw error
       }
     }
   }
@@ -93,7 +95,7 @@ export class LockTree {
    * all requests, in their order. So the last thief has the lock in the end.
    */
   async #steal({ name }: LockRequest): Promise<Lock> {
-    const stealing = this.#rootInTurn(() => true).then(async (parent) => {
+    const stealing = this.#rootInTurn(() => false).then(async (parent) => {
       const options = { parent, mode: 'NL', anyOrder: true } as const
       const lock = await this.#lockspace.acquire(resourceOf(name), options)
       return { lock, converted: lock.convert('EX', { noDeadlockWait: true }) }

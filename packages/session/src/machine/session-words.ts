@@ -13,7 +13,7 @@ export type CompletionEvent = Event<'completion'>
 /** The first event of a session. */
 export type Opened = Event<'opened'>
 /** The event that tells of a change of the cluster. */
-export type Recovery = Event<'recovery'>
+export type RecoveryEvent = Event<'recovery'>
 /** The events that can answer a call that names no lock. */
 export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'refused'>
 
@@ -161,7 +161,7 @@ export type SessionOutput =
   /** The program has unlocked the lock, or a lock above it. */
   | ({ readonly kind: 'unlocked' } & HeldLock)
   | ({ readonly kind: 'lost'; readonly end: LockEnd } & HeldLock)
-  | { readonly kind: 'recovery'; readonly recovery: Recovery }
+  | { readonly kind: 'recovery'; readonly recovery: RecoveryEvent }
   /** The session has ended. No output follows. */
   | { readonly kind: 'ended'; readonly end: SessionEnd }
 

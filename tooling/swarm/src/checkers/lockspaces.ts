@@ -5,7 +5,7 @@ import { type Checker, Violation } from './checker.ts'
 const NAME = 'lockspaces'
 
 type OpenCall = Extract<SessionCall, { readonly kind: 'open-space' }>
-type Recovery = Extract<SessionEvent, { readonly kind: 'recovery' }>
+type RecoveryEvent = Extract<SessionEvent, { readonly kind: 'recovery' }>
 
 interface Opening {
   readonly incarnation: Incarnation
@@ -112,7 +112,7 @@ function judgePair(opening: Opening, other: Opening, asked: { at: Instant; call:
   }
 }
 
-function onRecovery(heard: Map<string, Heard>, prefix: string, event: Recovery): void {
+function onRecovery(heard: Map<string, Heard>, prefix: string, event: RecoveryEvent): void {
   const { space, phase, epoch } = event
   const key = `${prefix}${space}`
   const before = heard.get(key) ?? { epoch: 0, stopped: false }

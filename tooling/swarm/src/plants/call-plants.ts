@@ -45,6 +45,7 @@ export const callPlants: readonly Bug[] = [
     find: '  if (loose === undefined || loose.size === 0) return { isGranted: false, looks: 0 }\n',
     replace: '  if (loose === undefined || loose.size < 2) return { isGranted: false, looks: 0 }\n',
     note: 'a waiter that keeps to no order is passed over at wake-up when it is the only one',
+    schedule: 'ranges-lose-masters',
   },
   {
     name: 'conversion-drops-the-old-range',
@@ -52,6 +53,7 @@ export const callPlants: readonly Bug[] = [
     find: '    range,\n    token,\n    queued,\n',
     replace: '    token,\n    queued,\n',
     note: 'what is told of a lock when its master moves says nothing of its range',
+    schedule: 'ranges-lose-masters',
   },
   {
     name: 'owner-forgotten-by-the-new-master',

@@ -66,6 +66,7 @@ export const recoveryPlants: readonly Bug[] = [
     find: 'this.#node.isActing() && !this.#isInStep',
     replace: '!this.#isInStep',
     note: 'N1: a node without authority grants',
+    schedule: 'eager-client',
   },
   {
     name: 'view-skipped-during-a-step',

@@ -3,6 +3,7 @@ import { busyOperator } from './busy-operator.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'
 import { deafToViews } from './deaf-to-views.ts'
 import { allDisksForget, majorityLost } from './disasters.ts'
+import { eagerClient } from './eager-client.ts'
 import { electorateMoves } from './electorate-moves.ts'
 import { firstNodeLost } from './first-node-lost.ts'
 import { forgetfulInTurn } from './forgetful-in-turn.ts'
@@ -16,6 +17,7 @@ import { namesComeAndGo } from './names-come-and-go.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
+import { rangesLoseMasters } from './ranges-lose-masters.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
@@ -65,6 +67,8 @@ export const schedules: readonly Schedule[] = [
   allDisksForget,
   someForgetful,
   retimedByRestarts,
+  eagerClient,
+  rangesLoseMasters,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -1,8 +1,10 @@
 import { isNewcomer, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import { expect, it } from 'vitest'
 import { isView } from '../src/check-view.ts'
+import { RHO_MAX } from '../src/timing.ts'
 import { isSameElectorate, isSameProcess, isVoterOf } from '../src/view.ts'
 import { processOf, viewOf } from './world/lone-voter.ts'
+import { World } from './world/world.ts'
 
 const [a, b, c] = viewOf(5).voters
 if (a === undefined || b === undefined || c === undefined) throw new Error('the view has voters')
@@ -56,4 +58,21 @@ it('a newcomer is a member that no active view had, unless that holds for all', 
   expect(newcomersIn([3, 4, 5])).toEqual([5])
   expect(newcomersIn([4, 6, 5])).toEqual([6, 5])
   expect(newcomersIn([5, 5, 6])).toEqual([])
+})
+
+it('a view needs a voter, and a former clock rate within the bounds', () => {
+  const hasFormer = (rho: number): boolean =>
+    isView(viewOf(5, { former: { epoch: 4, promiseMs: 3000, rho } }))
+  expect([-0.01, 0, RHO_MAX, RHO_MAX + 0.01].map(hasFormer)).toEqual([false, true, true, false])
+  expect(isView(viewOf(5, { voters: [] }))).toBe(false)
+})
+
+it('a view has no field without a value, so it is the same before and after the wire', () => {
+  const world = new World({ seed: 1, genesis: ['a', 'b', 'c'] })
+  for (const node of 'abc') world.start(node)
+  world.run(2000)
+  world.crash('c')
+  world.run(5000)
+  const { views } = world.process('a')
+  expect(views.map((view) => Object.values(view).includes(undefined))).toEqual([false, false])
 })

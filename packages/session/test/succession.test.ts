@@ -78,6 +78,15 @@ describe('after a broken connection', () => {
     expect(ends(next.grant(waiting, 30))).toEqual([`granted ${waiting.lock}`])
   })
 
+  test('a persistent request waits for the former node, which may have granted it unheard', () => {
+    const { former, next } = pair()
+    const waiting = { ...former.request(3), alone: true, persistent: true } as LockCall
+    former.put(waiting)
+    former.disconnect(10)
+    expect(kinds(next.continue(former, 20))).toEqual(['send continue'])
+    expect(ends(next.event(inherited(waiting.lock), 30))).toEqual([`granted ${waiting.lock}`])
+  })
+
   test.each(['unlock', 'cancel'] as const)('a request is not made again after its %s', (kind) => {
     const { former, next } = pair()
     const waiting = former.request(3)

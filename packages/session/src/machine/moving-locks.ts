@@ -63,5 +63,7 @@ function index(byLock: Map<number, AskedOfLock[]>, asked: Asked): void {
 
 function isIndependent(call: LockCall): boolean {
   if (call.kind !== 'request' || call.parent !== undefined) return false
+  // The former node may have granted a persistent request unheard. That lock would stay as an orphan.
+  if (call.persistent === true) return false
   return call.alone === true || call.owner !== undefined
 }

@@ -38,6 +38,7 @@ export const handoverPlants: readonly Bug[] = [
     find: '    ending.until = Math.max(ending.until, now + forMs)\n',
     replace: '',
     note: 'a node answers the pings of a continued session, and frees its locks all the same',
+    schedule: 'slow-moves',
   },
   {
     name: 'next-promise-ignored',

@@ -24,6 +24,7 @@ import type { Schedule } from './schedule.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
+import { slowMoves } from './slow-moves.ts'
 import { someForgetful } from './some-forgetful.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
@@ -69,6 +70,7 @@ export const schedules: readonly Schedule[] = [
   retimedByRestarts,
   eagerClient,
   rangesLoseMasters,
+  slowMoves,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -26,6 +26,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 /** The variables for all users of a machine, also for those that get no environment, such as jobs of cron. */
 const MACHINE_FILE = '/etc/holdfast/client.env'
 
+/** The variables that choose a cluster. The command ignores the file of the machine when the caller sets one of them. */
 const CHOICES = [
   'HOLDFAST_ADDRESS',
   'HOLDFAST_CLUSTER',

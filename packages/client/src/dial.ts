@@ -62,13 +62,13 @@ export function createPortOpener(
     cluster: options.cluster ?? 'holdfast',
   }
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
-  let isLater = false
+  let hasConnected = false
   return async (signal, tokens = new Map()) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
     turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
-    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: isLater }, signal)
-    isLater = true
+    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: hasConnected }, signal)
+    hasConnected = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
   }

@@ -27,7 +27,7 @@ export interface OtherNodes {
 /** Rejects when the session ends before the answer. */
 export async function statusAt(session: Session): Promise<NodeStatus> {
   const { status } = await session.ask({ kind: 'query', what: 'status' })
-  if (status === undefined) throw new Error('the node has told no status')
+  if (status === undefined) throw new Error('the answer of the node has no status')
   return status
 }
 

@@ -57,7 +57,7 @@ export interface AcquireOptions extends PlaceOptions {
 
 /**
  * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the wait for a
- * node that can grant. An adoption that a node has got is waited for, because a late grant could not be given back.
+ * node that can grant. Once a node has the call, the client waits for its answer: unlocking a late grant would end the orphan.
  */
 export interface AcquireOrphanOptions
   extends Omit<PlaceOptions, 'range'>,

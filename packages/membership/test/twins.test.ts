@@ -103,19 +103,14 @@ describe('a voter that is told the view of another cluster with its name', () =>
     expect(endOf(tell(createLoneVoter(), 'a', twin({ lastId: 4, members: [] })))).toEqual([])
   })
 
+  const record = { format: 1, cluster: 'test', node: 'b', storageId: 'disk-b', view: own } as const
+
   it.each([
     ['halts', {}, {}, ['halted']],
     ['moves when it has no disk', { inMemory: true }, {}, ['evicted']],
     ['waits as a witness', { joinAs: 'witness' }, {}, []],
     ['waits when it has just moved from there', {}, { formerEra: 5 }, []],
   ] as const)('at its start, and meets a smaller one that runs, %s', (_, options, more, ends) => {
-    const record = {
-      format: 1,
-      cluster: 'test',
-      node: 'b',
-      storageId: 'disk-b',
-      view: own,
-    } as const
     const voter = startLoneVoter({ ...record, ...more }, 'b', options)
     expect(endOf(tell(voter, 'a', twin({ lastId: 2 })))).toMatchObject(
       ends.map((kind) => ({ kind })),
@@ -123,13 +118,6 @@ describe('a voter that is told the view of another cluster with its name', () =>
   })
 
   it('has no vote any more when it comes back, because it has forgotten what it had accepted', () => {
-    const record = {
-      format: 1,
-      cluster: 'test',
-      node: 'b',
-      storageId: 'disk-b',
-      view: own,
-    } as const
     const leaving = startLoneVoter(record, 'b', { inMemory: true })
     const ballot = { round: 20, node: 'a' }
     const accepts = (voter: LoneVoter, view: View): boolean =>

@@ -1,4 +1,5 @@
 /** Where the time of one lock goes, between a client and a daemon; and what the machine allows. */
+import { freemem } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
@@ -80,7 +81,27 @@ export async function measureMachine(forMs: number): Promise<readonly MachineRow
     { what: 'one turn of the event loop', microseconds: loop },
     { what: 'one promise that is waited for', microseconds: microtask },
     { what: 'one reading of the clock, in the same loop', microseconds: clock },
+    { what: 'the first use of 1 MiB of memory, at its slowest', microseconds: firstUseOfMemory() },
   ]
+}
+
+const MIB = 2 ** 20
+const PAGE_BYTES = 4_096
+const PIECE_MIB = 64
+
+/**
+ * The system provides a page at its first use. In a virtual machine the host may have to provide it first, but only
+ * when the guest has no used pages left. So this takes up to 2 GiB, piece by piece.
+ */
+function firstUseOfMemory(): number {
+  const count = Math.max(1, Math.floor(Math.min(2_048, freemem() / MIB / 2) / PIECE_MIB))
+  const pieces = Array.from({ length: count }, () => Buffer.allocUnsafeSlow(PIECE_MIB * MIB))
+  const costs = pieces.map((piece) => {
+    const from = performance.now()
+    for (let at = 0; at < piece.length; at += PAGE_BYTES) piece[at] = 1
+    return ((performance.now() - from) * 1_000) / PIECE_MIB
+  })
+  return Math.max(...costs)
 }
 
 async function timeOf(times: number, step: () => Promise<unknown> | undefined): Promise<number> {

@@ -107,7 +107,7 @@ function ask(place: Place, name: Name, options: AcquireOptions): Promise<Lock> {
 
 function useKept(place: Place, name: Name, options: AcquireOptions): EnqueuedLock | undefined {
   checkKeep(options, place.owner)
-  return place.keeper.kept.find(place.space, nameOf(name))?.next(options.mode ?? 'EX')
+  return place.keeper.kept.findAgain(place.space, name)?.next(options.mode ?? 'EX')
 }
 
 /** The options that a node can follow when it grants a lock within the call. */

@@ -45,6 +45,37 @@ describe('a kept lock', () => {
     expect(lock?.token).toBe(102n)
   })
 
+  test('serves no other name or lockspace, and no array whose bytes have changed', async () => {
+    const given = await setting()
+    await kept(given)
+    const orders = given.cluster.lockspace('orders')
+    const bytes = new TextEncoder().encode('o/1')
+    await orders.request(bytes, keep, () => undefined)
+    bytes[2] = '2'.charCodeAt(0)
+    void orders.acquire(bytes, keep)
+    await orders.request('o/1', keep, () => undefined)
+    void orders.acquire('o/3', keep)
+    void given.cluster.lockspace('bills').acquire('o/1', keep)
+    await turn()
+    expect(given.node.calls.slice(1)).toMatchObject([
+      { resource: { space: 'orders', name: 'o/2' } },
+      { resource: { space: 'orders', name: 'o/3' } },
+      { resource: { space: 'bills', name: 'o/1' } },
+    ])
+  })
+
+  test('is kept again after it was given up', async () => {
+    const given = await setting()
+    for (let round = 0; round < 2; round += 1) {
+      const lock = await kept(given)
+      const { length } = given.node.calls
+      await (await acquire(given)).unlock()
+      expect(given.node.calls).toHaveLength(length)
+      given.node.emit({ kind: 'blocking', lock, mode: 'EX' })
+      given.node.settle(await given.node.next('unlock'), 'unlocked')
+    }
+  })
+
   test('is given up as soon as somebody wants it', async () => {
     const given = await setting()
     const lock = await kept(given)

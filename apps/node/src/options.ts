@@ -32,9 +32,8 @@ export interface NodeOptions {
   readonly votes?: number
   /**
    * This node's share of the resources relative to the others, 0 to 10. A node with 2 keeps twice as many
-   * directory entries as a node with
-   * 1. It also becomes the master of a tree after half as much use. A node with 0 masters nothing that another
-   *    node could. Default 1.
+   * directory entries as a node with 1. It also becomes the master of a tree after half as much use. A node with 0
+   * masters nothing that another node could. Default 1.
    */
   readonly weight?: number
   /**

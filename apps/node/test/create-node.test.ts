@@ -237,8 +237,27 @@ test('a node runs even where it cannot leave its token for others to find', asyn
   expect(cluster.node).toBe('n1')
 })
 
-test('a mistyped option starts no node', async () => {
-  await expect(startAlone({ datadir: 'x' } as never)).rejects.toThrow('did you mean dataDir?')
+test.each([
+  [{ datadir: 'x' }, 'did you mean dataDir?'],
+  [{ port: 7_400 }, 'did you mean listen.port?'],
+  [{ tls: { cert: '', key: '', CA: '' } }, 'tls.CA: unknown in tls; did you mean tls.ca?'],
+  [{ timing: 'quick' }, 'timing: "quick" must be default, fast, wan, or an object'],
+  [{ timing: { ...TIMING_DEFAULT, rho: '0.01' } }, 'timing: an object must be'],
+  [{ limits: { sessionLeaseMs: '5000' } }, 'limits.sessionLeaseMs: "5000" must be a whole number'],
+  [{ witness: 'false' }, 'witness: "false" must be true or false'],
+  [{ peers: 'n2=ws://127.0.0.1:9' }, 'must be a list'],
+  [{ peers: [{ name: 'n2', address: 'x' }] }, 'peers[0].node is missing'],
+  [{ votes: -1, weight: 11 }, 'from 0 to 100; weight: 11 must be'],
+])('the mistake %j starts no node', async (options, words) => {
+  await expect(startAlone(options as never)).rejects.toThrow(words)
+})
+
+test('a limit that is undefined has its default', async () => {
+  const unset = { limits: { sessionLeaseMs: undefined }, clientLimits: { guardMs: undefined } }
+  const node = await startAlone(unset as never)
+  await using cluster = await node.connect()
+  await using lock = await cluster.lockspace('test').acquire('x', { timeoutMs: 20_000 })
+  expect(lock.held).toBe(true)
 })
 
 test('a request waits for a node that is away for longer than `patienceMs`', async () => {

@@ -1,4 +1,13 @@
 /** Finds mistakes in the arguments of a program before a node is asked. Nodes check the flags of calls. */
+import { type Check, optionFaults, worded } from '@holdfast/primitives'
+
+/** Throws `TypeError` for an unknown option, or one of a wrong type. `whose` names the call. */
+export function assertOptions(check: Check, options: unknown, whose: string): void {
+  const faults = optionFaults(check, options, whose)
+  if (faults.length > 0) throw new TypeError(faults.join('; '))
+}
+
+export const isSignal: Check = worded('an AbortSignal', isAbortSignal)
 
 /** Throws `TypeError` when the options are none, as in `acquire('order/42', 'PR')`. */
 export function assertObject(options: unknown, whose: string, example: string): void {
@@ -27,6 +36,6 @@ export function assertCallback(name: string, callback: unknown): void {
 }
 
 /** A signal of another realm, such as that of a test environment, is no instance of this one's class. */
-export function isAbortSignal(value: unknown): boolean {
+function isAbortSignal(value: unknown): boolean {
   return typeof value === 'object' && value !== null && 'throwIfAborted' in value
 }

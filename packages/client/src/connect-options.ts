@@ -1,18 +1,8 @@
 /** The options of `connect`, and their check. */
-import {
-  faultIn,
-  isFlag,
-  isOneOf,
-  isShape,
-  isText,
-  isUnion,
-  type Millis,
-  type Shapes,
-  worded,
-} from '@holdfast/primitives'
-import type { ClientLimits } from '@holdfast/session'
+import { type Check, isShape, isWord, type Millis, option, worded } from '@holdfast/primitives'
+import { isClientLimits } from '@holdfast/session'
 import type { TlsSettings } from '@holdfast/transport-ws'
-import { assertObject, isAbortSignal } from './check-options.ts'
+import { isSignal } from './check-options.ts'
 import type { DialOptions } from './dial.ts'
 import type { ClusterOptions } from './session-keeper.ts'
 
@@ -33,57 +23,23 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   readonly follow?: boolean
 }
 
-const isMillis = worded(
-  'a number of ms, 0 or more',
-  (value) => typeof value === 'number' && value >= 0,
+export const isConnectOptions: Check = isShape<ConnectOptions>(
+  {},
+  {
+    cluster: option.text,
+    token: option.text,
+    order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
+    tls: isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem }),
+    patienceMs: option.millis,
+    outliveMs: option.millis,
+    signal: isSignal,
+    follow: option.flag,
+    mayBlockMs: option.millis,
+    name: option.text,
+    portsMax: option.limit,
+    reconnect: option.flag,
+    onCallbackError: option.callback,
+    limits: isClientLimits,
+    clock: worded('a clock', (value) => typeof value === 'object' && value !== null),
+  },
 )
-const isFunction = worded('a function', (value) => typeof value === 'function')
-const isSignal = worded('an AbortSignal', isAbortSignal)
-const isString = worded('a text', isText(Number.POSITIVE_INFINITY))
-const isSwitch = worded('true or false', isFlag)
-const isPem = worded(
-  'a text or bytes in PEM',
-  // In a test environment such as Jest, a `Buffer` is no instance of the environment's `Uint8Array`.
-  (value) => typeof value === 'string' || ArrayBuffer.isView(value),
-)
-
-const shapes: Shapes<ConnectOptions & { readonly kind: 'connect' }> = {
-  connect: [
-    {},
-    {
-      cluster: isString,
-      token: isString,
-      order: worded('given or random', isOneOf(['given', 'random'])),
-      tls: isShape<TlsSettings>({}, { cert: isPem, key: isPem, ca: isPem }),
-      patienceMs: isMillis,
-      outliveMs: isMillis,
-      signal: isSignal,
-      follow: isSwitch,
-      mayBlockMs: isMillis,
-      name: isString,
-      portsMax: isMillis,
-      reconnect: isSwitch,
-      onCallbackError: isFunction,
-      limits: isShape<Partial<ClientLimits>>(
-        {},
-        {
-          pendingCallsMax: isMillis,
-          pingMsMax: isMillis,
-          guardMs: isMillis,
-          openMs: isMillis,
-          backUpAfterMs: isMillis,
-        },
-      ),
-      clock: worded('a clock', (value) => typeof value === 'object' && value !== null),
-    },
-  ],
-}
-const isConnect = isUnion(shapes)
-const faultOf = faultIn(shapes)
-
-/** Throws `TypeError` for an unknown option of `connect`, or one of a wrong type. */
-export function assertConnectOptions(options: ConnectOptions): void {
-  assertObject(options, '`connect`', 'cluster: "shop"')
-  const named = { ...options, kind: 'connect' } as const
-  if (!isConnect(named)) throw new TypeError(faultOf(named))
-}

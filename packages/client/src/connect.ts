@@ -1,7 +1,8 @@
-import { CLIENT_LIMITS } from '@holdfast/session'
+import { clientLimits } from '@holdfast/session'
 import { readAddresses } from './addresses.ts'
+import { assertOptions } from './check-options.ts'
 import { type Cluster, createCluster } from './cluster.ts'
-import { assertConnectOptions, type ConnectOptions } from './connect-options.ts'
+import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
 import { createPortOpener, dialPatiently } from './dial.ts'
 import { createOtherNodes } from './follow.ts'
 import { createThreadDial } from './thread/dial-in-thread.ts'
@@ -15,7 +16,7 @@ export async function connect(
   addresses: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<Cluster> {
-  assertConnectOptions(options)
+  assertOptions(isConnectOptions, options, 'connect')
   const {
     cluster,
     token,
@@ -31,7 +32,7 @@ export async function connect(
   const list = readAddresses(addresses)
   const dial =
     mayBlockMs > 0
-      ? createThreadDial({ ...CLIENT_LIMITS, ...options.limits, mayBlockMs })
+      ? createThreadDial({ ...clientLimits(options.limits), mayBlockMs })
       : dialPatiently
   const openPort = createPortOpener(list, options, dial)
   const following =

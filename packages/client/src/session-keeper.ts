@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { SessionEnd } from '@holdfast/session'
-import { CLIENT_LIMITS, type ClientLimits, type SessionMachineOptions } from '@holdfast/session'
+import { type ClientLimits, clientLimits, type SessionMachineOptions } from '@holdfast/session'
 import { delay, queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
 import { SessionClosedError } from './errors.ts'
@@ -101,7 +101,7 @@ export class SessionKeeper {
 
   constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
     this.#options = options
-    this.#limits = { ...CLIENT_LIMITS, ...options.limits }
+    this.#limits = clientLimits(options.limits)
     this.#clock = options.clock ?? systemClock()
     this.reconnect = options.reconnect ?? true
     const tell = options.onCallbackError ?? warn

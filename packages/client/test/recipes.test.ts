@@ -111,7 +111,7 @@ describe('a semaphore', () => {
   })
 
   test.each([0, 1.5, -1, 1_001, Number.NaN])('of %s slots is refused', (slots) => {
-    expect(() => semaphore(here, 'x', { slots })).toThrow('slots must be a whole number from 1 to')
+    expect(() => semaphore(here, 'x', { slots })).toThrow('must be a whole number from 1 to')
   })
 })
 
@@ -236,7 +236,7 @@ describe('runOnce', () => {
 
   test('refuses a time that is none', async () => {
     const wrong = runOnce(here, 'nightly', () => undefined, { atLeastMs: Number.NaN })
-    await expect(wrong).rejects.toThrow('atLeastMs must be 0 or more, not NaN')
+    await expect(wrong).rejects.toThrow('atLeastMs: NaN must be a number of ms, 0 or more')
   })
 })
 
@@ -262,7 +262,7 @@ test('no recipe takes an option that would let several callers in, or one that i
     for (const call of option === 'mode' ? calls : [...calls, all]) {
       await expect(call({ [option]: value }), String(call)).rejects.toMatchObject({
         name: 'TypeError',
-        message: expect.stringContaining(`has no option \`${option}\``),
+        message: expect.stringContaining(`${option}: unknown in`),
       })
     }
   }

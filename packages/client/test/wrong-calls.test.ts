@@ -58,7 +58,7 @@ describe('a wrong argument is named before a node is asked', () => {
     [[], 'addresses are a text such as "localhost:7400"'],
     [[7_400], 'addresses are a text'],
     [[new URL(address)], 'addresses are a text'],
-    [[address, 'shop'], 'the options of `connect` must be an object'],
+    [[address, 'shop'], 'the options of connect must be an object'],
     [[address, { patience: 5 }], 'patience: unknown in connect; did you mean patienceMs?'],
     [[address, { patienceMs: '5' }], 'patienceMs: "5" must be a number of ms'],
     [[address, { patienceMs: Number.NaN }], 'patienceMs: NaN must be a number of ms'],

@@ -1,4 +1,5 @@
-/** Describes the fault of a value with a wrong shape: which field is wrong, and what to do. */
+/** Describes the faults of a value with a wrong shape: which field is wrong, and what to do. */
+import type { Check } from './check.ts'
 import { nearestName } from './nearest-name.ts'
 import { askedBy, type FieldChecks, fieldsOf, type Shape, type Shapes } from './shape.ts'
 
@@ -18,11 +19,24 @@ export function faultIn<Union extends { readonly kind: string }>(
   return (value) => {
     const { kind, ...fields } = value
     const shape = variants.get(kind)
-    if (shape !== undefined) {
-      return fieldsFault(fieldsOf(shape), fields, { in: kind, path: '' }) ?? `${kind}: bad fields`
-    }
-    return `kind: ${shown(kind)} must be ${[...variants.keys()].join(' or ')}`
+    if (shape === undefined)
+      return `kind: ${shown(kind)} must be ${[...variants.keys()].join(' or ')}`
+    const [first] = fieldFaults(fieldsOf(shape), fields, { in: kind, path: '' })
+    return first ?? `${kind}: bad fields`
   }
+}
+
+/**
+ * A sentence for each mistake in the options of a call; empty when they pass `check`, which `isShape` has made.
+ * `whose` names the call.
+ */
+export function optionFaults(check: Check, options: unknown, whose: string): readonly string[] {
+  if (check(options)) return []
+  const fields = askedBy(check)?.fields
+  // The value is not shown: it may be a token in the wrong place.
+  if (fields === undefined || !isObject(options))
+    return [`the options of ${whose} must be an object`]
+  return [...fieldFaults(fields, options, { in: whose, path: '' })]
 }
 
 interface Place {
@@ -32,34 +46,42 @@ interface Place {
   readonly path: string
 }
 
-function fieldsFault(checks: FieldChecks, values: Values, place: Place): string | undefined {
+function* fieldFaults(checks: FieldChecks, values: Values, place: Place): Generator<string> {
   for (const name in values) {
-    if (!Object.hasOwn(checks, name)) return unknownFault(name, Object.keys(checks), place)
+    if (!Object.hasOwn(checks, name)) yield unknownFault(name, checks, place)
   }
   for (const [name, check] of Object.entries(checks)) {
-    const value = values[name]
-    if (!check(value)) return valueFault(askedBy(check), value, `${place.path}${name}`)
+    yield* valueFaults(check, values[name], `${place.path}${name}`)
   }
-  return undefined
 }
 
-function unknownFault(name: string, known: readonly string[], { in: whole, path }: Place): string {
-  const nearest = nearestName(name, known)
+function unknownFault(name: string, checks: FieldChecks, { in: whole, path }: Place): string {
+  const nearest = pathInside(name, checks) ?? nearestName(name, Object.keys(checks))
   const advice = nearest === undefined ? 'leave it out' : `did you mean ${path}${nearest}?`
   return `${path}${shownText(name)}: unknown in ${whole}; ${advice}`
 }
 
-function valueFault(asked: string | FieldChecks | undefined, value: unknown, name: string): string {
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-  const inside =
-    typeof asked === 'object' && isObject
-      ? fieldsFault(asked, value as Values, { in: name, path: `${name}.` })
-      : undefined
-  if (inside !== undefined) return inside
-  const words = typeof asked === 'string' ? asked : 'an object'
-  return value === undefined
-    ? `${name} is missing: it must be ${words}`
-    : `${name}: ${shown(value)} must be ${words}`
+/** The path of a field that was given one level too high, such as `listen.port` for `port`. */
+function pathInside(name: string, checks: FieldChecks): string | undefined {
+  for (const [outer, check] of Object.entries(checks)) {
+    if (Object.hasOwn(askedBy(check)?.fields ?? {}, name)) return `${outer}.${name}`
+  }
+  return undefined
+}
+
+function* valueFaults(check: Check, value: unknown, name: string): Generator<string> {
+  if (check(value)) return
+  const { words = 'an object', fields, item } = askedBy(check) ?? {}
+  if (fields !== undefined && isObject(value)) {
+    yield* fieldFaults(fields, value, { in: name, path: `${name}.` })
+  } else if (item !== undefined && Array.isArray(value)) {
+    for (const [at, one] of value.entries()) yield* valueFaults(item, one, `${name}[${at}]`)
+  } else if (value === undefined) yield `${name} is missing: it must be ${words}`
+  else yield `${name}: ${shown(value)} must be ${words}`
+}
+
+function isObject(value: unknown): value is Values {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function shown(value: unknown): string {

@@ -28,10 +28,19 @@ export type Shapes<Union extends { readonly kind: string }> = {
 /** Checks by field name. A field is optional if its check accepts `undefined`. */
 export type FieldChecks = Readonly<Record<string, Check>>
 
-const asked = new WeakMap<Check, string | FieldChecks>()
+/** What a check asks for. */
+interface Asked {
+  /** Words that follow "must be". */
+  readonly words?: string
+  /** The checks of the fields of an object. */
+  readonly fields?: FieldChecks
+  /** The check of each item of a list. */
+  readonly item?: Check
+}
 
-/** What a check asks for: words that follow "must be", or the checks of the fields. */
-export function askedBy(check: Check): string | FieldChecks | undefined {
+const asked = new WeakMap<Check, Asked>()
+
+export function askedBy(check: Check): Asked | undefined {
   return asked.get(check)
 }
 
@@ -39,7 +48,7 @@ export function askedBy(check: Check): string | FieldChecks | undefined {
 export function worded(words: string, check: Check): Check {
   // The copy gets the words, because the same check may have other words elsewhere.
   const own: Check = (value) => check(value)
-  asked.set(own, words)
+  asked.set(own, { words })
   return own
 }
 
@@ -52,7 +61,14 @@ export function fieldsOf([required, optional]: Shape<never>): FieldChecks {
 export function isShape<Type>(required: Required<Type>, optional: Optional<Type>): Check {
   const fields = fieldsOf([required, optional])
   const check = isRecordOf(fields)
-  asked.set(check, fields)
+  asked.set(check, { fields })
+  return check
+}
+
+/** A list of any length, whose faults name the wrong item. For options: a message needs `isListOf`. */
+export function isEach(item: Check): Check {
+  const check: Check = (value) => Array.isArray(value) && Array.from(value).every(item)
+  asked.set(check, { words: 'a list', item })
   return check
 }
 

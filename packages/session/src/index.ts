@@ -6,7 +6,7 @@
 export { callFault } from './check-call.ts'
 export type { EndReason, LockEnd, SessionEnd } from './ends.ts'
 export type { ClientLimits } from './limits.ts'
-export { CLIENT_LIMITS, REVOKED_MAX } from './limits.ts'
+export { CLIENT_LIMITS, clientLimits, isClientLimits, REVOKED_MAX } from './limits.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
 export { createSessionMachine } from './machine/session-machine.ts'

@@ -1,4 +1,4 @@
-import type { Millis } from '@holdfast/primitives'
+import { type Check, defined, isShape, type Millis, option } from '@holdfast/primitives'
 
 /** How many locks an operator can revoke at once: one lock, and those below it. */
 export const REVOKED_MAX = 1_024
@@ -33,6 +33,23 @@ export const CLIENT_LIMITS: ClientLimits = {
   openMs: 5_000,
   backUpAfterMs: 300,
 }
+
+/** The given limits, and the default for each that is absent or `undefined`. */
+export function clientLimits(given: Partial<ClientLimits> = {}): ClientLimits {
+  return { ...CLIENT_LIMITS, ...defined(given) }
+}
+
+/** Checks the limits that a program gives. */
+export const isClientLimits: Check = isShape<Partial<ClientLimits>>(
+  {},
+  {
+    pendingCallsMax: option.limit,
+    pingMsMax: option.millis,
+    guardMs: option.millis,
+    openMs: option.millis,
+    backUpAfterMs: option.millis,
+  },
+)
 
 /** How long the owner of a session waits between two pings, ms. */
 export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>): Millis {

@@ -6,18 +6,23 @@
  * Every program takes the locks in the order of their names' bytes. So two calls never wait for each other, in
  * whatever order their names are given.
  */
+import { isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import { assertWork } from '../check-options.ts'
+import { assertOptions, assertWork, isSignal } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
-import { assertKnown, waitOptions } from './known-options.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
   readonly mode?: LockMode
 }
+
+const isAllOptions = isShape<AcquireAllOptions>(
+  {},
+  { mode: option.text, signal: isSignal, timeoutMs: option.millis },
+)
 
 export interface LockSet extends AsyncDisposable {
   /** A lock for each name, in the order of the given names. */
@@ -37,7 +42,7 @@ export async function acquireAll(
   names: readonly Name[],
   options: AcquireAllOptions = {},
 ): Promise<LockSet> {
-  assertKnown(options, 'a set of locks', ['mode', ...waitOptions])
+  assertOptions(isAllOptions, options, 'a set of locks')
   const { mode = 'EX', signal } = options
   const timeLeft = deadline(options)
   const places = new Map(names.map((name) => [nameOf(name), name]))

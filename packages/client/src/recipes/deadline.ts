@@ -1,8 +1,16 @@
+import { type Check, isShape, option } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
+import { isSignal } from '../check-options.ts'
 import type { AcquireOptions } from '../request-options.ts'
 
 /** Limits the whole time of a call that waits several times. */
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
+
+/** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
+export const isWaitOptions: Check = isShape<WaitOptions>(
+  {},
+  { signal: isSignal, timeoutMs: option.millis },
+)
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
 export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {

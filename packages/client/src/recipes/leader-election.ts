@@ -8,13 +8,12 @@
  * The leader has the lock in PW, and writes its term into the value block. Followers read that value in NL or
  * CR, which the leader's lock allows.
  */
-import { assertWork } from '../check-options.ts'
+import { assertOptions, assertWork } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import { json } from '../values.ts'
-import type { WaitOptions } from './deadline.ts'
-import { assertKnown } from './known-options.ts'
+import { isWaitOptions, type WaitOptions } from './deadline.ts'
 
 /** The program that leads at present. */
 export interface Leader {
@@ -78,7 +77,7 @@ class LockElection implements Election {
     options: WaitOptions = {},
   ): Promise<Result> {
     assertWork(body, 'the second argument of `lead`')
-    assertKnown(options, 'an election')
+    assertOptions(isWaitOptions, options, 'an election')
     // A text that is too long is refused now, and not after the wait.
     written.of({ token: String(2n ** 64n), about })
     const asked = { ...options, mode: 'PW', useValue: true } as const
@@ -113,7 +112,7 @@ class LockElection implements Election {
 
   /** `anyOrder` passes the programs that wait to lead. */
   #look(options: FollowOptions): Promise<Lock> {
-    assertKnown(options, 'an election')
+    assertOptions(isWaitOptions, options, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true } as const
     return this.#lockspace.acquire(this.#name, asked)
   }

@@ -10,10 +10,10 @@
  * behind the writer.
  */
 
+import { assertOptions } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
-import type { WaitOptions } from './deadline.ts'
-import { assertKnown } from './known-options.ts'
+import { isWaitOptions, type WaitOptions } from './deadline.ts'
 
 /** A lock for many readers or one writer. */
 export interface ReadWriteLock {
@@ -27,11 +27,11 @@ export interface ReadWriteLock {
 export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
   return {
     async read(body, options = {}) {
-      assertKnown(options, 'a read-write lock')
+      assertOptions(isWaitOptions, options, 'a read-write lock')
       return await lockspace.request(name, { ...options, mode: 'PR', keep: true }, body)
     },
     async write(body, options = {}) {
-      assertKnown(options, 'a read-write lock')
+      assertOptions(isWaitOptions, options, 'a read-write lock')
       return await lockspace.request(name, { ...options, mode: 'EX' }, body)
     },
   }

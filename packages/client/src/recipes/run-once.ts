@@ -7,13 +7,13 @@
  * lock for `atLeastMs`. That must be longer than the difference of the clocks, and shorter than the time
  * between two runs.
  */
+import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
-import { assertWork } from '../check-options.ts'
+import { assertOptions, assertWork, isSignal } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import { bytes } from '../values.ts'
-import { assertKnown } from './known-options.ts'
 
 /** How long other programs stay away from a job. */
 export interface RunOnceOptions {
@@ -28,6 +28,11 @@ export interface RunOnceOptions {
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
 }
+
+const isRunOnceOptions = isShape<RunOnceOptions>(
+  { atLeastMs: option.millis },
+  { takeOver: option.flag, signal: isSignal },
+)
 
 /**
  * The value block after the job. It lives only while other programs wait for the lock, and tells them that the
@@ -49,9 +54,8 @@ export async function runOnce(
   options: RunOnceOptions,
 ): Promise<boolean> {
   assertWork(job, 'the third argument of `runOnce`')
-  assertKnown(options, '`runOnce`', ['atLeastMs', 'takeOver', 'signal'])
+  assertOptions(isRunOnceOptions, options, 'runOnce')
   const { atLeastMs, takeOver = false, signal } = options
-  if (!(atLeastMs >= 0)) throw new RangeError(`atLeastMs must be 0 or more, not ${atLeastMs}`)
   const asked = signal && { signal }
   await using lock = takeOver
     ? await lockspace.acquire(name, { ...asked, useValue: true })

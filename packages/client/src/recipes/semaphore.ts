@@ -8,11 +8,11 @@
  * any of them. Only one caller does that at a time. The others wait for the lock `exports/turn`, so all are
  * served in the order in which they came.
  */
-import { assertWork } from '../check-options.ts'
+import { isShape, option } from '@holdfast/primitives'
+import { assertOptions, assertWork } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
-import { deadline, type WaitOptions } from './deadline.ts'
-import { assertKnown } from './known-options.ts'
+import { deadline, isWaitOptions, type WaitOptions } from './deadline.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -38,13 +38,12 @@ const SLOTS_MAX = 1_000
 /** A call that may wait tries so many slots one after the other. Then it asks for all of them at once. */
 const TRIES_MAX = 16
 
-/** Throws `RangeError` for a wrong number of slots, and `TypeError` for any other option. */
+const isSize = isShape<SemaphoreOptions>({ slots: option.whole(1, SLOTS_MAX) }, {})
+
+/** Throws `TypeError` for a wrong number of slots, and for any other option. */
 export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOptions): Semaphore {
-  assertKnown(size, 'a semaphore', ['slots'])
+  assertOptions(isSize, size, 'a semaphore')
   const { slots } = size
-  if (!Number.isInteger(slots) || slots < 1 || slots > SLOTS_MAX) {
-    throw new RangeError(`slots must be a whole number from 1 to ${SLOTS_MAX}, not ${slots}`)
-  }
   const names = Array.from({ length: slots }, (_, slot) => `${name}/${slot + 1}`)
 
   /** The last slot of this program. The next attempt begins there, because its node knows that slot. */
@@ -65,7 +64,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
     return undefined
   }
   const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
-    assertKnown(options, 'a slot')
+    assertOptions(isWaitOptions, options, 'a slot')
     const timeLeft = deadline(options)
     const turn = await lockspace.acquire(`${name}/turn`, timeLeft())
     try {
@@ -80,7 +79,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
   return {
     acquire,
     async tryAcquire(options = {}) {
-      assertKnown(options, 'a slot')
+      assertOptions(isWaitOptions, options, 'a slot')
       return await findFree(deadline(options), slots)
     },
     async request(body, options) {

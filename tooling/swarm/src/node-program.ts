@@ -1,7 +1,7 @@
 import type { MembershipOptions, MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import { createNodeMachine, nodeLanes } from '@holdfast/node/machine'
-import { defined, type Instant, type NodeName } from '@holdfast/primitives'
+import { defined, type Instant, type NodeName, type Random } from '@holdfast/primitives'
 import type { Effect, NodeStart, Program } from '@holdfast/simulator'
 import type { Addresses } from './addresses.ts'
 import { asNextRelease } from './next-release.ts'
@@ -40,7 +40,7 @@ export function createNodeProgram(
           inMemory,
           timing,
         }),
-        limits: options.nodeLimits,
+        limits: limitsOf(options, random),
         engineLimits: { portion: options.portion, tokensPerView: options.tokensPerView },
       })
     },
@@ -62,6 +62,15 @@ export function createNodeProgram(
     stored: (write) => ({ kind: 'stored', write }),
     storeFailed: (write, reason) => ({ kind: 'store-failed', write, reason }),
   }
+}
+
+/** Nodes do not agree on the session lease, so no promise may depend on equal leases. */
+function limitsOf(
+  { nodeLimits, leasesDiffer }: SwarmOptions,
+  random: Random,
+): SwarmOptions['nodeLimits'] {
+  const factor = leasesDiffer ? random.fork('lease').pick([0.5, 1, 2]) : 1
+  return { ...nodeLimits, sessionLeaseMs: nodeLimits.sessionLeaseMs * factor }
 }
 
 /** The options that tell a node who and where it is. */

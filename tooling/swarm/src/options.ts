@@ -54,6 +54,8 @@ export interface SwarmOptions {
   readonly joinsLater?: true
   readonly timing: MembershipTiming
   readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs'>
+  /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
+  readonly leasesDiffer: boolean
   /** How many pieces of a long task a lock engine does in one turn. */
   readonly portion: number
   /** True when the operator has configured an external fence: see `power-switch.ts`. */

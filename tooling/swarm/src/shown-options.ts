@@ -15,7 +15,7 @@ export function showOptions(options: SwarmOptions): readonly string[] {
     `path       ${JSON.stringify(path).replace(/"/g, '')}, codec ${options.codec}, mixed releases ${options.mixed}`,
     `disk       ${JSON.stringify(options.disk).replace(/"/g, '')}, timers late ${options.timerLateMs} ms`,
     `tokens     from ${options.founded}, ${options.tokensPerView} a view; fence ${options.fencing}`,
-    `clients    ${options.clients.length}, latency ${options.clientLatencyMs} ms`,
+    `clients    ${options.clients.length}, latency ${options.clientLatencyMs} ms, session leases differ ${options.leasesDiffer}`,
     `workload   ${JSON.stringify(workload).replace(/"/g, '')}`,
     options.schedule === undefined
       ? `faults     ${options.faults.length} of ${[...faultKinds].join(', ') || 'none'}`

@@ -37,6 +37,8 @@ interface ValueOfResource {
   /** Values whose writes are complete. */
   readonly done: Set<string>
   readonly deaths: Death[]
+  /** Locks that were lost before a later grant. A client that stands still reports such a loss too late to matter. */
+  readonly overtaken: WeakSet<Belief>
   /** The value that was read under each number, and the highest number, since the last failure. */
   numbers: Numbers
 }
@@ -101,7 +103,8 @@ export function createValueBlock(): Checker {
       const value = values.of(belief.resource)
       // The lock's open write may have arrived. Without a write, the end of the lock makes the value not valid.
       const writing = value.writing === belief
-      if (mode !== undefined && mayWriteValue(mode) && !writing) noteDeath(value, belief, mode)
+      const isNews = !writing && !value.overtaken.has(belief)
+      if (mode !== undefined && mayWriteValue(mode) && isNews) noteDeath(value, belief, mode)
       if (writing) value.writing = undefined
       values.forget(belief)
     },
@@ -197,6 +200,9 @@ class Values {
   granted(fact: GrantFact): void {
     const { belief } = fact
     const value = this.of(belief.resource)
+    for (const other of value.locks) {
+      if (other !== belief && conflict(other, belief)) value.overtaken.add(other)
+    }
     if (belief.mode !== undefined) value.locks.add(belief)
     if (value.writing === belief) {
       const { before = 'NL' } = fact
@@ -317,6 +323,7 @@ function newValue(era: number): ValueOfResource {
     open: new Map(),
     done: new Set([INITIAL]),
     deaths: [],
+    overtaken: new WeakSet(),
     numbers: numbersOf(era),
   }
 }

@@ -265,6 +265,7 @@ class VirtualClient implements Client {
         this.#askForPower()
         break
       case 'authority':
+        if (this.#isOpen) break
         this.#isOpen = true
         behaviour.onOpened(this)
         break

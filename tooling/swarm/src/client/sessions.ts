@@ -138,8 +138,11 @@ export class Sessions {
   }
 
   #hearOfNext(output: SessionOutput, session: VirtualSession): void {
-    if (output.kind === 'authority') this.#follow(session)
     if (output.kind === 'ended' || output.kind === 'leaving') this.#giveUpNext()
+    if (output.kind !== 'authority') return
+    this.#follow(session)
+    // The node of the former session may never have been able to grant.
+    this.#setup.hear(output, session)
   }
 
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {

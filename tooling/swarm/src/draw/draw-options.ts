@@ -47,6 +47,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
     portion: random.pick([1, 5, 1_000]),
     fencing: random.chance(1, 4),
     ...drawTokens(random),
+    leasesDiffer: random.chance(1, 4),
     warmUpMs: 200 + timing.promiseMs * 1.5,
     faultMs,
     coreMs: timing.promiseMs / 2,

@@ -4,7 +4,8 @@ import type { Ballot } from './ballot.ts'
 import { fenceGhosts, harmlessFrom, noteFenced } from './fencing.ts'
 import { outstandingFor } from './lease/supporter.ts'
 import type { MessageOf } from './messages.ts'
-import { type Activation, peersOf, type Reply, type State, send } from './state.ts'
+import { peersOf, type Reply, type State, send } from './state.ts'
+import type { Activation } from './state-parts.ts'
 import { isSameProcess, type ProcessId, processKey, type View } from './view.ts'
 
 /**
@@ -25,14 +26,14 @@ export function startActivation(
   if (state.activeEpoch >= view.epoch) return
   const ghostsUntil = new Map<string, number>()
   for (const ghost of view.ghosts) {
-    let until = state.electorateChangedUntil
+    let until = state.waits.electorateChangedUntil
     for (const reply of replies) {
       const remaining = outstandingFor(reply.outstanding, ghost)
       until = Math.max(until, reply.receivedAt + waitOutMs(view, remaining))
     }
     ghostsUntil.set(processKey(ghost), until)
   }
-  state.activation = { ballot, since: state.now, installed: new Set(), ghostsUntil }
+  state.waits.activation = { ballot, since: state.now, installed: new Set(), ghostsUntil }
   fenceGhosts(state, view.ghosts)
 }
 
@@ -43,7 +44,7 @@ function missingMembers(state: State, activation: Activation): readonly ProcessI
 }
 
 export function onInstalled(state: State, from: ProcessId, message: MessageOf<'installed'>): void {
-  const { activation } = state
+  const { activation } = state.waits
   const { view } = state.memory
   if (view === undefined || message.installed !== view.epoch) return
   if (activation === undefined) return
@@ -56,7 +57,7 @@ export function onInstalled(state: State, from: ProcessId, message: MessageOf<'i
  * lease.
  */
 export function tryActivate(state: State): void {
-  const { activation } = state
+  const { activation } = state.waits
   const { view } = state.memory
   if (activation === undefined || view === undefined) return
   const isBarrierComplete = missingMembers(state, activation).length === 0
@@ -90,7 +91,7 @@ export function onFenced(state: State, input: ProcessId & { readonly withClients
  * is on its way to activation.
  */
 export function repeatCommit(state: State): boolean {
-  const { activation } = state
+  const { activation } = state.waits
   const { view } = state.memory
   if (activation === undefined || view === undefined) return false
   for (const { node } of missingMembers(state, activation)) {
@@ -101,7 +102,7 @@ export function repeatCommit(state: State): boolean {
 
 /** Members that have not installed the decided view within `installMs`. */
 export function lateMembers(state: State): readonly ProcessId[] {
-  const { activation } = state
+  const { activation } = state.waits
   if (activation === undefined) return []
   if (state.now - activation.since < state.timing.installMs) return []
   // A leader whose own disk is slow gives up the lead: see `disk-watch.ts`.

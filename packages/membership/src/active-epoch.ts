@@ -9,7 +9,7 @@ export function noteActive(state: State, epoch: Epoch): void {
   if (epoch <= state.activeEpoch) return
   state.activeEpoch = epoch
   // The newest view waits for nothing any more, whichever process activated it.
-  if (epoch >= epochOf(state)) state.activation = undefined
+  if (epoch >= epochOf(state)) state.waits.activation = undefined
   if (epoch === epochOf(state)) tellActivated(state)
 }
 

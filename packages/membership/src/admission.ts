@@ -20,7 +20,7 @@ import { isMember, isVoterOf, memberOf, type ProcessId } from './view.ts'
 /** Notes that a member was heard while this process asks for admission. */
 export function noteHeard(state: State, from: ProcessId): void {
   const { view } = state.memory
-  const { joining } = state
+  const { joining } = state.life
   if (joining === undefined || view === undefined || joining.heard.has(from.node)) return
   if (!isMember(view, from)) return
   joining.heard.add(from.node)
@@ -33,8 +33,8 @@ export function askToJoin(state: State): void {
     state.timers.clear('join')
     return
   }
-  state.joining ??= { since: state.now, heard: new Set(), hint: undefined }
-  const isEager = state.now - state.joining.since < 10 * state.timing.heartbeatMs
+  state.life.joining ??= { since: state.now, heard: new Set(), hint: undefined }
+  const isEager = state.now - state.life.joining.since < 10 * state.timing.heartbeatMs
   const again = isEager ? state.timing.retryMs : state.timing.heartbeatMs
   state.timers.set('join', state.now + again)
   // A process that cannot write now could not install the view that admits it. It would be evicted at once.
@@ -64,8 +64,8 @@ export function onReached(state: State, node: NodeName): void {
 
 function whomToAsk(state: State): readonly NodeName[] {
   const { view } = state.memory
-  const hint = state.joining?.hint
-  if (state.joining !== undefined) state.joining.hint = undefined
+  const hint = state.life.joining?.hint
+  if (state.life.joining !== undefined) state.life.joining.hint = undefined
   // A hint counts for one question only, because the named leader may have given up the lead.
   if (hint !== undefined) return [hint]
   const known = view === undefined ? [] : peersOf(view, state.self.node)
@@ -78,7 +78,7 @@ function whomToAsk(state: State): readonly NodeName[] {
  * Members that this process has not heard since it began to ask. The leader admits only a process that
  * hears all members: a process with a bad link would soon be evicted again.
  */
-export function unheard({ joining, memory, self }: State): readonly NodeName[] {
+export function unheard({ life: { joining }, memory, self }: State): readonly NodeName[] {
   if (joining === undefined) return []
   const names = (memory.view?.members ?? []).map(({ node }) => node)
   return names.filter((node) => node !== self.node && !joining.heard.has(node))
@@ -101,10 +101,10 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     return
   }
   const present = memberOf(view, from.node)
-  const known = state.pendingJoins.get(from.node)
+  const known = state.pending.joins.get(from.node)
   const isKnown = known?.process.incarnation === from.incarnation
   const since = isKnown ? known.since : state.now
-  if (!isKnown && state.pendingJoins.size >= PENDING_JOINS_MAX) return
+  if (!isKnown && state.pending.joins.size >= PENDING_JOINS_MAX) return
   if (message.role === 'witness' && isVoterOf(view, from.node, message.storageId)) return
   // A live process has the name already, or one that died a moment ago.
   const isTaken = present !== undefined && !state.members.isSuspect(from.node)
@@ -114,7 +114,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason: why })
     state.out.observe({ kind: 'conflict', ...from })
   }
-  state.pendingJoins.set(from.node, {
+  state.pending.joins.set(from.node, {
     process: from,
     role: message.role,
     votes: message.votes,
@@ -163,7 +163,7 @@ export function onJoinAnswer(
   from: ProcessId,
   message: MessageOf<'join-answer'>,
 ): void {
-  if (hasPlace(state) || state.joining === undefined) return
+  if (hasPlace(state) || state.life.joining === undefined) return
   if (message.outcome === 'duplicate' && mayTell(state, 'duplicate')) {
     state.out.observe({ kind: 'conflict', ...state.self })
   }
@@ -173,14 +173,14 @@ export function onJoinAnswer(
   const { leader } = message
   if (leader === undefined) return
   learnAddress(state, leader.node, leader.address)
-  state.joining.hint = leader.node
+  state.life.joining.hint = leader.node
   state.timers.set('join', state.now)
 }
 
 /** Drops requests that are not repeated: their processes are gone, or another leader has admitted them. */
 export function dropStaleJoins(state: State): void {
-  for (const [node, join] of state.pendingJoins) {
+  for (const [node, join] of state.pending.joins) {
     const isStale = state.now - join.askedAt > 3 * state.timing.heartbeatMs
-    if (isStale) state.pendingJoins.delete(node)
+    if (isStale) state.pending.joins.delete(node)
   }
 }

@@ -35,7 +35,7 @@ export function waitOutMs({ timing, former }: View, remaining: Millis): Millis {
 export function formerTimingOverAt(state: State, before: View | undefined, view: View): Instant {
   if (view.former === undefined) return state.now
   const isKnown = before?.former?.epoch === view.former.epoch
-  if (isKnown) return state.formerTimingUntil
+  if (isKnown) return state.waits.formerTimingUntil
   return state.now + waitOutMs(view, view.former.promiseMs)
 }
 
@@ -44,7 +44,7 @@ export function keptTiming(
   state: State,
   { timing, former }: View,
 ): Pick<View, 'timing' | 'former'> {
-  const isInUse = former !== undefined && state.now < state.formerTimingUntil
+  const isInUse = former !== undefined && state.now < state.waits.formerTimingUntil
   return isInUse ? { timing, former } : { timing }
 }
 
@@ -54,8 +54,8 @@ export function keptTiming(
  * of an operator, and the process follows them.
  */
 export function compareGivenTiming(state: State): void {
-  if (state.hasMetLeader || state.leader === undefined) return
-  state.hasMetLeader = true
+  if (state.election.hasMetLeader || state.leader === undefined) return
+  state.election.hasMetLeader = true
   const given = state.options.timing
   if (given === undefined || isSameTiming(given, state.timing)) return
   const [mine, agreed] = [nameTiming(given), nameTiming(state.timing)]

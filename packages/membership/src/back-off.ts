@@ -22,19 +22,19 @@ export function countEvictions(state: State, before: View, view: View): void {
     const isEvicted = view.ghosts.some((ghost) => isSameProcess(ghost, member))
     if (isMember(view, member) || !isEvicted) continue
     const count = recentEvictions(state, member.node) + 1
-    if (state.evictions.size >= ADDRESS_BOOK_MAX) state.evictions.clear()
-    state.evictions.set(member.node, { count, last: state.now })
+    if (state.peers.evictions.size >= ADDRESS_BOOK_MAX) state.peers.evictions.clear()
+    state.peers.evictions.set(member.node, { count, last: state.now })
   }
 }
 
-function recentEvictions({ evictions, now, timing }: State, node: NodeName): number {
-  const known = evictions.get(node)
+function recentEvictions({ peers, now, timing }: State, node: NodeName): number {
+  const known = peers.evictions.get(node)
   return known === undefined || now - known.last > CALM * timing.promiseMs ? 0 : known.count
 }
 
 /** How long the name has to wait before its next admission; 0 when the leader may admit it now. */
 export function pauseMs(state: State, node: NodeName): Millis {
-  const known = state.evictions.get(node)
+  const known = state.peers.evictions.get(node)
   // A voter that leads may have to admit itself.
   if (known === undefined || known.count <= FREE || node === state.self.node) return 0
   const promises = Math.min(PAUSE_MAX, 2 ** (known.count - FREE - 1))

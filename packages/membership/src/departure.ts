@@ -11,8 +11,8 @@ import { isMember, memberOf, type ProcessId, voterNames } from './view.ts'
  * case, if the others have a quorum without it.
  */
 export function onLeave(state: State, permanent: boolean): void {
-  if (state.leaving !== undefined) return
-  state.leaving = { permanent }
+  if (state.life.leaving !== undefined) return
+  state.life.leaving = { permanent }
   if (!isSelfMember(state)) {
     depart(state)
     return
@@ -24,7 +24,7 @@ export function onLeave(state: State, permanent: boolean): void {
  * The caller has handed over all work. From now on this process does not act, whatever the cluster answers.
  */
 export function onHandedOver(state: State): void {
-  state.saidGoodbye = true
+  state.life.saidGoodbye = true
   if (!isSelfMember(state)) {
     depart(state)
     return
@@ -42,14 +42,14 @@ export function askToLeave(state: State): void {
   const { view } = state.memory
   if (view === undefined || !isSelfMember(state)) return
   const isMarked = memberOf(view, state.self.node)?.leaving === true
-  const isAnswered = isMarked && !state.saidGoodbye
+  const isAnswered = isMarked && !state.life.saidGoodbye
   if (isAnswered) {
     state.timers.clear('leave')
     return
   }
   state.timers.set('leave', state.now + state.timing.retryMs)
-  const stage = state.saidGoodbye ? 'goodbye' : 'leaving'
-  const permanent = state.leaving?.permanent ?? false
+  const stage = state.life.saidGoodbye ? 'goodbye' : 'leaving'
+  const permanent = state.life.leaving?.permanent ?? false
   for (const node of voterNames(view)) send(state, node, { kind: 'leave', stage, permanent })
 }
 
@@ -57,9 +57,9 @@ export function askToLeave(state: State): void {
 export function onLeaveRequest(state: State, from: ProcessId, message: MessageOf<'leave'>): void {
   const { view } = state.memory
   if (view === undefined || !isMember(view, from)) return
-  const known = state.pendingLeaves.get(from.node)
+  const known = state.pending.leaves.get(from.node)
   const isGoodbye = message.stage === 'goodbye' || known?.stage === 'goodbye'
-  state.pendingLeaves.set(from.node, {
+  state.pending.leaves.set(from.node, {
     incarnation: from.incarnation,
     stage: isGoodbye ? 'goodbye' : 'leaving',
     permanent: message.permanent,

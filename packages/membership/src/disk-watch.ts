@@ -15,8 +15,8 @@ export function watchDisk(state: State): void {
   if (hangsFrom === undefined) state.timers.clear('disk')
   else if (state.now < hangsFrom) state.timers.set('disk', hangsFrom)
   const isHung = hangsFrom !== undefined && state.now >= hangsFrom
-  if (isHung !== state.isDiskHung) {
-    state.isDiskHung = isHung
+  if (isHung !== state.condition.isDiskHung) {
+    state.condition.isDiskHung = isHung
     state.out.observe({ kind: isHung ? 'disk-hangs' : 'disk-answers' })
   }
   // Only the founder may propose the first view, so it stays a candidate until the disk answers.
@@ -27,6 +27,6 @@ export function watchDisk(state: State): void {
 function resign(state: State): void {
   stepDown(state)
   // The next leader activates the view. A process that repeats the view would look like a leader.
-  state.activation = undefined
+  state.waits.activation = undefined
   forgetLeader(state)
 }

@@ -75,7 +75,7 @@ function candidatesOf(state: State, base: View): readonly Candidate[] {
   const isAway = (node: NodeName): boolean => base.names.some((known) => known.node === node)
   // A node that has left a moment ago is not suspected yet.
   const isBack = (node: NodeName): boolean =>
-    isLive(state, base, node) && (!isAway(node) || state.pendingJoins.has(node))
+    isLive(state, base, node) && (!isAway(node) || state.pending.joins.has(node))
   const others = base.voters
     .filter((voter) => !isListed(voter))
     .map((voter) => ({ voter, hasVote: true, stays: isBack(voter.node) }))
@@ -97,7 +97,7 @@ function candidateMembers(state: State, base: View): readonly Candidate[] {
 }
 
 function askingWitnesses(state: State, base: View): readonly Candidate[] {
-  return [...state.pendingJoins.values()].flatMap(
+  return [...state.pending.joins.values()].flatMap(
     ({ role, process, storageId, votes, address, since }) => {
       const { node } = process
       const isWitness = role === 'witness' && votes > 0 && memberOf(base, node) === undefined
@@ -127,11 +127,11 @@ function comparePlaces(state: State, base: View, a: Candidate, b: Candidate): nu
 }
 
 function isLeaving(state: State, { node, incarnation, leaving }: ViewMember): boolean {
-  return leaving || state.pendingLeaves.get(node)?.incarnation === incarnation
+  return leaving || state.pending.leaves.get(node)?.incarnation === incarnation
 }
 
 function isLeavingForGood(state: State, { node, incarnation }: ViewMember): boolean {
-  const wish = state.pendingLeaves.get(node)
+  const wish = state.pending.leaves.get(node)
   return wish?.incarnation === incarnation && wish.permanent
 }
 

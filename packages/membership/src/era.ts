@@ -9,9 +9,9 @@ import type { View } from './view.ts'
 const ERA_MS = 125
 
 /** The time of day as an era; 0 when the options do not tell it. */
-export function eraNow({ options: { founded }, now, startedAt }: State): number {
+export function eraNow({ options: { founded }, now, life }: State): number {
   if (founded === undefined) return 0
-  return Math.min(FOUNDED_MAX, founded + Math.floor((now - startedAt) / ERA_MS))
+  return Math.min(FOUNDED_MAX, founded + Math.floor((now - life.startedAt) / ERA_MS))
 }
 
 /**
@@ -21,7 +21,7 @@ export function eraNow({ options: { founded }, now, startedAt }: State): number 
  * - No member stays. All nodes were down, so all disks may be from a backup.
  */
 export function foundedAfter(state: State, { founded, epoch }: View, staying: number): number {
-  const ofTwins = [...state.pendingJoins.values()].map(({ formerEra }) => formerEra)
+  const ofTwins = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
   const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofTwins)
   return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
 }

@@ -11,7 +11,7 @@ import { isSameProcess, type View, type ViewMember } from './view.ts'
  */
 export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, string> {
   const evict = new Map<NodeName, string>()
-  if (state.now < state.judgeFrom) return evict
+  if (state.now < state.evidence.judgeFrom) return evict
   for (const { node } of lateMembers(state)) evict.set(node, 'did not install the view in time')
   for (const { node } of view.members) {
     if (isDead(state, view, node)) evict.set(node, 'silent')
@@ -26,7 +26,9 @@ export function membersToEvict(state: State, view: View): ReadonlyMap<NodeName, 
 function isDead(state: State, view: View, node: NodeName): boolean {
   if (!state.members.isSuspect(node)) return false
   const others = view.members.filter((member) => isHeard(state, member))
-  return others.every((member) => state.reports.get(member.node)?.suspects.includes(node) ?? true)
+  return others.every(
+    (member) => state.evidence.reports.get(member.node)?.suspects.includes(node) ?? true,
+  )
 }
 
 function isHeard(state: State, member: ViewMember): boolean {
@@ -70,7 +72,7 @@ function currentBadLinks(
   const names = view.members.map(({ node }) => node).filter((node) => !gone.has(node))
   for (const a of names) {
     if (state.members.isSuspect(a)) add(state.self.node, a)
-    for (const b of state.reports.get(a)?.suspects ?? []) if (names.includes(b)) add(a, b)
+    for (const b of state.evidence.reports.get(a)?.suspects ?? []) if (names.includes(b)) add(a, b)
   }
   return [...links.values()]
 }
@@ -78,14 +80,15 @@ function currentBadLinks(
 /** Notes since when each reported link has been bad. A link that is not reported any more is forgotten. */
 function forgetHealed(state: State, links: readonly BadLink[]): void {
   const bad = new Set(links.map((link) => `${link}`))
-  for (const key of [...state.badLinks.keys()]) if (!bad.has(key)) state.badLinks.delete(key)
+  for (const key of [...state.evidence.badLinks.keys()])
+    if (!bad.has(key)) state.evidence.badLinks.delete(key)
   for (const link of links) {
-    if (!state.badLinks.has(`${link}`)) state.badLinks.set(`${link}`, state.now)
+    if (!state.evidence.badLinks.has(`${link}`)) state.evidence.badLinks.set(`${link}`, state.now)
   }
 }
 
 function isRipe(state: State, link: BadLink): boolean {
-  const since = state.badLinks.get(`${link}`) ?? state.now
+  const since = state.evidence.badLinks.get(`${link}`) ?? state.now
   return state.now - since >= 2 * state.timing.suspectMs
 }
 

@@ -15,23 +15,24 @@ export function fenceGhosts(state: State, ghosts: readonly Ghost[]): void {
   if (state.options.fencing !== true) return
   // No view waits for the other processes any more. A late fence could stop a later start of their nodes.
   const keys = new Set(ghosts.map(processKey))
-  for (const key of state.fencings.keys()) if (!keys.has(key)) state.fencings.delete(key)
+  for (const key of state.waits.fencings.keys())
+    if (!keys.has(key)) state.waits.fencings.delete(key)
   for (const ghost of ghosts) {
     const key = processKey(ghost)
-    if (state.fencings.has(key)) continue
-    state.fencings.set(key, { ghost, state: 'asked', failures: 0, askAgainAt: 0 })
+    if (state.waits.fencings.has(key)) continue
+    state.waits.fencings.set(key, { ghost, state: 'asked', failures: 0, askAgainAt: 0 })
     state.out.emit({ kind: 'fence', ...ghost })
   }
 }
 
 export function noteFenced(state: State, process: ProcessId, withClients: boolean): void {
-  const fencing = state.fencings.get(processKey(process))
+  const fencing = state.waits.fencings.get(processKey(process))
   if (fencing !== undefined) fencing.state = withClients ? 'fenced-with-clients' : 'fenced'
 }
 
 /** Asks the fence again after a pause, which doubles each time up to 30 seconds. */
 export function onFenceFailed(state: State, process: ProcessId): void {
-  const fencing = state.fencings.get(processKey(process))
+  const fencing = state.waits.fencings.get(processKey(process))
   if (fencing?.state !== 'asked') return
   const pause = Math.min(PAUSE_MAX_MS, state.timing.heartbeatMs * 2 ** fencing.failures)
   fencing.state = 'failed'
@@ -42,8 +43,8 @@ export function onFenceFailed(state: State, process: ProcessId): void {
 
 export function askFenceAgain(state: State): void {
   // The view is active, or another process leads now and asks the fence itself.
-  if (state.activation === undefined) state.fencings.clear()
-  const failed = [...state.fencings.values()].filter((fencing) => fencing.state === 'failed')
+  if (state.waits.activation === undefined) state.waits.fencings.clear()
+  const failed = [...state.waits.fencings.values()].filter((fencing) => fencing.state === 'failed')
   for (const fencing of failed) {
     if (fencing.askAgainAt > state.now) continue
     fencing.state = 'asked'
@@ -61,7 +62,7 @@ export function askFenceAgain(state: State): void {
  */
 export function harmlessFrom(state: State, key: string, promisedUntil: Instant): Instant {
   if (state.options.fencing !== true) return promisedUntil
-  const answer = state.fencings.get(key)?.state
+  const answer = state.waits.fencings.get(key)?.state
   if (answer === 'fenced-with-clients') return state.now
   return answer === 'fenced' ? promisedUntil : Infinity
 }

@@ -23,20 +23,20 @@ export function sendHeartbeats(state: State): void {
   const { view } = state.memory
   state.timers.set('heartbeat', state.now + state.timing.heartbeatMs)
   if (view === undefined) return
-  state.sequence += 1
-  state.lease.sent(state.sequence, state.now)
+  state.life.heartbeats += 1
+  state.lease.sent(state.life.heartbeats, state.now)
   const { current } = state.role
   const leading = current.kind === 'leader' ? { leading: current.ballot } : {}
-  const suspects = state.health > HEALTH_TO_REPORT_MAX ? [] : state.members.suspects()
+  const suspects = state.condition.health > HEALTH_TO_REPORT_MAX ? [] : state.members.suspects()
   const audience = [...peersOf(view, state.self.node), state.self.node, ...mayFound(state, view)]
   for (const node of new Set(audience)) {
     send(state, node, {
       kind: 'heartbeat',
-      sequence: state.sequence,
+      sequence: state.life.heartbeats,
       active: state.activeEpoch,
       ...leading,
       suspects,
-      health: state.health,
+      health: state.condition.health,
     })
   }
 }
@@ -59,7 +59,7 @@ export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'h
   if (message.epoch === view.epoch) {
     if (message.leading !== undefined) noteLeader(state, from.node, message.leading)
     if (isMember(view, from)) {
-      state.reports.set(from.node, { suspects: message.suspects, at: state.now })
+      state.evidence.reports.set(from.node, { suspects: message.suspects, at: state.now })
     } else if (isSelfMember(state)) {
       send(state, from.node, { kind: 'heard' })
     }

@@ -21,24 +21,24 @@ export function learn(state: State, view: View): void {
   const isNext = before !== undefined && view.epoch === before.epoch + 1
   const electorateChanged = !isNext || !isSameElectorate(before, view)
   if (electorateChanged) startFullWait(state, view)
-  state.formerTimingUntil = formerTimingOverAt(state, before, view)
+  state.waits.formerTimingUntil = formerTimingOverAt(state, before, view)
   if (before !== undefined) countEvictions(state, before, view)
   state.memory.view = view
   state.memory.accepted = undefined
   if (isMember(view, state.self)) state.memory.formerEra = undefined
   state.lease.onInstall(electorateChanged, view.timing)
   state.role.current = { kind: 'follower' }
-  state.activation = undefined
-  state.reports.clear()
+  state.waits.activation = undefined
+  state.evidence.reports.clear()
   state.timers.clear('batch')
   save(state)
   forgetServed(state, view)
   settleNotes(state, view)
-  state.pendingOrders.clear()
+  state.pending.orders.clear()
   settleOrders(state, view)
   watchView(state)
   takeSeat(state, view)
-  if (state.ended) return
+  if (state.life.ended) return
   if (state.leader !== undefined && !isAmongPeers(view, state.leader.node)) forgetLeader(state)
   restartElectionTimer(state)
   state.timers.set('heartbeat', state.now)
@@ -62,7 +62,7 @@ function isForeignFounding(state: State, view: View): boolean {
  * backed are over when the longest promise is over on any clock.
  */
 export function startFullWait(state: State, view: View): void {
-  state.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
+  state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
 }
 
 function isAmongPeers(view: View, node: string): boolean {
@@ -71,20 +71,20 @@ function isAmongPeers(view: View, node: string): boolean {
 
 /** Drops the requests that the view fulfils, so that a late copy is not served twice. */
 function forgetServed(state: State, view: View): void {
-  for (const [node, join] of state.pendingJoins) {
+  for (const [node, join] of state.pending.joins) {
     const member = memberOf(view, node)
     const isWitnessVoter = view.voters.some(
       (voter) => voter.node === node && voter.storageId === join.storageId,
     )
     const isServed =
       join.role === 'witness' ? isWitnessVoter : member?.incarnation === join.process.incarnation
-    if (isServed) state.pendingJoins.delete(node)
+    if (isServed) state.pending.joins.delete(node)
   }
-  for (const [node, leave] of state.pendingLeaves) {
+  for (const [node, leave] of state.pending.leaves) {
     const member = memberOf(view, node)
     const isGone = member === undefined || member.incarnation !== leave.incarnation
     const isMarked = leave.stage === 'leaving' && member?.leaving === true
-    if (isGone || isMarked) state.pendingLeaves.delete(node)
+    if (isGone || isMarked) state.pending.leaves.delete(node)
   }
 }
 
@@ -112,28 +112,28 @@ export function watchView(state: State): void {
 function takeSeat(state: State, view: View): void {
   const seat = memberOf(view, state.self.node)
   const isListed = seat?.incarnation === state.self.incarnation
-  if (state.joined !== undefined) {
-    const isSameSeat = isListed && seat.joined === state.joined
+  if (state.life.joined !== undefined) {
+    const isSameSeat = isListed && seat.joined === state.life.joined
     if (!isSameSeat) {
       leave(state, view)
       return
     }
   }
-  if (isListed) state.joined = seat.joined
+  if (isListed) state.life.joined = seat.joined
   if (!isSelfMember(state) && !isWitness(state)) return
-  state.joining = undefined
+  state.life.joining = undefined
   state.out.emit({ kind: 'installed', view })
   if (state.activeEpoch === view.epoch) tellActivated(state)
 }
 
 function leave(state: State, view: View): void {
   const reason = `view ${view.epoch}: ${view.reason}`
-  state.out.emit(state.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
+  state.out.emit(state.life.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
   end(state)
 }
 
 /** Learns a decided view, together with the newest epoch that its sender knew to be active. */
 export function learnWithActive(state: State, view: View, active: number): void {
   learn(state, view)
-  if (!state.ended && active <= epochOf(state)) noteActive(state, active)
+  if (!state.life.ended && active <= epochOf(state)) noteActive(state, active)
 }

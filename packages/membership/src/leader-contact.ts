@@ -8,7 +8,7 @@ import { hasVotingName, type State } from './state.ts'
  */
 export function electionWaitMs(state: State): Millis {
   const spread = 1 + state.random.below(1000) / 1000
-  return state.timing.electionMs * spread * (1 + state.health / 4)
+  return state.timing.electionMs * spread * (1 + state.condition.health / 4)
 }
 
 export function restartElectionTimer(state: State): void {
@@ -33,11 +33,11 @@ export function stepDown(state: State): void {
  * leader.
  */
 export function noteLeader(state: State, node: NodeName, ballot: Ballot): void {
-  state.roundSeen = Math.max(state.roundSeen, ballot.round)
+  state.election.roundSeen = Math.max(state.election.roundSeen, ballot.round)
   if (compareBallots(ballot, state.memory.promised) < 0) return
   if (state.leader?.node !== node) state.out.observe({ kind: 'leader-changed', leader: node })
   state.leader = { node, ballot }
-  state.leaderHeardAt = state.now
+  state.election.leaderHeardAt = state.now
   // A leader or candidate has promised its own ballot, so that of the other leader is higher.
   if (node !== state.self.node) stepDown(state)
 }

@@ -82,7 +82,7 @@ class MembershipMachine implements Membership {
 
   handle(input: MembershipInput, now: Instant): void {
     this.#state ??= startState(this.#options, now)
-    if (this.#state.ended) finishMove(this.#state, input)
+    if (this.#state.life.ended) finishMove(this.#state, input)
     else step(this.#state, input, now)
   }
 
@@ -110,7 +110,7 @@ class MembershipMachine implements Membership {
 
   mayContinue(now: Instant): boolean {
     const started = this.#state
-    if (started === undefined || started.ended || started.saidGoodbye) return false
+    if (started === undefined || started.life.ended || started.life.saidGoodbye) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
     // A newer view is active that this process has not installed, so the newer view may be without it.
@@ -149,13 +149,13 @@ function step(state: State, input: MembershipInput, now: Instant): void {
   noteLateness(state, ranAt)
   take(state, input)
   takeOwnMessages(state)
-  if (!state.ended) compareWithCluster(state)
-  if (state.ended) return
+  if (!state.life.ended) compareWithCluster(state)
+  if (state.life.ended) return
   watchDisk(state)
   review(state)
   handOnLead(state)
   takeOwnMessages(state)
-  if (!state.ended) tellLease(state)
+  if (!state.life.ended) tellLease(state)
 }
 
 /** Halts a process that does not fit its cluster, and tells the operator what to do. */
@@ -163,7 +163,7 @@ function compareWithCluster(state: State): void {
   const { view } = state.memory
   if (view === undefined) return
   compareProtocol(state, view)
-  if (!state.ended) compareGivenTiming(state)
+  if (!state.life.ended) compareGivenTiming(state)
 }
 
 /** Handles the messages of this node to itself at once. */
@@ -172,7 +172,7 @@ function takeOwnMessages(state: State): void {
     invariant(turn < LOOPBACK_TURNS_MAX, 'messages of a node to itself come to an end')
     const messages = state.out.takeLoopback()
     if (messages.length === 0) return
-    for (const message of messages) if (!state.ended) onReceived(state, state.self, message)
+    for (const message of messages) if (!state.life.ended) onReceived(state, state.self, message)
   }
 }
 
@@ -189,7 +189,7 @@ function take(state: State, input: MembershipInput): void {
       break
     case 'stored':
       state.out.stored(input.write, state.now)
-      if (state.joining !== undefined) state.timers.set('join', state.now)
+      if (state.life.joining !== undefined) state.timers.set('join', state.now)
       break
     case 'store-failed':
       onStoreFailed(state, input.reason)
@@ -229,7 +229,7 @@ function onStoreFailed(state: State, reason: string): void {
 
 function onTick(state: State): void {
   for (const timer of state.timers.expire(state.now)) {
-    if (!state.ended) onTimer(state, timer)
+    if (!state.life.ended) onTimer(state, timer)
   }
 }
 
@@ -268,7 +268,7 @@ function onTimer(state: State, timer: TimerName): void {
 }
 
 function onHeartbeatTimeout(state: State): void {
-  state.health = Math.max(0, state.health - 1)
+  state.condition.health = Math.max(0, state.condition.health - 1)
   dropStaleJoins(state)
   checkQuorum(state)
   sendHeartbeats(state)

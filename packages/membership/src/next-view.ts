@@ -6,7 +6,8 @@ import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { orderedView } from './orders/ordered-view.ts'
 import { inSharedProtocol } from './protocol.ts'
-import type { PendingJoin, State } from './state.ts'
+import type { State } from './state.ts'
+import type { PendingJoin } from './state-parts.ts'
 import type { Ghost, View, ViewMember } from './view.ts'
 import {
   byNode,
@@ -87,7 +88,7 @@ function remaining(state: State, base: View, change: Change, reasons: string[]):
     if (evicted !== undefined) reasons.push(`${node} evicted: ${evicted}`)
     if (change.goodbye.has(node)) reasons.push(`${node} left`)
     if (evicted !== undefined || change.goodbye.has(node)) continue
-    const wish = state.pendingLeaves.get(node)
+    const wish = state.pending.leaves.get(node)
     const wantsToLeave = wish !== undefined && wish.incarnation === member.incarnation
     if (!wantsToLeave || member.leaving) {
       stay.push(member)
@@ -128,7 +129,7 @@ function admissible(state: State, base: View, stay: readonly ViewMember[]): read
   // Every member may become a ghost, so the limit on ghosts must leave room for all members.
   const carried = state.activeEpoch >= base.epoch ? 0 : base.ghosts.length
   const room = Math.min(MEMBERS_MAX, GHOSTS_MAX - carried) - stay.length
-  return [...state.pendingJoins.values()]
+  return [...state.pending.joins.values()]
     .filter((join) => join.role === 'member')
     .filter((join) => !stay.some((member) => member.node === join.process.node))
     .filter((join) => join.unheard.every((node) => !stay.some((member) => member.node === node)))

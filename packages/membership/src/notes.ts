@@ -19,17 +19,18 @@ export function onProposeNotes(state: State, texts: readonly string[]): void {
     state.out.observe({ kind: 'rejected', from: state.self.node, reason })
     return
   }
-  state.notesNumber += 1
-  state.ownNotes = { number: state.notesNumber, since: epochOf(state), texts }
+  state.notes.number += 1
+  state.notes.own = { number: state.notes.number, since: epochOf(state), texts }
   sendNotes(state)
   // An empty proposal is sent only once. If it is lost, the view gets notes without a reader, which do no
   // harm.
-  if (texts.length === 0) state.ownNotes = undefined
+  if (texts.length === 0) state.notes.own = undefined
 }
 
 /** Sends the own notes to the leader, again and again until a view brings them. */
 export function sendNotes(state: State): void {
-  const { ownNotes, leader } = state
+  const { leader } = state
+  const ownNotes = state.notes.own
   if (ownNotes === undefined || leader === undefined) return
   const { number, texts } = ownNotes
   send(state, leader.node, { kind: 'notes', number, notes: texts })
@@ -39,9 +40,9 @@ export function sendNotes(state: State): void {
 export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes'>): void {
   const { view } = state.memory
   if (view === undefined || message.epoch !== view.epoch || !isMember(view, from)) return
-  const known = state.pendingNotes.get(from.node)
+  const known = state.pending.notes.get(from.node)
   if (known !== undefined && known.number >= message.number) return
-  state.pendingNotes.set(from.node, { number: message.number, texts: message.notes })
+  state.pending.notes.set(from.node, { number: message.number, texts: message.notes })
 }
 
 /**
@@ -49,13 +50,13 @@ export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes
  * bring.
  */
 export function settleNotes(state: State, view: View): void {
-  state.pendingNotes.clear()
-  if (bringsNotes(view)) state.notesAt = state.now
-  const { ownNotes } = state
+  state.pending.notes.clear()
+  if (bringsNotes(view)) state.notes.learnedAt = state.now
+  const ownNotes = state.notes.own
   if (ownNotes === undefined) return
   const brought = view.notes.filter(({ epoch }) => epoch > ownNotes.since)
   const texts = ownNotes.texts.filter((text) => !brought.some((note) => note.text === text))
-  state.ownNotes = texts.length === 0 ? undefined : { ...ownNotes, texts }
+  state.notes.own = texts.length === 0 ? undefined : { ...ownNotes, texts }
 }
 
 export function bringsNotes({ epoch, notes }: View): boolean {
@@ -79,7 +80,7 @@ export function notesAfter(state: State, base: View, settled: number): readonly 
 
 /** All proposed texts, one of each member in turn, so that no member takes all the room. */
 function inTurn(state: State): readonly string[] {
-  const lists = [...state.pendingNotes.values()].map(({ texts }) => texts)
+  const lists = [...state.pending.notes.values()].map(({ texts }) => texts)
   const longest = Math.max(0, ...lists.map((texts) => texts.length))
   const turns: string[] = []
   for (let turn = 0; turn < longest; turn += 1) {
@@ -93,7 +94,7 @@ function inTurn(state: State): readonly string[] {
  * silent. Their work could not go on before that member is back or evicted.
  */
 export function isTimeForNotes(state: State, base: View): boolean {
-  const { notesAt } = state
+  const notesAt = state.notes.learnedAt
   if (notesAt !== undefined && state.now - notesAt < state.timing.notesMs) return false
   return state.members.suspects().length === 0 && !isHalfSure(state, base, new Map())
 }

@@ -63,7 +63,7 @@ export function explainQuorum(state: State): QuorumReport {
       votes,
       address: node === state.self.node ? state.options.self.address : addressOf(state, node),
       isHeard: live.includes(node),
-      hasOtherDisk: state.otherDisks.has(node),
+      hasOtherDisk: state.peers.otherDisks.has(node),
       isWitness: state.memory.view?.names.every((name) => name.node !== node) ?? false,
       roundTripMs: state.lease.roundTrips.get(node) ?? 0,
       isMember: memberOf(state.memory.view, node) !== undefined,
@@ -94,5 +94,5 @@ function addressOf(state: State, node: NodeName): string {
 function heardVoters(state: State): readonly NodeName[] {
   if (state.memory.view !== undefined) return liveVoters(state, [])
   const names = state.options.genesis.map(({ node }) => node)
-  return names.filter((node) => node === state.self.node || state.addresses.has(node))
+  return names.filter((node) => node === state.self.node || state.peers.addresses.has(node))
 }

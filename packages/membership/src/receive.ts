@@ -62,7 +62,7 @@ function isOfUnknownKind(value: unknown): value is { readonly kind: string } {
 
 function observeOnce(state: State, from: ProcessId, reason: string): void {
   const what = `${from.node}/${from.incarnation} ${reason}`
-  if (state.told.has(what) || !mayTell(state, what)) return
+  if (state.peers.told.has(what) || !mayTell(state, what)) return
   state.out.observe({ kind: 'rejected', from: from.node, reason })
 }
 
@@ -97,9 +97,9 @@ function noteAlive(state: State, from: ProcessId, message: MembershipMessage): v
   if (view === undefined) return
   const wasSuspect = state.members.isSuspect(from.node) || state.voters.isSuspect(from.node)
   if (isMember(view, from)) state.members.heard(from.node, state.now)
-  state.otherDisks.delete(from.node)
+  state.peers.otherDisks.delete(from.node)
   if (isVoterMessage(state, from.node, message)) state.voters.heard(from.node, state.now)
-  else if (votesOf(view, from.node) > 0) state.otherDisks.add(from.node)
+  else if (votesOf(view, from.node) > 0) state.peers.otherDisks.add(from.node)
   if (wasSuspect) judgePeers(state)
 }
 

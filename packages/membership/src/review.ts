@@ -40,7 +40,7 @@ function planned(state: State): View | undefined {
   if (current.kind !== 'leader' || current.proposal !== undefined || view === undefined) return
   const evict = membersToEvict(state, view)
   const goodbye = new Set<NodeName>()
-  for (const [node, leave] of state.pendingLeaves) {
+  for (const [node, leave] of state.pending.leaves) {
     const isMember = memberOf(view, node)?.incarnation === leave.incarnation
     if (leave.stage === 'goodbye' && isMember) goodbye.add(node)
   }
@@ -72,12 +72,12 @@ export function checkQuorum(state: State): void {
   const live = liveVoters(state, [])
   const voting = electorateOf(state)
   const isQuorate = isQuorum(voting, live)
-  if (state.memory.view !== undefined && isQuorate !== state.isQuorate) {
+  if (state.memory.view !== undefined && isQuorate !== state.condition.isQuorate) {
     const votes = live.reduce((sum, node) => sum + votesOf(voting, node), 0)
     const total = voting.voters.reduce((sum, voter) => sum + voter.votes, 0)
     const kind = isQuorate ? 'quorum-regained' : 'quorum-lost'
     state.out.observe({ kind, votes, total })
-    state.isQuorate = isQuorate
+    state.condition.isQuorate = isQuorate
   }
   const { current } = state.role
   if (isQuorate || current.kind !== 'leader' || isFounding(state)) return

@@ -17,7 +17,8 @@ export function noteLateness(state: State, ranAt: Instant): void {
   // Several inputs may come before the late tick. The lost time must count only once.
   const lateMs = state.now - Math.max(due, ranAt)
   const { heartbeatMs } = state.timing
-  if (lateMs > heartbeatMs / 4) state.health = Math.min(HEALTH_MAX, state.health + 1)
+  if (lateMs > heartbeatMs / 4)
+    state.condition.health = Math.min(HEALTH_MAX, state.condition.health + 1)
   if (lateMs > heartbeatMs) onAway(state, lateMs)
 }
 
@@ -29,7 +30,7 @@ function onAway(state: State, forMs: Millis): void {
 }
 
 function judgeNobodyYet(state: State): void {
-  state.judgeFrom = state.now + state.timing.heartbeatMs
+  state.evidence.judgeFrom = state.now + state.timing.heartbeatMs
 }
 
 /** The monotonic clock stood still while real time went on. So no length that spans the jump is right. */
@@ -42,19 +43,22 @@ export function onClockJumped(state: State): void {
 
 /** Judges the peers and reports changes, unless it is too early for that. */
 export function judgePeers(state: State): void {
-  if (state.now < state.judgeFrom) {
-    state.timers.set('suspect', state.judgeFrom)
+  if (state.now < state.evidence.judgeFrom) {
+    state.timers.set('suspect', state.evidence.judgeFrom)
     return
   }
-  const members = state.members.judge(state.now, state.health)
-  const voters = state.voters.judge(state.now, state.health)
+  const members = state.members.judge(state.now, state.condition.health)
+  const voters = state.voters.judge(state.now, state.condition.health)
   for (const { node, isSuspect } of members) {
     const silentMs = state.members.silentMs(node, state.now)
     state.out.observe(isSuspect ? { kind: 'suspect', node, silentMs } : { kind: 'reachable', node })
   }
   // The leader waits for the reports of the others, and a quorum may be gone. So the next heartbeat is due at once.
   if (members.length + voters.length > 0) state.timers.set('heartbeat', state.now)
-  const next = [state.members.next(state.health), state.voters.next(state.health)]
+  const next = [
+    state.members.next(state.condition.health),
+    state.voters.next(state.condition.health),
+  ]
   const times = next.filter((at) => at !== undefined)
   const earliest = Math.min(...times)
   if (times.length === 0) state.timers.clear('suspect')
@@ -64,23 +68,24 @@ export function judgePeers(state: State): void {
 /** Reports when the lease runs low, ends, or is long enough again. */
 export function tellLease(state: State): void {
   const { until } = state.lease
-  const mayAct = isSelfMember(state) && !state.saidGoodbye
+  const mayAct = isSelfMember(state) && !state.life.saidGoodbye
   const leftMs = until === undefined || !mayAct ? 0 : Math.max(0, until - state.now)
   const third = leaseMs(state.timing) / 3
-  const before = state.leaseMood
-  state.leaseMood = moodOf(leftMs, third)
+  const before = state.condition.leaseMood
+  state.condition.leaseMood = moodOf(leftMs, third)
   if (until !== undefined && leftMs > 0) {
     const next = leftMs > third ? until - third : until
     // The timer must be in the future: a rounded instant could wake the machine again and again.
     state.timers.set('lease', Math.max(next, state.now + 1))
   }
-  if (before === state.leaseMood) return
-  if (state.leaseMood === 'safe') state.out.observe({ kind: 'safe' })
-  if (state.leaseMood === 'none') state.out.observe({ kind: 'lease-lost' })
-  if (state.leaseMood === 'jeopardy') state.out.observe({ kind: 'jeopardy', remainingMs: leftMs })
+  if (before === state.condition.leaseMood) return
+  if (state.condition.leaseMood === 'safe') state.out.observe({ kind: 'safe' })
+  if (state.condition.leaseMood === 'none') state.out.observe({ kind: 'lease-lost' })
+  if (state.condition.leaseMood === 'jeopardy')
+    state.out.observe({ kind: 'jeopardy', remainingMs: leftMs })
 }
 
-function moodOf(leftMs: Millis, third: Millis): State['leaseMood'] {
+function moodOf(leftMs: Millis, third: Millis): State['condition']['leaseMood'] {
   if (leftMs <= 0) return 'none'
   return leftMs > third ? 'safe' : 'jeopardy'
 }

@@ -50,7 +50,7 @@ function begin(state: State, loaded: LoadedRecord): void {
     save(state)
     // A founder that lost its disk must not use a ballot of its earlier start again, so it begins with a
     // random round.
-    state.roundSeen = state.random.below(FIRST_ROUNDS)
+    state.election.roundSeen = state.random.below(FIRST_ROUNDS)
   }
   timers.set('heartbeat', now)
   timers.set('join', now)
@@ -58,7 +58,7 @@ function begin(state: State, loaded: LoadedRecord): void {
   if (view !== undefined) {
     // The voters may have changed many times since this record was written.
     startFullWait(state, view)
-    state.formerTimingUntil = formerTimingOverAt(state, undefined, view)
+    state.waits.formerTimingUntil = formerTimingOverAt(state, undefined, view)
     watchView(state)
     restartElectionTimer(state)
     return
@@ -166,42 +166,31 @@ function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: numbe
     lease: createLeaseHolder(timing()),
     members: createFailureDetector(timing),
     voters: createFailureDetector(timing),
-    addresses: new Map(),
-    reports: new Map(),
-    badLinks: new Map(),
-    pendingJoins: new Map(),
-    pendingLeaves: new Map(),
-    pendingNotes: new Map(),
-    pendingOrders: new Map(),
-    ownOrders: new Map(),
-    evictions: new Map(),
-    told: new Map(),
-    otherDisks: new Set(),
-    startedAt: now,
+    life: {
+      startedAt: now,
+      joining: undefined,
+      joined: undefined,
+      heartbeats: 0,
+      orders: new Map(),
+      leaving: undefined,
+      saidGoodbye: false,
+      ended: false,
+      moving: undefined,
+    },
+    condition: { health: 0, leaseMood: 'none', isQuorate: true, isDiskHung: false },
+    peers: { addresses: new Map(), evictions: new Map(), told: new Map(), otherDisks: new Set() },
+    evidence: { reports: new Map(), badLinks: new Map(), judgeFrom: now },
+    election: { leaderHeardAt: undefined, hasMetLeader: false, roundSeen: 0 },
+    pending: { joins: new Map(), leaves: new Map(), notes: new Map(), orders: new Map() },
+    notes: { number: 0, own: undefined, learnedAt: undefined },
+    waits: {
+      activation: undefined,
+      fencings: new Map(),
+      electorateChangedUntil: now,
+      formerTimingUntil: now,
+    },
     now,
-    joined: undefined,
     activeEpoch: 0,
-    activation: undefined,
-    fencings: new Map(),
     leader: undefined,
-    leaderHeardAt: undefined,
-    hasMetLeader: false,
-    roundSeen: 0,
-    sequence: 0,
-    health: 0,
-    judgeFrom: now,
-    electorateChangedUntil: now,
-    formerTimingUntil: now,
-    leaving: undefined,
-    saidGoodbye: false,
-    joining: undefined,
-    notesNumber: 0,
-    ownNotes: undefined,
-    notesAt: undefined,
-    leaseMood: 'none',
-    isQuorate: true,
-    isDiskHung: false,
-    ended: false,
-    moving: undefined,
   } satisfies Omit<State, keyof Timed>)
 }

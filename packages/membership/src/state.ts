@@ -2,7 +2,6 @@ import {
   defined,
   type Epoch,
   fnv1a,
-  type Incarnation,
   type Instant,
   type NodeName,
   type Random,
@@ -26,6 +25,16 @@ import type {
 import type { MembershipOptions } from './options.ts'
 import type { Destination, Outbox } from './outbox.ts'
 import type { Electorate } from './quorum.ts'
+import type {
+  Condition,
+  Election,
+  Evidence,
+  Life,
+  Notes,
+  Peers,
+  Pending,
+  Waits,
+} from './state-parts.ts'
 import { type MembershipTiming, TIMING_DEFAULT, timingText } from './timing.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from './view.ts'
 
@@ -74,80 +83,6 @@ export interface Leadership {
   rollCall?: { readonly disks: Set<string | undefined>; readonly until: Instant }
 }
 
-/**
- * The newest view on its way to activation. The process that decided the view has this state, and so has a
- * later leader.
- */
-export interface Activation {
-  readonly ballot: Ballot
-  readonly since: Instant
-  readonly installed: Set<string>
-  /** The instant, by this clock, from which each ghost can act no longer. */
-  readonly ghostsUntil: Map<string, Instant>
-}
-
-/** The state of the external fence's work on one ghost. */
-interface Fencing {
-  readonly ghost: ProcessId
-  state: 'asked' | 'failed' | 'fenced' | 'fenced-with-clients'
-  failures: number
-  askAgainAt: Instant
-}
-
-export interface PendingJoin {
-  readonly process: ProcessId
-  readonly role: 'member' | 'witness'
-  readonly votes: number
-  readonly weight: number
-  readonly speaks: number
-  readonly storageId: string | undefined
-  readonly address: string
-  readonly unheard: readonly NodeName[]
-  readonly formerEra: number
-  readonly askedAt: Instant
-  readonly since: Instant
-}
-
-/** The state of this process while it asks for admission. */
-export interface Joining {
-  readonly since: Instant
-  /** Members heard since the first request for admission. */
-  readonly heard: Set<NodeName>
-  /** The node that another one named as the leader. */
-  hint: NodeName | undefined
-}
-
-export interface PendingLeave {
-  readonly incarnation: Incarnation
-  readonly stage: 'leaving' | 'goodbye'
-  readonly permanent: boolean
-}
-
-/** The notes that a member wants in the next view. */
-export interface PendingNotes {
-  readonly number: number
-  readonly texts: readonly string[]
-}
-
-/** The notes that this process proposed and no view has brought yet. */
-export interface OwnNotes {
-  readonly number: number
-  /** The epoch at the proposal. Notes of earlier views with the same text do not count. */
-  readonly since: Epoch
-  readonly texts: readonly string[]
-}
-
-/** How many recent evictions of one name this process has seen. */
-export interface Evictions {
-  readonly count: number
-  readonly last: Instant
-}
-
-export interface Report {
-  readonly suspects: readonly NodeName[]
-  readonly at: Instant
-}
-
 /** The part of the state that a restarted voter must find again. A node without a disk has a view only. */
 export interface Memory {
   storageId: string | undefined
@@ -174,61 +109,17 @@ export interface State {
   readonly members: FailureDetector
   /** Watches the voters, each by its disk: any process may serve that disk. */
   readonly voters: FailureDetector
-  readonly addresses: Map<NodeName, string>
-  readonly reports: Map<NodeName, Report>
-  /** The instant from which each link between two members has been bad. */
-  readonly badLinks: Map<string, Instant>
-  readonly pendingJoins: Map<NodeName, PendingJoin>
-  readonly pendingLeaves: Map<NodeName, PendingLeave>
-  readonly pendingNotes: Map<NodeName, PendingNotes>
-  /** Orders that members sent for the next view, in words. */
-  readonly pendingOrders: Map<NodeName, readonly string[]>
-  /** Orders that operators gave this node and no view has answered, by their numbers. */
-  readonly ownOrders: Map<number, string>
-  readonly evictions: Map<NodeName, Evictions>
-  /** The instant of the last message of each sort to each node: see `mayTell`. */
-  readonly told: Map<string, Instant>
-  /** Voters whose last message came with another disk than the one in the view. */
-  readonly otherDisks: Set<NodeName>
-  readonly startedAt: Instant
+  readonly life: Life
+  readonly condition: Condition
+  readonly peers: Peers
+  readonly evidence: Evidence
+  readonly election: Election
+  readonly pending: Pending
+  readonly notes: Notes
+  readonly waits: Waits
   now: Instant
-  /** The epoch that admitted this process. */
-  joined: Epoch | undefined
   activeEpoch: Epoch
-  activation: Activation | undefined
-  readonly fencings: Map<string, Fencing>
   leader: { readonly node: NodeName; readonly ballot: Ballot } | undefined
-  leaderHeardAt: Instant | undefined
-  /** True once this process has heard a leader of an agreed view. */
-  hasMetLeader: boolean
-  roundSeen: number
-  sequence: number
-  health: number
-  /** Before this instant no peer is suspected. */
-  judgeFrom: Instant
-  /** Until this instant a ghost may have a lease that the present voters know nothing of. */
-  electorateChangedUntil: Instant
-  /** Until this instant a lease may rest on the timing before the last change. */
-  formerTimingUntil: Instant
-  leaving: { readonly permanent: boolean } | undefined
-  saidGoodbye: boolean
-  joining: Joining | undefined
-  /** Numbers the proposals of notes. */
-  notesNumber: number
-  ownNotes: OwnNotes | undefined
-  /** The instant at which this process last learned a view with notes. */
-  notesAt: Instant | undefined
-  /** The state of the lease, as last reported. */
-  leaseMood: 'none' | 'safe' | 'jeopardy'
-  isQuorate: boolean
-  /** True while a write takes so long that this process must not lead. */
-  isDiskHung: boolean
-  ended: boolean
-  /**
-   * Why this process gave up its cluster for another one. Present until the other cluster's view is on the
-   * disk.
-   */
-  moving: string | undefined
 }
 
 export function epochOf(state: State): Epoch {
@@ -283,7 +174,7 @@ export function isVoterMessage(state: State, from: NodeName, message: Envelope):
 /** True while this start of the process is a member of the newest view. */
 export function isSelfMember(state: State): boolean {
   const { view } = state.memory
-  return view !== undefined && state.joined !== undefined && isMember(view, state.self)
+  return view !== undefined && state.life.joined !== undefined && isMember(view, state.self)
 }
 
 /** True while the newest view gives this process the place that it asked for: a membership, or a vote. */
@@ -318,7 +209,7 @@ function envelopeOf(state: State): Envelope {
  * be out of date. So each attempt takes one of the two at random.
  */
 export function destination(state: State, node: NodeName): Destination {
-  const heard = state.addresses.get(node)
+  const heard = state.peers.addresses.get(node)
   if (heard !== undefined) return { node, address: heard }
   const { view } = state.memory
   const isIt = (peer: { readonly node: NodeName }): boolean => peer.node === node
@@ -330,8 +221,8 @@ export function destination(state: State, node: NodeName): Destination {
 
 export function learnAddress(state: State, node: NodeName, address: string): void {
   if (address === '' || node === state.self.node) return
-  if (state.addresses.size >= ADDRESS_BOOK_MAX && !state.addresses.has(node)) return
-  state.addresses.set(node, address)
+  if (state.peers.addresses.size >= ADDRESS_BOOK_MAX && !state.peers.addresses.has(node)) return
+  state.peers.addresses.set(node, address)
 }
 
 function toMessage(state: State, body: MessageBody): MembershipMessage {
@@ -357,10 +248,10 @@ export function save(state: State): void {
 
 /** Limits repeated messages: returns false when `what` was sent or reported less than `retryMs` ago. */
 export function mayTell(state: State, what: string): boolean {
-  const before = state.told.get(what)
+  const before = state.peers.told.get(what)
   if (before !== undefined && state.now - before < state.timing.retryMs) return false
-  if (state.told.size >= ADDRESS_BOOK_MAX) state.told.clear()
-  state.told.set(what, state.now)
+  if (state.peers.told.size >= ADDRESS_BOOK_MAX) state.peers.told.clear()
+  state.peers.told.set(what, state.now)
   return true
 }
 
@@ -372,10 +263,10 @@ export function halt(state: State, reason: string): void {
 
 /** Ends this process as a participant: it does not act, vote or answer any more. */
 export function end(state: State): void {
-  state.ended = true
+  state.life.ended = true
   state.lease.void()
   state.role.current = { kind: 'follower' }
-  state.activation = undefined
+  state.waits.activation = undefined
   for (const timer of TIMERS) state.timers.clear(timer)
   state.out.close()
 }

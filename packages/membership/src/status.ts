@@ -63,8 +63,8 @@ export function statusOf(state: State, now: number): MembershipStatus {
     reason: view?.reason ?? 'no view yet',
     leader: state.leader?.node,
     role: state.role.current.kind,
-    health: state.health,
-    isDiskHung: state.isDiskHung,
+    health: state.condition.health,
+    isDiskHung: state.condition.isDiskHung,
     members: (view?.members ?? []).map((member) => ({
       node: member.node,
       id: member.id,
@@ -80,7 +80,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     })),
     ghosts: view?.ghosts ?? [],
     unheard: unheard(state),
-    asking: [...state.pendingJoins.values()].map(({ process, address }) => ({
+    asking: [...state.pending.joins.values()].map(({ process, address }) => ({
       ...process,
       address,
     })),
@@ -88,7 +88,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
 }
 
 function seatOf(state: State): Seat {
-  if (state.ended) return 'ended'
-  if (isSelfMember(state)) return state.leaving === undefined ? 'member' : 'leaving'
-  return state.joining === undefined ? 'outside' : 'joining'
+  if (state.life.ended) return 'ended'
+  if (isSelfMember(state)) return state.life.leaving === undefined ? 'member' : 'leaving'
+  return state.life.joining === undefined ? 'outside' : 'joining'
 }

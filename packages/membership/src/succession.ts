@@ -18,7 +18,7 @@ export function handOnLead(state: State): void {
   const { view } = state.memory
   if (current.kind !== 'leader' || current.proposal !== undefined || view === undefined) return
   const isLeaving = memberOf(view, state.self.node)?.leaving === true && isSelfMember(state)
-  const isReady = state.activeEpoch >= view.epoch || state.saidGoodbye
+  const isReady = state.activeEpoch >= view.epoch || state.life.saidGoodbye
   if (isLeaving && isReady && mayTell(state, 'nominate')) nominate(state, view)
 }
 

@@ -26,7 +26,7 @@ export function onTwin(
     if (isAlive || isReplaced(own, other)) moveTo(state, other)
     return
   }
-  if (isAlive && state.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
+  if (isAlive && state.life.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
     onOldRecord(state, own, other)
     return
   }
@@ -95,15 +95,15 @@ export function moveTo(state: State, view: View): void {
   memory.view = view
   memory.accepted = undefined
   save(state)
-  state.moving = reason
+  state.life.moving = reason
   finishMove(state)
 }
 
 /** Reports the end of this start once the view is on the disk, or the disk has failed. */
 export function finishMove(state: State, input?: MembershipInput): void {
-  if (state.moving === undefined) return
+  if (state.life.moving === undefined) return
   if (input?.kind === 'stored') state.out.stored(input.write, state.now)
   if (state.out.isWriting && input?.kind !== 'store-failed') return
-  state.out.emit({ kind: 'evicted', reason: state.moving })
-  state.moving = undefined
+  state.out.emit({ kind: 'evicted', reason: state.life.moving })
+  state.life.moving = undefined
 }

@@ -167,7 +167,7 @@ describe('the timing before the last change', () => {
     const former = { epoch: 6, promiseMs: 3000, rho: 0 }
     const timing = { ...TIMING_FAST, rho: 0 }
     const [before, view] = [viewOf(6, { timing, former }), viewOf(7, { timing, former })]
-    const state = { now: 4000, formerTimingUntil: 4000 } as State
+    const state = { now: 4000, waits: { formerTimingUntil: 4000 } } as State
     expect(formerTimingOverAt(state, viewOf(5), before)).toBe(7000)
     expect(formerTimingOverAt(state, before, view)).toBe(4000)
     expect(keptTiming(state, view)).toEqual({ timing })

@@ -29,7 +29,7 @@ it('a name waits longer after each eviction but the first two, and only its lead
   const waits = (self: string, now: number): readonly number[] =>
     [1, 2, 3, 4, 5, 6, 7].map((count) => {
       const evictions = new Map([['x', { count, last: 0 }]])
-      const state = { evictions, now, timing: TIMING_DEFAULT, self: { node: self } }
+      const state = { peers: { evictions }, now, timing: TIMING_DEFAULT, self: { node: self } }
       return pauseMs(state as unknown as State, 'x') / 1000
     })
   expect(waits('a', 0)).toEqual([0, 0, 3, 6, 12, 24, 24])
@@ -40,7 +40,10 @@ it('a name waits longer after each eviction but the first two, and only its lead
 it('a name waits for its vote as if it had never been evicted after 20 promises of peace', () => {
   const waitAt = (now: number): number => {
     const evictions = new Map([['x', { count: 1, last: 0 }]])
-    return probationMs({ evictions, now, timing: TIMING_DEFAULT } as unknown as State, 'x')
+    return probationMs(
+      { peers: { evictions }, now, timing: TIMING_DEFAULT } as unknown as State,
+      'x',
+    )
   }
   expect([60_000, 60_001].map(waitAt)).toEqual([6000, 3000])
 })

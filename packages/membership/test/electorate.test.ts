@@ -69,15 +69,17 @@ function votersAfter(situation: Situation): string {
   }
   const state = {
     self: seat(leader),
-    joined: 1,
+    life: { joined: 1 },
     now: NOW,
     timing: view.timing,
     memory: { view, storageId: hasNewDisk ? 'new' : `disk-${leader}` },
     members: watching(members),
     voters: watching(voters),
-    evictions: new Map(),
-    pendingLeaves: new Map([...leaving].map((node) => [node, { incarnation: node }])),
-    pendingJoins: new Map([...witnesses, ...newWitnesses, ...applicants].map(toRequest)),
+    peers: { evictions: new Map() },
+    pending: {
+      leaves: new Map([...leaving].map((node) => [node, { incarnation: node }])),
+      joins: new Map([...witnesses, ...newWitnesses, ...applicants].map(toRequest)),
+    },
   }
   const next = electorate(state as unknown as State, view, isActive)
   return next.map(({ node }) => node).join('')

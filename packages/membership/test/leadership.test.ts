@@ -129,7 +129,7 @@ describe('a voter that runs late itself', () => {
   it('waits longer for a leader', () => {
     const random = { below: () => 500 }
     const waitOf = (health: number): number =>
-      electionWaitMs({ timing: TIMING_DEFAULT, random, health } as never)
+      electionWaitMs({ timing: TIMING_DEFAULT, random, condition: { health } } as never)
     expect([0, 2, 8].map(waitOf)).toEqual([2250, 3375, 6750])
   })
 })

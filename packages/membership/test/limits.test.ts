@@ -16,8 +16,8 @@ import { joining, roles } from './world/roles.ts'
 const names = Array.from({ length: 2 * ADDRESS_BOOK_MAX }, (_, number) => `n${number}`)
 
 function emptyState(): State {
-  const tables = { addresses: new Map(), told: new Map(), evictions: new Map() }
-  return { ...tables, self: processOf('b'), now: 0, timing: TIMING_DEFAULT } as unknown as State
+  const peers = { addresses: new Map(), told: new Map(), evictions: new Map() }
+  return { peers, self: processOf('b'), now: 0, timing: TIMING_DEFAULT } as unknown as State
 }
 
 function evict(state: State, node: string): void {
@@ -45,7 +45,7 @@ describe('a process remembers a limited number of', () => {
     const state = emptyState()
     const sizes = names.map((node) => {
       remember(state, node)
-      return state[table].size
+      return state.peers[table].size
     })
     expect(Math.max(...sizes)).toBe(ADDRESS_BOOK_MAX)
   })
@@ -55,7 +55,7 @@ describe('a process remembers a limited number of', () => {
     for (const node of names) learnAddress(state, node, 'old')
     learnAddress(state, 'n0', 'new')
     learnAddress(state, 'n0', '')
-    expect(state.addresses.get('n0')).toBe('new')
+    expect(state.peers.addresses.get('n0')).toBe('new')
   })
 
   it('processes that ask for admission, and goes on to hear those', () => {

@@ -119,7 +119,7 @@ export const harmless: readonly Harmless[] = [
     file: '.ts',
     original: /^(state\.(now|members\.silentMs)|spokeAt).* [<>] /,
     replacements: [
-      'state.now <= state.judgeFrom',
+      'state.now <= state.evidence.judgeFrom',
       'state.members.silentMs(node, state.now) >= 1.5 * state.timing.heartbeatMs',
       'state.members.silentMs(member.node, state.now) >= 1.5 * state.timing.heartbeatMs',
       'spokeAt >= since + state.timing.suspectMs',
@@ -312,7 +312,7 @@ export const harmless: readonly Harmless[] = [
   },
   {
     file: '.ts',
-    original: /^(!hasPlace\(state\)|state\.joining !== undefined)$/,
+    original: /^(!hasPlace\(state\)|state\.life\.joining !== undefined)$/,
     replacements: ['true'],
     reason: 'a process that has a place does not ask for one',
   },
@@ -336,7 +336,7 @@ export const harmless: readonly Harmless[] = [
   },
   {
     file: '/membership.ts',
-    original: '!state.ended',
+    original: '!state.life.ended',
     replacements: ['true'],
     reason: 'nothing leaves a process that has ended',
   },

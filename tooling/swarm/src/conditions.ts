@@ -66,7 +66,7 @@ export function leftInTables(nodes: readonly WorldNode[]): string | undefined {
 }
 
 /**
- * No session may be left, except that of the heir. No lock may be left: neither one of a closed session whose
+ * No session may be left, except that of the adopter. No lock may be left: neither one of a closed session whose
  * client may still trust it, nor an orphan.
  */
 export function leftBehind(nodes: readonly WorldNode[]): string | undefined {

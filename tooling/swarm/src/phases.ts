@@ -3,6 +3,8 @@
  * the end. Random faults without an end would hide a livelock. So the phases demand progress only after the
  * faults have stopped, and then without exception.
  */
+
+import { adoptOrphans } from './adopter.ts'
 import { Violation } from './checkers/checker.ts'
 import {
   leftBehind,
@@ -12,7 +14,6 @@ import {
   missingView,
 } from './conditions.ts'
 import { breakTheRest, type Core, chooseCore } from './core.ts'
-import { adoptOrphans } from './heirs.ts'
 import { runFaults } from './run-faults.ts'
 import { askForService } from './service-probe.ts'
 import { within } from './within.ts'
@@ -65,7 +66,7 @@ function expectView(world: World, core: Core, who: string): void {
 function drain(world: World): void {
   const { residents, options } = world
   for (const { workload } of residents) workload.settle()
-  const endHeirs = adoptOrphans(world)
+  const endAdoptions = adoptOrphans(world)
   const drainBoundMs = options.boundMs + 4 * options.workload.holdMs
   within(
     world,
@@ -78,9 +79,9 @@ function drain(world: World): void {
     world,
     drainBoundMs,
     () => leftBehind(world.nodes),
-    (what) => new Violation('no-ghost-lock', `${what}, and an heir was there to adopt it`),
+    (what) => new Violation('no-ghost-lock', `${what}, and an adopter was there to adopt it`),
   )
-  endHeirs()
+  endAdoptions()
   within(
     world,
     drainBoundMs,

@@ -29,7 +29,7 @@ export function isDrained({ members }: View, self: NodeName): boolean {
 }
 
 /** True when the view lets the node leave, and other members stay to take its resources. */
-export function hasHeirs(view: View | undefined, self: NodeName): boolean {
+export function othersStay(view: View | undefined, self: NodeName): boolean {
   const staying = view?.members.filter(({ leaving }) => !leaving) ?? []
   return staying.length > 0 && staying.every(({ node }) => node !== self)
 }

@@ -11,7 +11,7 @@ import { readOrder } from './read-order.ts'
  * otherwise leave two for a moment. If one of these loses its disk then, the other one alone is no quorum.
  */
 export function orderedView(state: State, base: View, planned: View, reasons: string[]): View {
-  const texts = new Set([...state.pendingOrders.values()].flat())
+  const texts = new Set([...state.pending.orders.values()].flat())
   let view = planned
   for (const text of texts) {
     const next = carriedOut(state, view, text)

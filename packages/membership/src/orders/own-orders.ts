@@ -17,7 +17,7 @@ export function onOrder(state: State, number: number, text: string): void {
     state.out.emit({ kind: 'ordered', number, ...(fault === undefined ? {} : { fault }) })
     return
   }
-  state.ownOrders.set(number, text)
+  state.life.orders.set(number, text)
   settleOrders(state, view)
   sendOrders(state)
 }
@@ -27,29 +27,30 @@ function orderFault(state: State, text: string): string | undefined {
   const order = readOrder(text)
   if (typeof order === 'string') return order
   if (!isSelfMember(state)) return 'this node is no member of the cluster now: ask another one'
-  if (!state.isQuorate) {
+  if (!state.condition.isQuorate) {
     return 'this node hears no quorum, and the cluster changes nothing without one'
   }
-  const isFull = state.ownOrders.size >= ORDERS_MAX
+  const isFull = state.life.orders.size >= ORDERS_MAX
   if (isFull) return `${ORDERS_MAX} orders already wait at this node`
   return state.memory.view && order.mistakeIn?.(state.memory.view)
 }
 
 /** Answers the orders that the view fulfils, and those that it does not allow. */
 export function settleOrders(state: State, view: View): void {
-  for (const [number, text] of state.ownOrders) {
+  for (const [number, text] of state.life.orders) {
     const order = readOrder(text)
     if (typeof order === 'string') continue
     const isDone = order.isDone(view)
     const fault = isDone ? undefined : order.faultOf(view)
     if (!isDone && fault === undefined) continue
-    state.ownOrders.delete(number)
+    state.life.orders.delete(number)
     state.out.emit({ kind: 'ordered', number, ...(fault === undefined ? {} : { fault }) })
   }
 }
 
 export function sendOrders(state: State): void {
-  const { ownOrders, leader } = state
+  const { leader } = state
+  const ownOrders = state.life.orders
   if (ownOrders.size === 0 || leader === undefined) return
   send(state, leader.node, { kind: 'orders', orders: [...ownOrders.values()] })
 }
@@ -61,5 +62,5 @@ export function sendOrders(state: State): void {
 export function onOrders(state: State, from: ProcessId, message: MessageOf<'orders'>): void {
   const { view } = state.memory
   if (view === undefined || message.epoch !== epochOf(state) || !isMember(view, from)) return
-  state.pendingOrders.set(from.node, message.orders)
+  state.pending.orders.set(from.node, message.orders)
 }

@@ -122,7 +122,7 @@ function canInherit(present: View, { self, memory, options }: State): boolean {
  */
 export function onCommit(state: State, from: ProcessId, message: MessageOf<'commit'>): void {
   learn(state, message.view)
-  if (state.ended || message.view.epoch !== epochOf(state)) return
+  if (state.life.ended || message.view.epoch !== epochOf(state)) return
   if (message.ballot.node !== from.node) return
   if (isSelfMember(state)) {
     sendWhenStored(state, from.node, { kind: 'installed', installed: message.view.epoch })

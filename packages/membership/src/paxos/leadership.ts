@@ -45,7 +45,7 @@ export function onElectionTimeout(state: State): void {
   state.timers.set('election', state.now + electionWaitMs(state))
   forgetLeader(state)
   // This process could not store a promise, so it must not lead: see `disk-watch.ts`.
-  if (state.isDiskHung) return
+  if (state.condition.isDiskHung) return
   // A leader's timer ends only while it founds a cluster: a voter that did not answer may have got another
   // disk.
   const ballot = nextBallot(state)
@@ -56,7 +56,7 @@ export function onElectionTimeout(state: State): void {
 }
 
 function nextBallot(state: State): Ballot {
-  const round = Math.max(state.memory.promised?.round ?? 0, state.roundSeen) + 1
+  const round = Math.max(state.memory.promised?.round ?? 0, state.election.roundSeen) + 1
   return { round, node: state.self.node }
 }
 
@@ -64,7 +64,7 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
   if (message.epoch !== epochOf(state) || !hasVotingName(state)) return
   const { current } = state.role
   if (current.kind === 'leader') return
-  const heardAt = state.leaderHeardAt
+  const heardAt = state.election.leaderHeardAt
   const hearsLeader =
     state.leader !== undefined &&
     state.leader.node !== from.node &&
@@ -148,11 +148,11 @@ function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
   const promises = votersAmong(view, answers)
   state.role.current = { kind: 'leader', ballot, proposal: undefined }
   // Each leader watches the links itself: one that was bad may have healed while nobody watched it.
-  state.badLinks.clear()
+  state.evidence.badLinks.clear()
   noteLeader(state, state.self.node, ballot)
   state.timers.clear('election')
   state.timers.set('heartbeat', state.now)
-  if (state.activation === undefined) {
+  if (state.waits.activation === undefined) {
     startActivation(state, view, ballot, promises)
     repeatCommit(state)
     tryActivate(state)
@@ -162,7 +162,7 @@ function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
 }
 
 export function onOvertaken(state: State, message: MessageOf<'overtaken'>): void {
-  state.roundSeen = Math.max(state.roundSeen, message.promised.round)
+  state.election.roundSeen = Math.max(state.election.roundSeen, message.promised.round)
   const { current } = state.role
   if (current.kind === 'follower' || message.epoch !== epochOf(state)) return
   if (compareBallots(message.promised, current.ballot) <= 0) return
@@ -173,7 +173,7 @@ export function onOvertaken(state: State, message: MessageOf<'overtaken'>): void
 
 /** Stands for election at once, because a leader that leaves has asked for it. */
 export function onNominate(state: State, message: MessageOf<'nominate'>): void {
-  if (message.epoch !== epochOf(state) || !isVoter(state) || state.isDiskHung) return
+  if (message.epoch !== epochOf(state) || !isVoter(state) || state.condition.isDiskHung) return
   if (state.role.current.kind === 'follower') standForElection(state)
 }
 

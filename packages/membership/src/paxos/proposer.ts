@@ -118,7 +118,7 @@ function decide(state: State, proposal: Proposal): void {
   if (isOther) moveTo(state, view)
   else learn(state, view)
   for (const node of audience) send(state, node, { kind: 'commit', ballot, view })
-  if (state.ended) return
+  if (state.life.ended) return
   startActivation(state, view, ballot, accepts)
   // The same ballot goes on in the next instance, once a quorum of the new voters has promised it.
   if (isVoter(state)) state.role.current = { kind: 'candidate', ballot, promises: [] }

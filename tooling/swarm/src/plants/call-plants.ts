@@ -68,7 +68,7 @@ export const callPlants: readonly Bug[] = [
     find: 'const orphan = resource.orphans?.oldest(mode, whose)',
     replace:
       'const orphan = resource.orphans?.oldest(mode, whose) ?? [...resource.copies()].find((one) => one.granted === mode)',
-    note: 'a lock is given to an adopter though its holder lives, or though it has an heir already',
+    note: 'a lock is given to an adopter though its holder lives, or though it was adopted already',
   },
   {
     name: 'demoted-keeps-its-mode',

@@ -85,7 +85,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-full-wait-after-electorate-change',
     file: 'packages/membership/src/activation.ts',
-    find: 'let until = state.electorateChangedUntil',
+    find: 'let until = state.waits.electorateChangedUntil',
     replace: 'let until = state.now',
     note: 'new voters do not know what the old ones promised',
     schedule: 'electorate-moves',
@@ -219,7 +219,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-joined-epoch',
     file: 'packages/membership/src/installation.ts',
-    find: 'const isSameSeat = isListed && seat.joined === state.joined',
+    find: 'const isSameSeat = isListed && seat.joined === state.life.joined',
     replace: 'const isSameSeat = isListed',
     note: 'a late request admits a removed process again, and it goes on with what it had',
     also: [
@@ -258,7 +258,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'departed-voter-counts',
     file: 'packages/membership/src/electorate.ts',
-    find: ' && (!isAway(node) || state.pendingJoins.has(node))',
+    find: ' && (!isAway(node) || state.pending.joins.has(node))',
     replace: '',
     note: 'a cluster that shrinks quickly counts on nodes that have just left',
     schedule: 'shrinks-quickly',

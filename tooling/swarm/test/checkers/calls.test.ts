@@ -44,7 +44,7 @@ describe('trees', () => {
     hear(checker, { kind: 'completion', call: 3, lock: 1, outcome: 'unlocked', also: [2] })
   })
 
-  test('a copy below nothing is a violation, an orphan may have an heir above it', () => {
+  test('a copy below nothing is a violation, an orphan may have an adopter above it', () => {
     const copy = { session: 1, lock: 2, mode: 'PR', range: undefined, owner: undefined } as const
     const child = { ...copy, resource: 'a/r/s', above: 'a/r', orphan: true, unlocking: false }
     const checker = createTrees()

@@ -45,34 +45,34 @@ describe('compatible-grants', () => {
     expect(() => checker.onGrant?.(grant(belief('c', { owner: 'y' }), 'CR'))).toThrow(/owner y/)
   })
 
-  test('an orphan goes on, until an heir has it', () => {
+  test('an orphan goes on, until an adopter has it', () => {
     const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
     const left = belief('nobody', { mode: 'PR' })
     const fact = { at: 100, belief: left, former: belief('a'), certain: true, incarnation: 'n1-1' }
     for (const one of [orphans, checker]) one.onOrphan?.(fact)
     expect(() => checker.onGrant?.(grant(belief('b'), 'EX'))).toThrow(/of nobody/)
-    orphans.onGrant?.(grant(belief('heir'), 'PR', { adopted: true }))
+    orphans.onGrant?.(grant(belief('adopter'), 'PR', { adopted: true }))
     checker.onGrant?.(grant(belief('c'), 'EX'))
     const twice = () => orphans.onGrant?.(grant(belief('late'), 'PR', { adopted: true }))
     expect(twice).toThrow(/nobody left, or somebody has adopted before/)
   })
 
-  test('an orphan may be there again when its heir has lost it, and not when the heir gave it back', () => {
+  test('an orphan may be there again when its adopter has lost it, and not when the adopter gave it back', () => {
     const left = belief('nobody', { mode: 'PR' })
     const fact = { at: 100, belief: left, former: belief('a'), certain: true, incarnation: 'n1-1' }
     for (const mode of ['PR', undefined] as const) {
       const orphans = createOrphans()
-      const heir = belief('heir')
+      const adopter = belief('adopter')
       orphans.onOrphan?.({ ...fact, belief: { ...left } })
-      orphans.onGrant?.(grant(heir, 'PR', { adopted: true }))
-      orphans.onLoss?.({ at: 200, belief: heir, mode })
+      orphans.onGrant?.(grant(adopter, 'PR', { adopted: true }))
+      orphans.onLoss?.({ at: 200, belief: adopter, mode })
       const again = () => orphans.onGrant?.(grant(belief('late'), 'PR', { adopted: true }))
       if (mode === undefined) expect(again).toThrow(/somebody has adopted before/)
       else expect(again).not.toThrow()
     }
   })
 
-  test('an heir takes none that was left at a node without power, if there is another one', () => {
+  test('an adopter takes none that was left at a node without power, if there is another one', () => {
     const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
     for (const [until, incarnation] of [
       [90, 'n1-1'],
@@ -82,7 +82,7 @@ describe('compatible-grants', () => {
       const fact = { at: 80, belief: left, former: belief('a'), certain: true, incarnation }
       for (const one of [orphans, checker]) one.onOrphan?.(fact)
     }
-    orphans.onGrant?.(grant(belief('heir'), 'PR', { at: 100, adopted: true }))
+    orphans.onGrant?.(grant(belief('adopter'), 'PR', { at: 100, adopted: true }))
     checker.onGrant?.(grant(belief('c'), 'EX', { at: 100 }))
   })
 

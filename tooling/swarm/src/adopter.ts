@@ -1,4 +1,4 @@
-/** At the end of a world, the heir adopts all orphans, which would block other locks for ever. */
+/** At the end of a world, the adopter adopts all orphans, which would block other locks for ever. */
 import type { HeldReport } from '@holdfast/lock-engine'
 import type { ResourceName } from '@holdfast/session'
 import { Violation } from './checkers/checker.ts'
@@ -9,15 +9,15 @@ import { pathKey } from './path-key.ts'
 import { within } from './within.ts'
 import type { World } from './world.ts'
 
-/** How often the heir looks for orphans, ms. */
+/** How often the adopter looks for orphans, ms. */
 const LOOK_MS = 50
 
-/** From now on the heir adopts every orphan and unlocks it. Returns a function that ends this. */
+/** From now on the adopter adopts every orphan and unlocks it. Returns a function that ends this. */
 export function adoptOrphans(world: World): () => void {
   const node = world.nodes.find((candidate) => !isWitness(world, candidate))
   if (node === undefined) return () => undefined
-  const heir = new Heir(world)
-  const client = world.visit(node, 'heir', heir)
+  const adopter = new Adopter(world)
+  const client = world.visit(node, 'adopter', adopter)
   within(
     world,
     world.options.boundMs,
@@ -25,12 +25,12 @@ export function adoptOrphans(world: World): () => void {
     (name) => new Violation('service-returns', `no session was opened at ${name} after all healed`),
   )
   return () => {
-    heir.stop()
+    adopter.stop()
     client.close()
   }
 }
 
-class Heir implements Workload {
+class Adopter implements Workload {
   readonly #world: World
   #stopped = false
 
@@ -113,7 +113,7 @@ class Heir implements Workload {
   }
 
   onBlocking(): void {
-    // The heir unlocks everything at once.
+    // The adopter unlocks everything at once.
   }
 
   onEnded(client: Client): void {
@@ -121,7 +121,7 @@ class Heir implements Workload {
   }
 
   settle(): void {
-    // The heir keeps no locks.
+    // The adopter keeps no locks.
   }
 
   stop(): void {

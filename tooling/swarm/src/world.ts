@@ -209,6 +209,7 @@ export class World {
       },
       outliveMs: this.#drawOutliveMs(options.name),
       backups: !this.options.calm && this.#drawBackups(options.name),
+      isClosing: () => this.#closing,
       now,
       at,
       tell: this.#watch.tell,

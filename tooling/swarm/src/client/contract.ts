@@ -57,6 +57,8 @@ export interface ClientSetup {
   readonly outliveMs?: Millis | undefined
   /** Whether the client has a second session, for backups of its locks. */
   readonly backups?: boolean
+  /** True at the end of the world. No connection is cut then, because its session would stay for a while. */
+  readonly isClosing: () => boolean
   readonly now: () => Instant
   readonly at: (time: Instant, action: () => void) => void
   /** The checkers hear what the client believes. */

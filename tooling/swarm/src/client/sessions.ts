@@ -106,7 +106,7 @@ export class Sessions {
   #cutLater(session: VirtualSession): void {
     const { random, now, at, process, outliveMs } = this.#setup
     at(now() + drawExponential(random, CONNECTION_MS), () => {
-      if (session !== this.current || session.hasEnded) return
+      if (session !== this.current || session.hasEnded || this.#setup.isClosing()) return
       // On one machine only a running program can lose its connection: it ends the connection itself.
       if (outliveMs === 0 && (!process.runs || process.isBlocked)) return
       session.connection?.cut(random.chance(1, 2) ? random.below(50) : undefined)

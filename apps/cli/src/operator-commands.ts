@@ -153,7 +153,7 @@ function addOrder(program: Command, { name, about, words, done }: OrderCommand, 
       const order = `${name} ${text}`
       const { giveOrder } = await import('./commands/give-order.ts')
       await on(flags, async (cluster, terminal) => {
-        await giveOrder(cluster, order)
+        await giveOrder(cluster, order, terminal)
         terminal.tell(done(text), { order })
         return EXIT.ok
       })

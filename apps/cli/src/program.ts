@@ -90,7 +90,7 @@ function addShell(program: Command, onExitCode: OnExitCode): void {
 
 interface UpFlags extends GlobalOptions {
   readonly nodes: string
-  readonly port: string
+  readonly port?: string
   readonly data: string
   readonly timing?: string
 }
@@ -100,7 +100,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
     .command('up')
     .description('run a cluster for development on this machine')
     .option('--nodes <count>', 'how many nodes', '3')
-    .option('--port <port>', 'the first port that is tried', '7400')
+    .option('--port <port>', 'the first port that is tried (default: as last time, or 7400)')
     .option('--data <folder>', 'the folder for the data of the nodes', '.holdfast')
     .option('--cluster <name>', 'the name of the cluster', 'holdfast')
     .addOption(
@@ -112,7 +112,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
       onExitCode(
         await up({
           nodes: wholeNumber('--nodes', nodes, 1, 9),
-          port: wholeNumber('--port', port, 1, 65_535),
+          port: port === undefined ? undefined : wholeNumber('--port', port, 1, 65_535),
           data,
           cluster,
           timing,

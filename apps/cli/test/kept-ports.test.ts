@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { keptPorts } from '../src/processes/kept-ports.ts'
+import { askedBefore, keptPorts } from '../src/processes/kept-ports.ts'
 
 async function occupy(port: number): Promise<Server> {
   const server = createServer().listen({ host: '127.0.0.1', port })
@@ -30,5 +30,7 @@ it('a data folder keeps its ports, and says when one of them is taken', async ()
   await once(later, 'close')
   expect(await keptPorts(data, 18_460, 2)).toEqual(first)
   expect(await keptPorts(data, 18_470, 2)).toEqual({ ports: [18_470, 18_471] })
+  expect(await askedBefore(data)).toBe(18_470)
+  expect(await askedBefore(join(data, 'none'))).toBeUndefined()
   await rm(data, { recursive: true })
 })

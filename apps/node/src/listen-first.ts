@@ -1,5 +1,5 @@
 import { PEER_LIMITS } from '@holdfast/driver'
-import { TIMING_DEFAULT, type View } from '@holdfast/membership'
+import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
@@ -10,12 +10,14 @@ import type { NodeOptions } from './options.ts'
  * a token for them cannot be dialed, so it need not wait.
  *
  * A node with TLS has clients on other machines. They may not have heard of the end of an earlier start that left no
- * record, and may still trust their locks. So such a node waits until each promise of that start is over.
+ * record, and may still trust their locks. So such a node waits until each promise of that start is over. An
+ * operator may have changed the timing since the options were written, so the node expects the longest promise.
  */
 export function listenMsOf(options: NodeOptions): Millis {
   const { peers = [], peerToken, transport } = options
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
-  if (options.tls !== undefined) return (promiseMs * (1 + rho)) / (1 - rho)
+  const longestMs = Math.max(promiseMs, ORDERED_PROMISE_MAX)
+  if (options.tls !== undefined) return (longestMs * (1 + rho)) / (1 - rho)
   const canBeCalled = peers.length > 0 || peerToken !== undefined || transport !== undefined
   return canBeCalled ? Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs) : 0
 }

@@ -78,9 +78,28 @@ test('the metrics show waiters, conversions, losses and the traffic with a witne
     await expectLine(line)
   expect((await cluster.status()).witnesses).toMatchObject([{ node: 'n2' }])
   expect((await ask(witness, '/readyz')).status).toBe(200)
+  await expect.poll(async () => (await witness.status()).active).toBe(true)
   await using operator = await node.connect()
   await operator.revoke(lock.handle.session)
   await expectLine('lock_lost_total{why="revoked"} 2$')
+})
+
+test('a drained node is not ready', async () => {
+  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_543 + at}` }))
+  const peerToken = 'a-token-for-the-nodes'
+  await using node = await start({ peerToken, listen: { port: 18_544 }, peers: peers.slice(1) })
+  await using other = await start({
+    peerToken,
+    name: 'n2',
+    listen: { port: 18_545 },
+    peers: peers.slice(0, 1),
+  })
+  await using operator = await other.connect()
+  await operator.ready()
+  await operator.order('drain n1')
+  const text = 'not ready: n1 is drained; to help: restart it, or run holdfast resume n1\n'
+  await expect.poll(() => ask(node, '/readyz')).toEqual({ status: 503, text })
+  await expect.poll(async () => (await ask(other, '/readyz')).status).toBe(200)
 })
 
 test('a node that misses a quorum is alive, and says why it is not ready', async () => {

@@ -1,6 +1,6 @@
 import { createMemoryNetwork, type MemoryNetwork } from '@holdfast/transport/memory'
 import { afterEach, expect, test } from 'vitest'
-import { createNode, type Node, type NodeEvent } from '../src/index.ts'
+import { createNode, type Node, type NodeEvent, type NodeOptions } from '../src/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 const running: Node[] = []
@@ -16,7 +16,7 @@ interface World {
 }
 
 /** Three whole nodes in this process, over a transport that is not the default one. */
-async function startWorld(): Promise<World> {
+async function startWorld(options: Partial<NodeOptions> = {}): Promise<World> {
   const network = createMemoryNetwork()
   const events: [string, NodeEvent][] = []
   const nodes = new Map<string, Node>()
@@ -28,6 +28,7 @@ async function startWorld(): Promise<World> {
       name,
       peers,
       timing: 'fast',
+      ...options,
       transport: (identity) => network.transport(identity),
       onEvent: (event) => events.push([name, event]),
     })
@@ -101,4 +102,33 @@ test('a node that is cut off loses its locks, is evicted, and comes back by itse
   await cut?.lockspace('a').request('b', (lock) => expect(lock.held).toBe(true))
   await cut?.close()
   await staying?.close()
+})
+
+test('an evicted node comes back with the timing that an operator has ordered since its start', async () => {
+  const { network, nodes, events } = await startWorld()
+  const [first, second] = [...nodes.values()]
+  await using operator = await second?.connect()
+  await operator?.ready()
+  await operator?.order('timing fast promiseMs=1200')
+  network.setRule(({ from, to }) => (from.node === 'n1' || to.node === 'n1' ? [] : [0]))
+  await expect.poll(() => memberNames(second), lasting).toEqual(['n2', 'n3'])
+  network.setRule(() => [0])
+  const kinds = () => events.filter(([node]) => node === 'n1').map(([, { kind }]) => kind)
+  await expect.poll(kinds, lasting).toContain('restarting')
+  await using cluster = await first?.connect()
+  await cluster?.lockspace('a').request('b', { timeoutMs: 100_000 }, () => undefined)
+  expect(kinds()).not.toContain('stopped')
+})
+
+test('while a fence hangs, the status and the error of a request name it', async () => {
+  const { nodes } = await startWorld({ fence: () => new Promise(() => undefined) })
+  const [first, , third] = [...nodes.values()]
+  await using holder = await third?.connect()
+  await holder?.lockspace('a').acquire('b')
+  expect((await first?.status())?.unfenced).toBeUndefined()
+  await third?.close()
+  await expect.poll(async () => (await first?.status())?.unfenced, lasting).toContain('n3')
+  await using waiter = await first?.connect()
+  const ask = async () => waiter?.lockspace('a').acquire('b', { timeoutMs: 100 }).catch(String)
+  await expect.poll(ask, lasting).toContain('the cluster waits for the fence to stop n3')
 })

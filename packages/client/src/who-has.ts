@@ -69,8 +69,10 @@ export async function timeoutError(session: Session, late: LateCall): Promise<Er
 export async function troubleOf(any: () => Promise<Session>): Promise<string> {
   const query = { kind: 'query', what: 'status' } as const
   const answered = await askAny(any, query).catch(() => undefined)
-  const { node, members = [], trouble } = answered?.report.status ?? {}
+  const { node, members = [], trouble, unfenced } = answered?.report.status ?? {}
   if (trouble !== undefined) return trouble.why
+  if (unfenced !== undefined)
+    return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
   const isDrained = members.some((member) => member.node === node && member.state === 'drained')
   return isDrained
     ? `${node} is drained, and grants no new locks`

@@ -27,8 +27,12 @@ export function longestPromiseMs({ timing, former }: View): Millis {
 }
 
 /** How long this clock must wait until a remaining promise is over on any clock. */
-export function waitOutMs({ timing, former }: View, remaining: Millis): Millis {
-  return waitMs({ rho: Math.max(timing.rho, former?.rho ?? 0) }, remaining)
+export function waitOutMs(view: View, remaining: Millis): Millis {
+  return waitMs({ rho: worstRho(view) }, remaining)
+}
+
+export function worstRho({ timing, former }: View): number {
+  return Math.max(timing.rho, former?.rho ?? 0)
 }
 
 /** The instant, by this clock, at which the last lease of the view's former timing is over. */

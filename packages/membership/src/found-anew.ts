@@ -1,6 +1,8 @@
-import type { NodeName } from '@holdfast/primitives'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import { longestPromiseMs, worstRho } from './agreed-timing.ts'
 import { type DurableRecord, loadRecord } from './durable-record.ts'
 import { successorOf } from './heirs.ts'
+import { ORDERED_PROMISE_MAX } from './timing.ts'
 import type { View } from './view.ts'
 
 /** The stopped node that founds the cluster anew, and the new identity. */
@@ -11,6 +13,11 @@ export interface FoundAnewOptions {
   readonly clusterId: string
   /** The time of day, in the unit of `founded` of the membership options. */
   readonly founded: number
+  /**
+   * The longest promise that the old cluster may have agreed on after the last view on this disk, ms. The new cluster
+   * waits that long before it grants. Default 10,000, the most that an order can set.
+   */
+  readonly promiseMsMax?: Millis
 }
 
 /** The facts for the operator's decision, and the record that carries it out. */
@@ -41,8 +48,10 @@ export function foundAnew(
   const { accepted: _, view, ...kept } = loaded.record
   const own = [...view.members, ...view.voters].find((peer) => peer.node === node)
   const voter = { node, storageId: kept.storageId, votes: 1, address: own?.address ?? '' }
-  const { clusterId, founded } = options
-  const next = successorOf(view, { clusterId, founded, voters: [voter] })
+  const { clusterId, founded, promiseMsMax = ORDERED_PROMISE_MAX } = options
+  const promiseMs = Math.max(promiseMsMax, longestPromiseMs(view))
+  const former = { epoch: view.epoch, promiseMs, rho: worstRho(view) }
+  const next = { ...successorOf(view, { clusterId, founded, voters: [voter] }), former }
   return { kind: 'ok', record: { ...kept, view: next }, before: view }
 }
 

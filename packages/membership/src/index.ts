@@ -26,6 +26,7 @@ export type { MembershipTiming } from './timing.ts'
 export {
   checkTiming,
   leaseMs,
+  ORDERED_PROMISE_MAX,
   TIMING_DEFAULT,
   TIMING_FAST,
   TIMING_WAN,

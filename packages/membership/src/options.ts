@@ -29,8 +29,9 @@ export interface MembershipOptions {
    */
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
   /**
-   * How long a founder listens for an existing cluster before it founds one. If it hears a cluster that
-   * counts this node in, it joins that one. Default 0, for a node that no other node can reach.
+   * How long this node listens for an existing cluster before it helps to found one. If it hears a cluster that
+   * counts this node in, it joins that one. The time should also outlast the promises of an earlier start that left
+   * no record. Default 0, for a node that no other node can reach.
    */
   readonly listenMs?: Millis
   /**

@@ -90,17 +90,17 @@ function checkOptions(options: MembershipOptions): string[] {
   const faults = options.timing === undefined ? [] : checkTiming(options.timing)
   faults.push(...checkNumbers(options))
   const names = options.genesis.map(({ node }) => node)
-  if (new Set(names).size !== names.length) faults.push('a name is twice in the genesis list')
+  if (new Set(names).size !== names.length) faults.push('a name is twice among the first voters')
   const listed = options.genesis.find(({ node }) => node === options.self.node)
   if (listed !== undefined && options.self.votes === 0) {
-    faults.push('a node of the genesis list has no votes of its own')
+    faults.push('a first voter needs a vote; to run this node without one, start it with `join`')
   }
   if (options.genesis.some(({ votes }) => !(votes >= 1))) {
-    faults.push('every node of the genesis list needs at least one vote')
+    faults.push('every first voter needs at least one vote')
   }
   if (options.tieBreaker !== undefined && options.genesis.length > 0) {
     if (!names.includes(options.tieBreaker))
-      faults.push('the tie breaker is not in the genesis list')
+      faults.push('the tie breaker is none of the first voters')
   }
   if (options.joinAs === 'witness' && options.self.votes === 0) {
     faults.push('a witness without votes has no purpose')

@@ -79,6 +79,12 @@ export const TIMING_WAN: MembershipTiming = {
   notesMs: 10_000,
 }
 
+/**
+ * The longest promise that an order can set. A node may have lost its record, or missed the order. It still knows
+ * how long it must wait for the promises of the old cluster.
+ */
+export const ORDERED_PROMISE_MAX: Millis = TIMING_WAN.promiseMs
+
 /** How much longer a length may be by one clock than by another: (1 + rho) / (1 - rho). */
 function rateRatio(rho: number): number {
   return (1 + rho) / (1 - rho)

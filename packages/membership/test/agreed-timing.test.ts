@@ -6,6 +6,7 @@ import {
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { formerTimingOverAt, keptTiming } from '../src/agreed-timing.ts'
+import { changeTiming } from '../src/orders/change-timing.ts'
 import type { State } from '../src/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { World } from './world/world.ts'
@@ -148,6 +149,18 @@ describe('an order to change the timing', () => {
       'electionMs must be at least 2 heartbeatMs',
       'batchMs must not exceed heartbeatMs',
     ])
+  })
+
+  it('cannot make the cluster wait for longer than `wan` promises, or than it does already', () => {
+    const faultOf = (present: Partial<MembershipTiming>, words: string): string | undefined =>
+      changeTiming(words.split(' '))?.faultOf(viewOf(5, { timing: { ...TIMING_WAN, ...present } }))
+    const all = (ms: number): string => `wan promiseMs=${ms} electionMs=${ms} installMs=${ms}`
+    expect(faultOf({}, all(10_000))).toBeUndefined()
+    expect(faultOf({}, all(10_001))).toBe(
+      'promiseMs must be at most 10000; electionMs must be at most 10000; installMs must be at most 10000',
+    )
+    expect(faultOf({ promiseMs: 20_000 }, all(20_000))).toBeUndefined()
+    expect(faultOf({ electionMs: 20_000 }, 'wan electionMs=20000')).toBeUndefined()
   })
 
   it('waits until no lease rests on the timing before the last change', () => {

@@ -298,6 +298,18 @@ describe('a founder that has listened for long enough', () => {
       expect(serving(world)).toEqual(['a b c'])
     }
   })
+
+  it('waits until that voter has listened, too, because its clients may trust an earlier start', () => {
+    const hosts = { c: { votes: 1, listenMs: LISTEN_MS } }
+    const world = new World({ seed: 4, genesis: ['a', 'b', 'c'], hosts })
+    for (const node of ['a', 'b']) world.start(node)
+    world.run(4000)
+    world.start('c')
+    world.run(LISTEN_MS - 50)
+    expect(serving(world)).toEqual([])
+    world.run(400)
+    expect(serving(world)).toEqual(['a b c'])
+  })
 })
 
 describe('nodes with folders', () => {

@@ -72,6 +72,18 @@ describe('a cluster that an operator founds anew', () => {
     })
   })
 
+  it('waits for the longest promise that the old one may have made', () => {
+    const formerOf = (promiseMs: number, more: object = {}): unknown => {
+      const last = { ...view, timing: { ...view.timing, promiseMs, rho: 0.02 } }
+      const record = { format: 1, cluster: 'test', node: 'b', storageId: 'disk-b', view: last }
+      const anew = foundAnew({ record, clusterId: 'y', founded: 7, ...more })
+      return anew.kind === 'ok' && anew.record.view?.former
+    }
+    expect(formerOf(3000)).toEqual({ epoch: 5, promiseMs: 10_000, rho: 0.02 })
+    expect(formerOf(30_000)).toMatchObject({ promiseMs: 30_000 })
+    expect(formerOf(3000, { promiseMsMax: 4000 })).toMatchObject({ promiseMs: 4000 })
+  })
+
   it('has a view within all limits, however long the old one has lasted', () => {
     const ghosts = Array.from({ length: GHOSTS_MAX + MEMBERS_MAX }, () => processOf('d'))
     const replaces = Array.from({ length: REPLACED_MAX }, (_, number) => `${number}`)

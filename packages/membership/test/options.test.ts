@@ -38,13 +38,16 @@ it('a process that has no first voters to count misses no quorum before it has j
 
 describe('a node halts and says what is wrong', () => {
   const rows: readonly (readonly [string, Partial<MembershipOptions>])[] = [
-    ['a name is twice in the genesis list', { genesis: [...genesis, ...genesis] }],
-    ['a node of the genesis list has no votes of its own', { self: { ...self, votes: 0 } }],
+    ['a name is twice among the first voters', { genesis: [...genesis, ...genesis] }],
     [
-      'every node of the genesis list needs at least one vote',
+      'a first voter needs a vote; to run this node without one, start it with `join`',
+      { self: { ...self, votes: 0 } },
+    ],
+    [
+      'every first voter needs at least one vote',
       { genesis: [...genesis, { node: 'c', votes: 0 }] },
     ],
-    ['the tie breaker is not in the genesis list', { tieBreaker: 'c' }],
+    ['the tie breaker is none of the first voters', { tieBreaker: 'c' }],
     [
       'a witness without votes has no purpose',
       { genesis: [], joinAs: 'witness', self: { ...self, votes: 0 } },
@@ -76,7 +79,7 @@ describe('a node halts and says what is wrong', () => {
 
   it('all at once', () => {
     const fault = faultOf({ votersMax: 0, tieBreaker: 'c' })
-    expect(fault).toContain('not 0; the tie breaker is not in the genesis list')
+    expect(fault).toContain('not 0; the tie breaker is none of the first voters')
   })
 })
 

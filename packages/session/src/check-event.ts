@@ -87,6 +87,7 @@ const isStatus = isShape<NodeStatus>(
     witnesses: isListOf(isWitness, 1_024),
     votes: isVoteCount,
     missing: isListOf(isMissing, 1_024),
+    unfenced: isListOf(isName, 1_024),
     trouble: isShape<Trouble>({ why: isReason, help: isReason }, {}),
   },
 )

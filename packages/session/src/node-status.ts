@@ -21,6 +21,11 @@ export interface NodeStatus {
    * also lists others whose answer it waits for.
    */
   readonly missing?: readonly MissingReport[]
+  /**
+   * Evicted nodes whose locks stay blocked until the fence has confirmed that they are stopped. Absent when there is
+   * none, and without a fence.
+   */
+  readonly unfenced?: readonly NodeName[]
   /** Why this node grants nothing. Absent while it grants. */
   readonly trouble?: Trouble
 }

@@ -90,7 +90,7 @@ function placeOf(
   return {
     cluster: 'swarm',
     self: { node, incarnation, address: addresses.of(node), votes: own?.votes ?? 0 },
-    listenMs: 2 * options.timing.heartbeatMs,
+    listenMs: options.listenMs ?? 2 * options.timing.heartbeatMs,
     seeds: others.map(({ name }) => ({ node: name, address: addresses.of(name) })),
     ...(options.tieBreaker === undefined ? {} : { tieBreaker: options.tieBreaker }),
     record,

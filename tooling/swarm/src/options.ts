@@ -53,6 +53,8 @@ export interface SwarmOptions {
   /** Once the cluster exists, a node without a record is started with `join`. */
   readonly joinsLater?: true
   readonly timing: MembershipTiming
+  /** How long a node waits before it helps to found a cluster. Default: two heartbeats. */
+  readonly listenMs?: Millis
   readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs'>
   /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
   readonly leasesDiffer: boolean

@@ -10,7 +10,7 @@ import { assertActing } from './trouble.ts'
  * earlier, the node stays drained.
  */
 export async function drain(cluster: Cluster, node: string, terminal: Terminal): Promise<number> {
-  await giveOrder(cluster, `drain ${node}`)
+  await giveOrder(cluster, `drain ${node}`, terminal)
   terminal.tell(`${node} takes no new locks; to undo that: holdfast resume ${node}`, { node })
   let before = 0
   for (;;) {

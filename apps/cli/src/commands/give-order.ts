@@ -1,14 +1,34 @@
 import { CallRefusedError, type Cluster } from '@holdfast/client'
 import { usageError } from '../exit-code.ts'
+import type { Terminal } from '../terminal.ts'
+import { adviceOf } from './members.ts'
 import { assertActing } from './trouble.ts'
 
+/** An order that takes longer than this gets a word of explanation, ms. */
+const SLOW_MS = 4_000
+
 /** Gives an order to the cluster. When a cluster without any trouble refuses it, the order is wrong. */
-export async function giveOrder(cluster: Cluster, order: string): Promise<void> {
+export async function giveOrder(
+  cluster: Cluster,
+  order: string,
+  terminal: Terminal,
+): Promise<void> {
+  const slow = setTimeout(() => void tellWhySlow(cluster, terminal).catch(() => undefined), SLOW_MS)
   try {
     await cluster.order(order)
   } catch (error) {
     if (!CallRefusedError.is(error)) throw error
     await assertActing(cluster, error.message)
     throw usageError(error.message, { cause: error })
+  } finally {
+    clearTimeout(slow)
   }
+}
+
+async function tellWhySlow(cluster: Cluster, terminal: Terminal): Promise<void> {
+  const status = await cluster.status()
+  const isStuck = status.trouble !== undefined || status.unfenced !== undefined
+  const advice = isStuck ? adviceOf(status, terminal.paint) : []
+  const lines = ['the order waits until the last change of the cluster is complete', ...advice]
+  terminal.tell(lines.join('\n'), { event: 'waiting' })
 }

@@ -3,11 +3,17 @@ import { EXIT } from '../exit-code.ts'
 import { formatMillis, formatTable } from '../table.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
 
-/** Shows the members of the cluster. Resolves with the exit code: 69 while the cluster cannot act. */
+/** Shows the members of the cluster. Resolves with the exit code: 69 while nothing is granted. */
 export async function members(cluster: Cluster, terminal: Terminal): Promise<number> {
   const status = await cluster.status()
   terminal.print(terminal.json ? toJson(status) : formatStatus(status, terminal.paint))
-  return status.trouble === undefined || status.state === 'leaving' ? EXIT.ok : EXIT.unavailable
+  return isGranting(status) || status.state === 'leaving' ? EXIT.ok : EXIT.unavailable
+}
+
+/** False when the node that was asked has trouble, or when all members are drained. */
+export function isGranting({ trouble, members: all }: NodeStatus): boolean {
+  const isDrained = all.length > 0 && all.every(({ state }) => state === 'drained')
+  return trouble === undefined && !isDrained
 }
 
 /** The members, the missing nodes and some advice, for people. */
@@ -79,7 +85,17 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
     ({ node }) =>
       `${node} is drained, and grants no new locks. To end that: holdfast resume ${node}`,
   )
-  return [...adviceOnVotes(status, paint), ...resume]
+  // No order is carried out before the fence has answered, so advice on votes would not help yet.
+  const { unfenced } = status
+  return [...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)), ...resume]
+}
+
+function adviceOnFence(unfenced: readonly string[], paint: Paint): readonly string[] {
+  const warning = paint.yellow(`The cluster waits for the fence to stop ${unfenced.join(' and ')}.`)
+  return [
+    `${warning} Until then their locks stay blocked, no node joins, and orders wait.`,
+    'If this lasts for more than a few seconds, repair the fence. The log of the leader has its errors.',
+  ]
 }
 
 function adviceOnVotes({ votes, missing = [] }: NodeStatus, paint: Paint): readonly string[] {

@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import type { Cluster, NodeStatus } from '@holdfast/client'
 import { EXIT } from '../exit-code.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
-import { adviceOf } from './members.ts'
+import { adviceOf, isGranting } from './members.ts'
 
 interface Use {
   /** How many programs are connected, without this command. Some have a second session, for backups of their locks. */
@@ -19,7 +19,7 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   const known = await cluster.status()
   const use = await useOf(cluster)
   terminal.print(terminal.json ? toJson({ ...known, use }) : inWords(known, use, terminal.paint))
-  return known.trouble === undefined ? EXIT.ok : EXIT.unavailable
+  return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
 
 async function useOf(cluster: Cluster): Promise<Use> {

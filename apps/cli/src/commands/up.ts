@@ -5,14 +5,15 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
 import { EXIT, ExitError } from '../exit-code.ts'
 import { createHousehold } from '../processes/household.ts'
-import { keptPorts } from '../processes/kept-ports.ts'
+import { askedBefore, keptPorts } from '../processes/kept-ports.ts'
 import { type NodeNews, type NodeProcess, startNodeProcess } from '../processes/node-process.ts'
 import { onRestartWanted, wantRestart } from '../processes/restarts.ts'
 import { type Terminal, toJson } from '../terminal.ts'
 
 export interface UpOptions {
   readonly nodes: number
-  readonly port: number
+  /** `undefined`: as at the last start. */
+  readonly port: number | undefined
   readonly data: string
   readonly cluster: string
   readonly timing: string | undefined
@@ -50,13 +51,14 @@ export async function up(options: UpOptions): Promise<number> {
 
 async function runCluster(options: UpOptions): Promise<number> {
   const { terminal, data } = options
-  const { ports, taken } = await keptPorts(data, options.port, options.nodes)
+  const first = options.port ?? (await askedBefore(data)) ?? 7_400
+  const { ports, taken } = await keptPorts(data, first, options.nodes)
   if (ports.length < options.nodes) {
     throw new ExitError(`fewer than ${options.nodes} ports are free`, {
       exitCode: EXIT.unavailable,
     })
   }
-  if (taken !== undefined || ports.some((port, index) => port !== options.port + index)) {
+  if (taken !== undefined || ports.some((port, index) => port !== first + index)) {
     const these =
       taken === undefined ? 'some ports' : `some of this cluster's ports (${taken.join(', ')})`
     terminal.tell(`${these} are taken; using ${ports.join(', ')}`, { event: 'ports', ports })

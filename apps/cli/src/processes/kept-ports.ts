@@ -26,9 +26,23 @@ export async function keptPorts(data: string, asked: number, count: number): Pro
   return { ports }
 }
 
+/** The first port that the user asked for at the last start; `undefined` for a new folder. */
+export async function askedBefore(data: string): Promise<number | undefined> {
+  const [asked] = await readNumbers(join(data, 'ports'))
+  return asked
+}
+
 /** The kept ports. Empty when the folder has none, or when the user asks for other ports than last time. */
 async function readPorts(file: string, asked: number, count: number): Promise<readonly number[]> {
-  const text = await readFile(file, 'utf8').catch(() => '')
-  const [askedThen, ...ports] = text.trim().split(' ').map(Number)
+  const [askedThen, ...ports] = await readNumbers(file)
   return askedThen === asked && ports.length === count ? ports : []
+}
+
+async function readNumbers(file: string): Promise<readonly number[]> {
+  const text = await readFile(file, 'utf8').catch(() => '')
+  return text
+    .trim()
+    .split(' ')
+    .map(Number)
+    .filter((port) => port > 0)
 }

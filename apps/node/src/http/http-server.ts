@@ -118,9 +118,13 @@ function answersOf(node: Measured): Answers {
  * the cluster does not count. Otherwise the death of one node would make all others unready.
  */
 async function readiness(measured: Measured): Promise<Answer> {
-  const { node, state, trouble } = await measured.status()
+  const { node, state, members, trouble } = await measured.status()
   if (trouble !== undefined) {
     return { status: 503, text: `not ready: ${trouble.why}; to help: ${trouble.help}\n` }
+  }
+  if (members.some((member) => member.node === node && member.state === 'drained')) {
+    const help = `restart it, or run holdfast resume ${node}`
+    return { status: 503, text: `not ready: ${node} is drained; to help: ${help}\n` }
   }
   if (measured.tally.isSettled || state === 'witness') return { status: 200, text: 'ready\n' }
   const why = `${node} has just been let in, and its view is not active yet`

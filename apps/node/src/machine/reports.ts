@@ -20,6 +20,7 @@ interface StatusSource {
   readonly answers: Answers
   readonly acting: boolean
   readonly isWitness: boolean
+  readonly hasFence: boolean
   readonly departing: boolean
 }
 
@@ -38,11 +39,15 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const witnesses = quorum.voters
     .filter(({ isWitness, isHeard }) => isWitness && isHeard)
     .map(({ node, address, votes }) => ({ node, address, votes }))
+  const isInactive = status.activeEpoch < status.epoch
+  const ghosts = source.hasFence && isInactive ? status.ghosts : []
+  const unfenced = [...new Set(ghosts.map(({ node }) => node))]
   return {
     node: self,
     state,
     epoch: view?.epoch ?? 0,
-    active: membership.mayTakeOver(now),
+    // A witness takes nothing over, and only knows what the leader has announced.
+    active: source.isWitness ? view !== undefined && !isInactive : membership.mayTakeOver(now),
     ...(status.leader === undefined ? {} : { leader: status.leader }),
     members: view === undefined ? [] : status.members.map(memberReport),
     ...(witnesses.length === 0 ? {} : { witnesses }),
@@ -55,6 +60,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
       ...(quorum.tieBreaker === undefined ? {} : { tieBreaker: quorum.tieBreaker }),
     },
     missing,
+    ...(unfenced.length === 0 ? {} : { unfenced }),
     ...(trouble === undefined ? {} : { trouble }),
   }
 }

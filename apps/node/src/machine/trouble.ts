@@ -27,6 +27,13 @@ export function troubleOf(situation: Situation): Trouble | undefined {
   if (membership.epoch === 0) return beforeFirstView(situation)
   if (!quorum.isQuorate) return withoutQuorum(situation)
   if (state === 'witness') return undefined
+  const hasName = membership.members.some(({ node, isSelf }) => node === self && !isSelf)
+  if (state === 'joining' && hasName && situation.missing.every(({ node }) => node === self)) {
+    return {
+      why: `another process is a member under the name ${self}`,
+      help: 'wait a few seconds if that one has just died; otherwise give this node another name',
+    }
+  }
   if (state === 'joining' && situation.missing.length > 0) return notLetIn(situation)
   const why = `${self} hears a quorum and waits for its support`
   return { why, help: 'wait: this takes a few seconds' }
@@ -37,13 +44,17 @@ const TO_FOUND = 'a new cluster needs the same --peers on all first voters, and 
 function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
   const names = listed(missing)
   if (!quorum.voters.some(({ node }) => node === self)) {
-    const why = `${self} wants to join a cluster, and no member has answered`
-    if (missing.length > 0) return { why, help: `make sure that ${names} runs and can be reached` }
-    return { why, help: `its peers know no cluster either; ${TO_FOUND}` }
+    const wish = `${self} wants to join a cluster`
+    return missing.length === 0
+      ? { why: `${wish}, and its peers know no cluster either`, help: TO_FOUND }
+      : {
+          why: `${wish}, and no member has answered`,
+          help: `make sure that ${names} runs and can be reached`,
+        }
   }
   if (missing.length === 0) {
     const why = `${self} has heard all first voters and waits for the first view`
-    return { why, help: `wait a few seconds; ${TO_FOUND}` }
+    return { why, help: `wait a few seconds, with TLS ten; ${TO_FOUND}` }
   }
   return {
     why: `a new cluster begins when all of its first voters are there, and ${self} misses ${names}`,

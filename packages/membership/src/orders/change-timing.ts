@@ -1,4 +1,10 @@
-import { checkTiming, isSameTiming, type MembershipTiming, TIMING_FAST } from '../timing.ts'
+import {
+  checkTiming,
+  isSameTiming,
+  type MembershipTiming,
+  ORDERED_PROMISE_MAX,
+  TIMING_FAST,
+} from '../timing.ts'
 import { readTiming } from '../timing-words.ts'
 import type { OrderReader } from './order.ts'
 
@@ -23,10 +29,12 @@ export const changeTiming: OrderReader = (words) => {
 }
 
 const FLOORED = ['guardMs', 'suspectMs', 'electionMs', 'installMs', 'retryMs'] as const
+const CAPPED = ['promiseMs', 'electionMs', 'installMs'] as const
 
 /**
  * A cluster that cannot agree on a view cannot take a timing back. And a shorter guard would not cover the time that
- * a clock loses unnoticed. So an order must not lower these lengths below those of `fast`.
+ * a clock loses unnoticed. So an order must not lower these lengths below those of `fast`. Nor may it make
+ * the cluster wait so long for a leader or a member that the cluster seems dead.
  */
 function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly string[] {
   const risks = FLOORED.filter(
@@ -35,5 +43,7 @@ function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly 
   if (timing.electionMs < 2 * timing.heartbeatMs)
     risks.push('electionMs must be at least 2 heartbeatMs')
   if (timing.batchMs > timing.heartbeatMs) risks.push('batchMs must not exceed heartbeatMs')
-  return risks
+  const longest = Math.max(ORDERED_PROMISE_MAX, present.promiseMs)
+  const tooLong = CAPPED.filter((field) => timing[field] > Math.max(longest, present[field]))
+  return [...risks, ...tooLong.map((field) => `${field} must be at most ${longest}`)]
 }

@@ -98,6 +98,8 @@ function mayFollow(state: State, view: View): boolean {
     return view.epoch === present.epoch + 1 && isVoter(state)
   }
   if (!isVoterOf(view, state.self.node, storageId)) return false
+  // An earlier start of this node may have made promises that no record remembers.
+  if (state.now < state.life.startedAt + (state.options.listenMs ?? 0)) return false
   if (present !== undefined) return isReplaced(present, view) && canInherit(present, state)
   const listed = state.options.genesis.map(({ node, votes }) => `${node} ${votes}`).sort()
   const proposed = view.voters.map(({ node, votes }) => `${node} ${votes}`).sort()

@@ -133,8 +133,31 @@ export const membershipPlants: readonly Bug[] = [
     file: 'packages/membership/src/start.ts',
     find: 'now + listenMs',
     replace: 'now',
+    also: [
+      {
+        file: 'packages/membership/src/paxos/acceptor.ts',
+        find: '(state.options.listenMs ?? 0)',
+        replace: '0',
+      },
+    ],
     note: 'a first node that lost its disk founds a second cluster',
     schedule: 'first-node-lost',
+  },
+  {
+    name: 'only-the-founder-listens',
+    file: 'packages/membership/src/paxos/acceptor.ts',
+    find: '(state.options.listenMs ?? 0)',
+    replace: '0',
+    note: 'a new cluster grants locks that clients of its other first voters still trust',
+    schedule: 'founder-forgets-first',
+  },
+  {
+    name: 'founded-anew-with-old-timing',
+    file: 'packages/membership/src/found-anew.ts',
+    find: 'Math.max(promiseMsMax, longestPromiseMs(view))',
+    replace: 'longestPromiseMs(view)',
+    note: 'a survivor that has missed an order waits only for the shorter promises that it knows',
+    schedule: 'survivor-missed-order',
   },
   {
     name: 'no-heirs',

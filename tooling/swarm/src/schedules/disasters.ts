@@ -1,8 +1,12 @@
 /** The loss of more disks than a cluster can bear, and what an operator does then. Fencing tokens must go on rising. */
 import { foundAnew } from '@holdfast/membership'
+import type { Millis } from '@holdfast/primitives'
+import { isolate } from '@holdfast/simulator'
+import { orderTiming } from '../faults/orders.ts'
 import { eraOfWorld } from '../node-program.ts'
+import type { WorldNode } from '../world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
-import { inRounds } from './stage.ts'
+import { inRounds, type Stage } from './stage.ts'
 
 /**
  * Two of three machines are gone, and the operator founds the cluster anew from the third. They come back with empty
@@ -18,14 +22,93 @@ export const majorityLost: Schedule = inRounds({
     const lost = stage.others(survivor)
     for (const node of world.nodes) node.crash()
     for (const node of lost.slice(random.below(2))) node.disk.record = undefined
-    const founded = eraOfWorld(world.options, world.simulation.now)
-    const anew = foundAnew({ record: survivor.disk.record, clusterId: random.hex16(), founded })
-    if (anew.kind === 'refused') throw new Error(anew.reason)
-    survivor.disk.record = anew.record
-    survivor.start()
+    startAnew(stage, survivor, promiseMs)
     stage.expectService(4 * promiseMs, [survivor])
     stage.after(4 * promiseMs + 1, () => {
       for (const node of lost) node.start()
+    })
+  },
+})
+
+function startAnew({ random, world }: Stage, survivor: WorldNode, promiseMsMax: Millis): void {
+  const founded = eraOfWorld(world.options, world.simulation.now)
+  const { record } = survivor.disk
+  const anew = foundAnew({ record, clusterId: random.hex16(), founded, promiseMsMax })
+  if (anew.kind === 'refused') throw new Error(anew.reason)
+  survivor.disk.record = anew.record
+  survivor.start()
+}
+
+/** How many times longer the promises get. */
+const LONGER = 4
+
+/** The survivor was down while the others agreed on longer promises. Their clients still trust these. */
+export const survivorMissedOrder: Schedule = inRounds({
+  name: 'survivor-missed-order',
+  prepare: (options) => ({
+    ...staged(options, voters(3)),
+    joinsLater: true,
+    nodeLimits: { ...options.nodeLimits, sessionLeaseMs: LONGER * options.timing.promiseMs },
+    faultMs: 14 * options.timing.promiseMs,
+  }),
+  promises: 14,
+  round(stage, leader) {
+    const { promiseMs, random, world } = stage
+    const [survivor] = stage.others(leader)
+    if (survivor === undefined || world.counts.rounds > 1) return
+    survivor.crash()
+    orderTiming(world, random, { ...world.options.timing, promiseMs: LONGER * promiseMs })
+    stage.after(4 * promiseMs, () => {
+      for (const node of stage.others(survivor)) {
+        node.crash()
+        node.disk.record = undefined
+      }
+      startAnew(stage, survivor, LONGER * promiseMs)
+      orderWhenActive(stage, survivor)
+    })
+  },
+})
+
+/** The rest of a world counts on the timing of its options. */
+function orderWhenActive(stage: Stage, node: WorldNode): void {
+  const { random, world } = stage
+  stage.when(
+    () => node.machine?.membership.mayTakeOver(node.localNow()) === true,
+    () => orderTiming(world, random, world.options.timing),
+  )
+}
+
+/**
+ * The founder has lost its disk, and has listened for long enough behind a cut. Then the others lose theirs, and start
+ * again at once. Their clients still trust them.
+ */
+export const founderForgetsFirst: Schedule = inRounds({
+  name: 'founder-forgets-first',
+  prepare: (options) => ({
+    ...staged(options, voters(3)),
+    listenMs: options.timing.promiseMs,
+    // As in the script below.
+    tokensPerView: 2_000,
+  }),
+  promises: 9,
+  round(stage) {
+    const { promiseMs, world } = stage
+    if (world.counts.rounds > 1) return
+    const founder = stage.node('n1')
+    const reinstall = (node: WorldNode): void => {
+      stage.restart(node)
+      node.disk.record = undefined
+      world.givenTimings.set(node.name, world.options.timing)
+    }
+    const mend = world.simulation.network.install(isolate(founder.name))
+    reinstall(founder)
+    stage.after(4 * promiseMs, () => {
+      for (const node of stage.others(founder)) reinstall(node)
+      world.forgetEpochs()
+      stage.after(promiseMs / 10, () => {
+        mend()
+        world.reconnectPeers()
+      })
     })
   },
 })

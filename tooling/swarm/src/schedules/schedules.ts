@@ -2,7 +2,12 @@ import { acceptorRestarts } from './acceptor-restarts.ts'
 import { busyOperator } from './busy-operator.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'
 import { deafToViews } from './deaf-to-views.ts'
-import { allDisksForget, majorityLost } from './disasters.ts'
+import {
+  allDisksForget,
+  founderForgetsFirst,
+  majorityLost,
+  survivorMissedOrder,
+} from './disasters.ts'
 import { eagerClient } from './eager-client.ts'
 import { electorateMoves } from './electorate-moves.ts'
 import { firstNodeLost } from './first-node-lost.ts'
@@ -66,6 +71,8 @@ export const schedules: readonly Schedule[] = [
   twinBehindACut,
   majorityLost,
   allDisksForget,
+  survivorMissedOrder,
+  founderForgetsFirst,
   someForgetful,
   retimedByRestarts,
   eagerClient,

@@ -118,6 +118,11 @@ describe('a lock', () => {
   })
 })
 
+test('a semaphore is not taken for a free lock', async () => {
+  await using _slot = await other.lockspace('default').acquire('exports/2')
+  expect((await holdfast('why', 'exports')).stderr).toContain('Name it as: exports/2\n')
+})
+
 test('a lock in another lockspace is not taken for a free one', async () => {
   await using lock = await other.lockspace('pay roll').acquire('nightly')
   expect(lock.held).toBe(true)

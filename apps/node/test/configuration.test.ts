@@ -41,15 +41,18 @@ describe('configuration', () => {
     expect(read).toMatchObject({ ok: true, settings: { name: 'flag', port: 2, votes: 3 } })
   })
 
-  test('takes peers as text in the file, and ignores the variables of a Kubernetes service', () => {
-    const text = JSON.stringify({ name: 'n1', peers: 'n2=ws://a:1', peerToken: secret })
-    const environment = {
-      HOLDFAST_PORT: 'tcp://10.0.0.1:7400',
-      HOLDFAST_SERVICE_HOST: '10.0.0.1',
-      HOLDFAST_PORT_7400_TCP_PROTO: 'tcp',
-    }
-    expect(faults({ environment, file: { name: 'node.json', text } })).toEqual([])
-  })
+  test.each([['n2=ws://a:1'], [['n2=ws://a:1', 'n3=ws://b:1']]])(
+    'takes the peers %j in the file, and ignores the variables of a Kubernetes service',
+    (peers) => {
+      const text = JSON.stringify({ name: 'n1', peers, peerToken: secret })
+      const environment = {
+        HOLDFAST_PORT: 'tcp://10.0.0.1:7400',
+        HOLDFAST_SERVICE_HOST: '10.0.0.1',
+        HOLDFAST_PORT_7400_TCP_PROTO: 'tcp',
+      }
+      expect(faults({ environment, file: { name: 'node.json', text } })).toEqual([])
+    },
+  )
 
   test('reads the short form of peers', () => {
     const flags = { name: 'n1', peers: 'n2=ws://a:1,n3*2=wss://b:2', peerToken: secret }

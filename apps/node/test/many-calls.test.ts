@@ -1,4 +1,5 @@
-import { connect } from '@holdfast/client'
+import { getEventListeners } from 'node:events'
+import { connect, LockTimeoutError } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { startNodeProcess } from './node-process.ts'
 
@@ -35,3 +36,24 @@ test.each([
     await held.unlock()
   },
 )
+
+test('100,000 requests with one signal, or with a time limit that passes, cost no lock', async () => {
+  await using node = await startNodeProcess({
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+  })
+  await using cluster = await connect(node.address, { token })
+  const space = cluster.lockspace('orders')
+  const held = await space.acquire('busy')
+  const all = (call: (index: number) => Promise<unknown>): Promise<unknown[]> =>
+    Promise.all(Array.from({ length: COUNT }, (_, index) => call(index).catch((error) => error)))
+
+  const { signal } = new AbortController()
+  const served = await all((index) => space.request(`order/${index}`, { signal }, () => 'served'))
+  expect(new Set(served)).toEqual(new Set(['served']))
+  expect(getEventListeners(signal, 'abort')).toEqual([])
+  expect(held.held).toBe(true)
+
+  const late = await all(() => space.acquire('busy', { timeoutMs: 1_000 }))
+  expect(late.filter((error) => !LockTimeoutError.is(error)).slice(0, 3)).toEqual([])
+  expect(held.held).toBe(true)
+})

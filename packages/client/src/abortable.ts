@@ -1,3 +1,5 @@
+import { offAbort, onAbort } from './on-abort.ts'
+
 /** The outcome of the promise, or the signal's reason if that comes first. */
 export function abortable<Value>(
   promise: Promise<Value>,
@@ -7,10 +9,10 @@ export function abortable<Value>(
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason)
     if (signal.aborted) abort()
-    signal.addEventListener('abort', abort, { once: true })
+    onAbort(signal, abort)
     promise
       .then(resolve, reject)
-      .finally(() => signal.removeEventListener('abort', abort))
+      .finally(() => offAbort(signal, abort))
       .catch(() => undefined)
   })
 }

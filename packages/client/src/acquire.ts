@@ -18,11 +18,13 @@ import { EnqueuedLock } from './handle.ts'
 import { checkKeep, KeptLock } from './kept-locks.ts'
 import { GrantedLock, type Lock } from './lock.ts'
 import { type Name, nameOf } from './name.ts'
+import { offAbort, onAbort } from './on-abort.ts'
 import { outcomeError } from './outcome-error.ts'
+import { endOverdue } from './overdue.ts'
 import { nextSession, type Place } from './place.ts'
 import type { AcquireOptions } from './request-options.ts'
 import type { Session } from './session/session.ts'
-import { timeoutError, troubleOf } from './who-has.ts'
+import { timeoutError } from './who-has.ts'
 
 interface AcquireWish extends Wish {
   readonly options: AcquireOptions
@@ -58,8 +60,6 @@ interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
 
 /** The node ends a wait first when it can, because it knows who has the lock. */
 const LATER_MS = 100
-/** How long the client then waits for the reason why no node grants anything, in ms. */
-const REASON_MS = 150
 
 /** The node counts the time limit only while it can grant. A program wants its answer in any case. */
 async function askInTime(
@@ -69,23 +69,25 @@ async function askInTime(
 ): Promise<Lock> {
   const { signal, mode = 'EX' } = options
   const limit = new AbortController()
-  const stop = waitByTimer(timeoutMs + LATER_MS, () => void endWait())
-  const endWait = async (): Promise<void> => {
+  let isSettled = false
+  const endWait = (reason: string): void => {
+    if (isSettled) return
     const subject = { resource: { space: place.space, name: nameOf(name) }, mode }
-    const trouble = await Promise.race([
-      troubleOf(() => place.keeper.any(undefined)),
-      delay(REASON_MS),
-    ])
-    limit.abort(new LockTimeoutError(subject, trouble ?? 'no node has answered'))
+    limit.abort(new LockTimeoutError(subject, reason))
   }
+  const passOn = (): void => limit.abort(signal?.reason)
+  signal?.throwIfAborted()
+  onAbort(signal, passOn)
+  const stop = waitByTimer(timeoutMs + LATER_MS, () => endOverdue(place.keeper, endWait))
   try {
-    const end = signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal])
-    const asked = { ...options, signal: end }
+    const asked = { ...options, signal: limit.signal }
     // With `noQueue` there is no wait for the node to end.
     if (options.noQueue === true) delete asked.timeoutMs
     return await get(place, name, asked)
   } finally {
+    isSettled = true
     stop()
+    offAbort(signal, passOn)
   }
 }
 
@@ -179,7 +181,7 @@ class Asking {
     this.#signal = asked.wish.kind === 'adopt' ? undefined : asked.wish.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
-    this.#signal?.addEventListener('abort', this, { once: true })
+    onAbort(this.#signal, this)
   }
 
   /** Called when the turn of this call has come. */
@@ -193,7 +195,7 @@ class Asking {
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
     } catch (error) {
-      this.#signal?.removeEventListener('abort', this)
+      offAbort(this.#signal, this)
       reject(error)
     }
   }
@@ -210,7 +212,7 @@ class Asking {
     const { place, wish, resolve, reject } = this.#asked
     const { ended } = lock.home
     const { outcome, token } = completion
-    this.#signal?.removeEventListener('abort', this)
+    offAbort(this.#signal, this)
     if (outcome === 'granted') {
       this.#kept?.granted(token)
       const granted = new GrantedLock(lock)

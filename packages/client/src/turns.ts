@@ -1,4 +1,5 @@
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
+import { offAbort, onAbort } from './on-abort.ts'
 
 /**
  * A task that has taken so long keeps its place only while other tasks end. When none does, all of them may wait
@@ -51,11 +52,11 @@ export class Turns {
         reject(signal?.reason)
       }
       const begin = (): void => {
-        signal?.removeEventListener('abort', stop)
+        offAbort(signal, stop)
         resolve()
       }
       this.#line.add(begin)
-      signal?.addEventListener('abort', stop, { once: true })
+      onAbort(signal, stop)
     })
   }
 

@@ -2,8 +2,7 @@
 import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import { type LockReport, type ResourceName, wordsOfProgram } from '@holdfast/session'
-import { setTimeout } from '@holdfast/transport/timers'
-import { askAny } from './ask-any.ts'
+import { delay } from '@holdfast/transport/timers'
 import { type LockSubject, LockTimeoutError } from './errors.ts'
 import { type RangeLike, rangeOf } from './name.ts'
 import type { Session } from './session/session.ts'
@@ -12,6 +11,8 @@ import type { Session } from './session/session.ts'
 const LOCKS_MAX = 16
 /** The longest wait for the description, in ms. */
 const ANSWER_MS = 250
+/** How many such questions of one session may wait. The errors of further calls name no holder. */
+const QUESTIONS_MAX = 256
 
 /** A call that could not be granted in time. */
 interface LateCall extends LockSubject {
@@ -29,6 +30,10 @@ export async function whoHas(
   resource: ResourceName,
   late: LateCall,
 ): Promise<string | undefined> {
+  return holderIn(await locksOn(session, resource), late, session)
+}
+
+async function locksOn(session: Session, resource: ResourceName): Promise<readonly LockReport[]> {
   const filter = { resource }
   const query = {
     kind: 'query',
@@ -38,6 +43,14 @@ export async function whoHas(
     limit: LOCKS_MAX,
   } as const
   const { locks = [] } = await session.ask(query)
+  return locks
+}
+
+function holderIn(
+  locks: readonly LockReport[],
+  late: LateCall,
+  session: Session,
+): string | undefined {
   const all = locks.filter(({ granted = 'NL' }) => granted !== 'NL')
   const inTheWay = all.filter((lock) => blocks(lock, late, session))
   // A call without any conflict waits behind an earlier one, which waits for these.
@@ -58,25 +71,28 @@ function blocks(held: LockReport, { mode, range, own }: LateCall, session: Sessi
  * The error for a call that has waited for its `timeoutMs`. It takes a moment to learn which program has the lock.
  */
 export async function timeoutError(session: Session, late: LateCall): Promise<Error> {
-  const silence = new Promise<undefined>((resolve) => {
-    setTimeout(() => resolve(undefined), ANSWER_MS).unref()
-  })
-  const answer = whoHas(session, late.resource, late).catch(() => undefined)
-  return new LockTimeoutError(late, await Promise.race([answer, silence]))
+  return new LockTimeoutError(
+    late,
+    holderIn(await sharedList(session, late.resource), late, session),
+  )
 }
 
-/** The reason why no node grants anything now. Stays pending when there is none, or when no node answers. */
-export async function troubleOf(any: () => Promise<Session>): Promise<string> {
-  const query = { kind: 'query', what: 'status' } as const
-  const answered = await askAny(any, query).catch(() => undefined)
-  const { node, members = [], trouble, unfenced } = answered?.report.status ?? {}
-  if (trouble !== undefined) return trouble.why
-  if (unfenced !== undefined)
-    return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
-  const isDrained = members.some((member) => member.node === node && member.state === 'drained')
-  return isDrained
-    ? `${node} is drained, and grants no new locks`
-    : await new Promise(() => undefined)
+/** The questions of each session that have no answer yet, by their resources. */
+const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
+
+/** The locks on a resource; empty without a timely answer. Many calls may time out at once, so they share questions. */
+function sharedList(session: Session, resource: ResourceName): Promise<readonly LockReport[]> {
+  const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
+  questions.set(session, open)
+  const key = JSON.stringify([resource.space, resource.path, resource.name])
+  const known = open.get(key)
+  if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
+  const answer = locksOn(session, resource)
+    .catch(() => [])
+    .finally(() => open.delete(key))
+  const list = Promise.race([answer, delay(ANSWER_MS, [], { ref: false })])
+  open.set(key, list)
+  return list
 }
 
 function ownerOf({ program, orphan, node, session }: LockReport): string {

@@ -141,17 +141,18 @@ test('an unlock waits no longer when there is no backup after all', () => {
   expect(locksIn(second.event(over, 6), 'no-backups')).toEqual([[held.lock]])
 })
 
-test('a lock that gets no backup is left alone for a while', () => {
+test('a lock that gets no backup asks again soon, because a ghost may be in its way, and later seldom', () => {
   give(first, { kind: 'second', isOpen: true }, 3)
-  let asked = 0
-  for (let now = 400; now <= 12_000; now += 400) {
+  const askedAt: number[] = []
+  for (let now = 400; now <= 30_000; now += 400) {
     const [locks] = locksIn(first.tick(now), 'back-up')
     first.pong(now)
     if (locks === undefined) continue
-    asked += 1
+    askedAt.push(now)
     give(first, { kind: 'no-backups', locks: [held.lock] }, now)
   }
-  expect(asked).toBe(2)
+  const pauses = askedAt.slice(1).map((at, index) => at - (askedAt[index] ?? 0))
+  expect(pauses).toEqual([...Array.from({ length: 16 }, () => 800), 10_400])
 })
 
 test('a program that waits for the lock is named again when the second session takes over', () => {

@@ -40,13 +40,19 @@ export async function tellElsewhere(
 ): Promise<void> {
   const typed = names.join(' > ')
   const all = (await findLocks(cluster, {})).map(({ resource }) => resource)
-  const meant = all.find((resource) => {
-    const shown = writeResource(resource)
-    return resource.space !== '' && (shown === typed || shown.endsWith(`/${typed}`))
-  })
+  const isTyped = (shown: string): boolean => shown === typed || shown.endsWith(`/${typed}`)
+  const named = all.filter(({ space }) => space !== '')
+  const same = named.find((resource) => isTyped(writeResource(resource)))
+  // A semaphore has a lock for each slot: `exports/1`, `exports/2`.
+  const meant =
+    same ?? named.find((resource) => isTyped(writeResource(resource).replace(/\/\d+$/, '')))
   if (meant === undefined) return
   const resource = typedName(meant)
-  terminal.tell(`There is a lock on ${writeResource(meant)}. Name it as: ${resource}`, { resource })
+  const what =
+    same === undefined
+      ? `${typed} may be a semaphore: each slot is a lock. There is one`
+      : 'There is a lock'
+  terminal.tell(`${what} on ${writeResource(meant)}. Name it as: ${resource}`, { resource })
 }
 
 export function findLocks(

@@ -1,4 +1,5 @@
 /** Revokes the locks of programs that hang: a whole session, or one lock. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
 import { confirm } from '../confirm.ts'
@@ -9,6 +10,7 @@ import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { readLocksFlags } from './locks-flags.ts'
 import { idOf } from './locks-table.ts'
 import { whoHas, whose } from './show.ts'
+import { assertActing } from './trouble.ts'
 
 interface RevokeFlags {
   readonly why?: string
@@ -33,9 +35,10 @@ export async function endSession(
   terminal: Terminal,
 ): Promise<number> {
   const { filter } = readLocksFlags({ session })
-  const locks = (await findLocks(cluster, filter)).filter(({ granted }) => granted !== undefined)
+  await assertActing(cluster)
   const found = await findSession(cluster, session)
   if (found === undefined) throw usageError(`there is no session ${session}; see holdfast sessions`)
+  const locks = (await findLocks(cluster, filter)).filter(({ granted }) => granted !== undefined)
   const loses = locks.length === 0 ? 'which holds no lock' : `which loses ${namesOf(locks)}`
   await ask(`This ends session ${session} of ${whose(found)}, ${loses}.`, yes, terminal)
   await cluster.revoke(session, why)

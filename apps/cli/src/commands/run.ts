@@ -74,7 +74,7 @@ async function runUnder(lock: Lock, { name, command, options, terminal }: Job): 
       terminal.tell(`holdfast: ${notStarted(error, command)}`, { event: 'not-started' }),
     onLost: () => terminal.tell(`lock ${name} lost, ending the command`, { event: 'lost', name }),
     onLeftBehind: (processes) =>
-      terminal.tell(leftBehind(name, processes), { event: 'left-behind', processes }),
+      terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
   })
   const end = AbortSignal.any([interruption.signal, lock.signal])
   await keepOn(atLeastMs - (performance.now() - since), end)
@@ -106,9 +106,12 @@ function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly 
   return `there is no command "${file}"${hint}`
 }
 
-function leftBehind(name: string, processes: readonly number[]): string {
+function leftBehind(name: string, processes: readonly number[], { held }: Lock): string {
   const which = processes.length === 0 ? 'a process of it' : `process ${processes.join(', ')}`
-  return `the command has ended, but ${which} still runs: ${name} stays locked until then (-o gives it back at once)`
+  const lock = held
+    ? `${name} stays locked until then (-o gives it back at once)`
+    : `it has no lock any more, and is killed after the time of --grace`
+  return `the command has ended, but ${which} still runs: ${lock}`
 }
 
 function childEnvironment(name: string, lock: Lock): NodeJS.ProcessEnv {

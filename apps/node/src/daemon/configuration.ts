@@ -84,8 +84,8 @@ function find(
   }
   if (!Object.hasOwn(content, key)) return undefined
   const value = content[key]
-  const isListInWords = key === 'peers' && typeof value === 'string'
-  return { value: isListInWords ? read(value) : value, origin: `the file ${file?.name}` }
+  const isListInWords = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
+  return { value: isListInWords ? read(String(value)) : value, origin: `the file ${file?.name}` }
 }
 
 function faultOf({ key, expects }: Setting, { value, origin }: Given): string {

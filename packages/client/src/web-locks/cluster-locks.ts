@@ -1,6 +1,7 @@
 import type { Cluster } from '../cluster.ts'
 import type { Lock } from '../lock.ts'
 import type { Name } from '../name.ts'
+import { offAbort, onAbort } from '../on-abort.ts'
 import { type LockRequest, readRequest } from './arguments.ts'
 import { LockTree } from './lock-tree.ts'
 import { nameOf, reportedName } from './resource-name.ts'
@@ -47,9 +48,9 @@ export class ClusterLocks {
     if (steal) this.#coveted.push(name)
     return new Promise((resolve, reject) => {
       const abort = (): void => reject(signal?.reason)
-      signal?.addEventListener('abort', abort, { once: true })
+      onAbort(signal, abort)
       const end = (): void => {
-        signal?.removeEventListener('abort', abort)
+        offAbort(signal, abort)
         if (steal) this.#coveted.splice(this.#coveted.indexOf(name), 1)
       }
       const take = (lock: Lock | undefined): void => {

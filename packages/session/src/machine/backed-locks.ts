@@ -16,6 +16,11 @@ import type { Asked, LockListener, SessionOutput } from './session-words.ts'
 const LOCKS_MAX = 1_000
 /** After so many looks, the session asks again for a backup that it did not get. */
 const REST_LOOKS = 25
+/**
+ * So many times it asks at the next look but one. The backup on a node that has just died stays as a ghost for some
+ * seconds, and a lock gets no other backup meanwhile.
+ */
+const QUICK_TRIES = 16
 /** After so many looks without a backup, about a minute, the second session is not needed. */
 const IDLE_LOOKS = 150
 
@@ -32,8 +37,8 @@ export class BackedLocks {
   readonly #pauseMs: Millis
   /** The locks that may have a backup, each with the calls that wait until it has gone. */
   readonly #backed = new Map<number, LockCall[]>()
-  /** Locks that got no backup, and how many looks each is left alone. */
-  readonly #resting = new Map<number, number>()
+  /** Locks that got no backup: how often, and for how many more looks each is left alone. */
+  readonly #resting = new Map<number, { readonly refusals: number; looks: number }>()
   /** The locks at the last look. */
   #seen: ReadonlySet<number> = new Set()
   #lookAt: Instant = Number.NEGATIVE_INFINITY
@@ -75,10 +80,15 @@ export class BackedLocks {
 
   #isDue(lock: number): boolean {
     if (this.#backed.has(lock)) return false
-    const rest = this.#resting.get(lock) ?? 0
-    if (rest === 0) this.#resting.delete(lock)
-    else this.#resting.set(lock, rest - 1)
-    return rest === 0
+    const rest = this.#resting.get(lock)
+    if (rest === undefined || rest.looks === 0) return true
+    rest.looks -= 1
+    return false
+  }
+
+  #rest(lock: number): void {
+    const refusals = (this.#resting.get(lock)?.refusals ?? 0) + 1
+    this.#resting.set(lock, { refusals, looks: refusals > QUICK_TRIES ? REST_LOOKS : 1 })
   }
 
   /** The second session is open, or has ended with its locks. */
@@ -87,6 +97,8 @@ export class BackedLocks {
     if (isOpen) return
     const all = [...this.#backed.values()]
     this.#backed.clear()
+    // Their backups ended with that session. The next one may well get some.
+    this.#resting.clear()
     for (const call of all.flat()) this.#services.send(call)
   }
 
@@ -105,7 +117,7 @@ export class BackedLocks {
       const waiting = this.#backed.get(lock)
       if (waiting === undefined) continue
       this.#backed.delete(lock)
-      if (waiting.length === 0) this.#resting.set(lock, REST_LOOKS)
+      if (waiting.length === 0) this.#rest(lock)
       for (const call of waiting) this.#services.send(call)
     }
   }

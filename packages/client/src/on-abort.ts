@@ -1,0 +1,39 @@
+/**
+ * Listens to a signal that many calls may share. Node.js searches all listeners of a signal to add or remove one, so
+ * 30,000 requests with one signal would block the program for seconds. Here each signal has one listener of Node.js.
+ */
+
+/** A function, or an object as for `addEventListener`. It must not throw. */
+export type AbortListener = (() => void) | { handleEvent(): void }
+
+const listenersOf = new WeakMap<AbortSignal, Set<AbortListener>>()
+
+/** Calls the listener once, when the signal aborts. A signal that has aborted already calls nothing. */
+export function onAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
+  if (signal === undefined || signal.aborted) return
+  const listeners = listenersOf.get(signal)
+  if (listeners !== undefined) {
+    listeners.add(listener)
+    return
+  }
+  listenersOf.set(signal, new Set([listener]))
+  signal.addEventListener('abort', tellListeners)
+}
+
+/** Removes the listener. After the last one, the signal has no listener of this package. */
+export function offAbort(signal: AbortSignal | undefined, listener: AbortListener): void {
+  const listeners = signal && listenersOf.get(signal)
+  if (signal === undefined || listeners?.delete(listener) !== true || listeners.size > 0) return
+  listenersOf.delete(signal)
+  signal.removeEventListener('abort', tellListeners)
+}
+
+function tellListeners(this: AbortSignal): void {
+  // Any code can dispatch an event of that name.
+  if (!this.aborted) return
+  for (const listener of listenersOf.get(this) ?? []) {
+    offAbort(this, listener)
+    if (typeof listener === 'function') listener()
+    else listener.handleEvent()
+  }
+}

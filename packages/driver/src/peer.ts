@@ -23,7 +23,10 @@ export class Peer {
   #writtenAt: Instant
   #dial: AbortController | undefined
   #dialFrom: Instant
-  #held: Channel | undefined
+  /** The channels that are full. */
+  readonly #held = new WeakSet<Channel>()
+  /** An older channel to another process of the peer's name, and when that process last spoke. */
+  #rival: { readonly channel: Channel; readonly heardAt: Instant } | undefined
   #bytesRead = 0
   #closed = false
 
@@ -46,6 +49,10 @@ export class Peer {
     }
     this.#channels.noteSent(now)
     this.#transmit(channel, packet)
+    // A second process with the name of a member must not take its messages away. Membership decides between the two.
+    const rival = this.#rival
+    if (rival === undefined || rival.channel === channel) return
+    if (now - rival.heardAt < this.#options.limits.silenceMs) this.#transmit(rival.channel, packet)
   }
 
   /**
@@ -54,14 +61,14 @@ export class Peer {
    */
   #transmit(channel: Channel, packet: Packet): void {
     const { codec, node } = this.#options
-    const isHeld = this.#held === channel
+    const isHeld = this.#held.has(channel)
     const { frames, oversized } = codec.encode(isHeld ? { datagrams: packet.datagrams } : packet)
     for (const message of oversized) this.#observe({ kind: 'oversized', node, message })
     let dropped = isHeld && packet.link !== undefined ? 1 : 0
     for (const frame of frames) {
       const result = channel.send(frame)
       if (result === 'refused') dropped += 1
-      if (result === 'full') this.#held = channel
+      if (result === 'full') this.#held.add(channel)
     }
     if (dropped > 0) this.#observe({ kind: 'dropped', node, frames: dropped })
   }
@@ -88,6 +95,8 @@ export class Peer {
     const decoded = codec.decode(frame)
     if (decoded.ok) {
       this.#channels.noteHeard()
+      const isRival = channel.remote.incarnation !== this.#channels.newest()?.remote.incarnation
+      if (isRival) this.#rival = { channel, heardAt: this.#options.clock.now() }
       onPacket(channel.remote, decoded.value)
       this.#pace(channel, frame.length)
       return
@@ -106,15 +115,13 @@ export class Peer {
   }
 
   #onDrain(channel: Channel): void {
-    if (this.#held !== channel) return
-    this.#held = undefined
-    this.#options.onUp(channel.remote)
+    if (this.#held.delete(channel)) this.#options.onUp(channel.remote)
   }
 
   #onClose(channel: Channel, reason: string): void {
     const { node, clock } = this.#options
     this.#channels.remove(channel)
-    if (this.#held === channel) this.#held = undefined
+    if (this.#rival?.channel === channel) this.#rival = undefined
     this.#observe({ kind: 'channel-closed', node, reason })
     this.#dialWhenDue(clock.now())
   }
@@ -125,7 +132,6 @@ export class Peer {
     if (this.#channels.isSilentSince(now - limits.silenceMs)) {
       this.#observe({ kind: 'silent', node })
       this.#channels.close('the other side is silent')
-      this.#held = undefined
       this.#dialFrom = now
     }
     this.#dialWhenDue(now)

@@ -84,7 +84,7 @@ export function explainQuorum(state: State): QuorumReport {
 }
 
 function addressOf(state: State, node: NodeName): string {
-  return destination(state, node).address
+  return state.peers.addresses.get(node) ?? destination(state, node).address
 }
 
 /**

@@ -205,18 +205,20 @@ function envelopeOf(state: State): Envelope {
 }
 
 /**
- * The address of a node. Until this process has heard the node, both the view and the operator's list may
- * be out of date. So each attempt takes one of the two at random.
+ * The address of a node. While this process does not hear the node, the view, the operator's list and the last message
+ * may all be out of date. So they take turns, each for one heartbeat.
  */
 export function destination(state: State, node: NodeName): Destination {
   const heard = state.peers.addresses.get(node)
-  if (heard !== undefined) return { node, address: heard }
+  const isSilent = state.members.isSuspect(node) || state.voters.isSuspect(node)
+  if (heard !== undefined && !isSilent) return { node, address: heard }
   const { view } = state.memory
   const isIt = (peer: { readonly node: NodeName }): boolean => peer.node === node
   const agreed = memberOf(view, node) ?? view?.voters.find(isIt) ?? view?.names.find(isIt)
   const listed = state.options.seeds.find(isIt)
-  const guesses = [listed, agreed].flatMap((guess) => guess?.address ?? [])
-  return { node, address: guesses.length === 0 ? node : state.random.pick(guesses) }
+  const known = new Set([heard, listed?.address, agreed?.address])
+  const guesses = [...known].filter((guess) => guess !== undefined)
+  return { node, address: guesses[state.life.heartbeats % guesses.length] ?? node }
 }
 
 export function learnAddress(state: State, node: NodeName, address: string): void {

@@ -1,4 +1,8 @@
+import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
+import { startState } from '../src/start.ts'
+import { destination, learnAddress } from '../src/state.ts'
+import { viewOf } from './world/lone-voter.ts'
 import { World } from './world/world.ts'
 
 /** Nodes that come back elsewhere; each has the present addresses of all in its list of peers. */
@@ -46,4 +50,22 @@ it('finds a node that moved by the record, when its own list is the old one', ()
   world.host('c').listed = 'addr-c'
   for (const node of ['a', 'c']) world.start(node)
   expect(meetMs(world, ['a', 'c'])).toBeLessThan(8000)
+})
+
+it('tries the address in the view, too, while a node is silent at the one that it last named', () => {
+  const addressesTried = (suspectedAs?: 'members' | 'voters'): readonly string[] => {
+    const state = startState({ ...options, random: createRandom('addresses') }, 0)
+    state.memory.view = viewOf(5)
+    learnAddress(state, 'c', 'from a late message')
+    if (suspectedAs !== undefined) state[suspectedAs].isSuspect = () => true
+    return [0, 1].map((heartbeats) => {
+      state.life.heartbeats = heartbeats
+      return destination(state, 'c').address
+    })
+  }
+  const self = { node: 'b', incarnation: 'b'.repeat(16), address: 'addr-b', votes: 1 }
+  const options = { cluster: 'test', self, genesis: [], seeds: [] }
+  expect(addressesTried()).toEqual(['from a late message', 'from a late message'])
+  expect(addressesTried('members')).toEqual(['from a late message', 'addr-c'])
+  expect(addressesTried('voters')).toEqual(['from a late message', 'addr-c'])
 })

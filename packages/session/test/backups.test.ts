@@ -93,6 +93,19 @@ test('when the connection ends, the lock goes on in the second session, and othe
   expect([second.trusts(800 + worth - 1), second.trusts(800 + worth)]).toEqual([true, false])
 })
 
+test.each([
+  ['waits for the locks below it', true],
+  ['is sent at once when no other lock is to come', false],
+])('when the first node leaves, the unlock of a backup %s', (_, hasChild) => {
+  backUp()
+  if (hasChild) first.grant(first.request(803), 804)
+  first.event({ kind: 'leaving', forMs: 1_000 }, 805)
+  const continuing = call(second.continue(first, 805), 'continue')
+  expect(kinds(second.put(unlock(second, held))).includes('send unlock')).toBe(!hasChild)
+  const answered = second.event({ kind: 'continued', call: continuing, isKnown: true }, 806)
+  expect(kinds(answered).includes('send unlock')).toBe(hasChild)
+})
+
 test('without a session that continues it, the lock is lost at once', () => {
   backUp()
   first.disconnect(805)

@@ -94,6 +94,22 @@ test('a lock whose backup was still on its way becomes an ordinary lock', () => 
   expect(cluster.nodes.get('n2')?.machine.engine.held()).toMatchObject([{ granted: 'EX' }])
 })
 
+test('no lock comes below a backup that the next session is unlocking', () => {
+  const { cluster, holder } = held(2_000)
+  const plain = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+  const resource = { space: 'test', name: 'step', path: ['job'] }
+  cluster.call('n1', holder, { kind: 'request', lock: 2, parent: 1, resource, ...plain })
+  const heir = cluster.session('n2')
+  const claim = { kind: 'continue', session: `n1/${holder}`, ticket } as const
+  cluster.call('n2', heir, { ...claim, locks: [1] })
+  cluster.run(100)
+  cluster.call('n2', heir, claim)
+  cluster.call('n2', heir, { kind: 'unlock', lock: 1 })
+  cluster.run(100)
+  expect(kindsHeard(cluster, 'n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(1)
+  expect(cluster.nodes.get('n2')?.machine.engine.held()).toEqual([])
+})
+
 test('a node stays, and answers pings, for as long as locks move to the next session', () => {
   const cluster = new MachineCluster(names, { n2: 0 })
   cluster.run(3_000)

@@ -40,9 +40,11 @@ export class Handovers {
       send: orders.send,
       adopt: (...what) => holders.calls.inherit(...what),
       useBackups: (session) => engine.begin(holders.useBackups(session)),
-      hasParent: (session, { parent }) =>
-        parent === undefined ||
-        holders.registry.sessions.get(session)?.locks.get(parent)?.granted !== undefined,
+      hasParent(session, { parent }) {
+        if (parent === undefined) return true
+        const above = holders.registry.sessions.get(session)?.locks.get(parent)
+        return above?.granted !== undefined && above.unlock === undefined
+      },
     })
   }
 

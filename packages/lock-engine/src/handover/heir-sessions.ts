@@ -27,7 +27,7 @@ export interface HeirOrders {
   send(to: NodeId, message: HandoverMessage): void
   /** Asks the master for the lock. Does nothing when the session already uses that number. */
   adopt(session: number, from: NodeId, lock: HandedLock): HeldLock | undefined
-  /** True when the session has been granted the lock above this one, or there is none above it. */
+  /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
   hasParent(session: number, lock: HandedLock): boolean
   /** Makes ordinary locks of the backups that the session has. */
   useBackups(session: number): void

@@ -273,6 +273,11 @@ export class Succession implements FormerSession {
     return this.#moving.take(lock)
   }
 
+  get hasMore(): boolean {
+    const { held, pending } = this.#services
+    return this.freedBy === undefined && held.size + pending.size > 0
+  }
+
   takeIndependent(): readonly MovedLock[] {
     return this.#moving.takeIndependent()
   }
@@ -312,14 +317,7 @@ export class Succession implements FormerSession {
       return
     }
     former.release(this.#services.trust)
-    for (const { lock, listener, calls, blocked } of this.#backups.use(former)) {
-      this.#services.held.set(lock, listener)
-      this.#services.put({ kind: 'moved', lock, listener })
-      if (blocked !== undefined) {
-        this.#services.put({ kind: 'blocking', lock, mode: blocked, listener })
-      }
-      for (const asked of calls) this.#services.call(asked, now)
-    }
+    this.#takeBackedUp(former, now)
     // These requests go first. They tell the node that the former session does not need these locks any
     // more. It may have been granted some of them without an answer that arrived.
     for (const { calls } of former.takeIndependent()) {
@@ -329,6 +327,20 @@ export class Succession implements FormerSession {
     this.#services.send({ kind: 'continue', call, ...claim })
     if (former.freedBy !== undefined) this.#leave(former, false, now)
     else this.#formers.add(call, former)
+  }
+
+  #takeBackedUp(former: FormerSession, now: Instant): void {
+    const backups = this.#backups.use(former)
+    // A lock below one of these has no backup, and is still to come.
+    if (former.hasMore) for (const { lock } of backups) this.#fresh.add(lock)
+    for (const { lock, listener, calls, blocked } of backups) {
+      this.#services.held.set(lock, listener)
+      this.#services.put({ kind: 'moved', lock, listener })
+      if (blocked !== undefined) {
+        this.#services.put({ kind: 'blocking', lock, mode: blocked, listener })
+      }
+      for (const asked of calls) this.#services.call(asked, now)
+    }
   }
 
   #take(asked: Asked, now: Instant): void {

@@ -313,8 +313,8 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'addresses-of-the-disk-only',
     file: 'packages/membership/src/state.ts',
-    find: 'const guesses = [listed, agreed]',
-    replace: 'const guesses = [agreed ?? listed]',
+    find: '[heard, listed?.address, agreed?.address]',
+    replace: '[heard, agreed?.address ?? listed?.address]',
     note: 'nodes that have all moved never find each other',
   },
 ]

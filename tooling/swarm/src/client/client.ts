@@ -270,10 +270,7 @@ class VirtualClient implements Client {
         behaviour.onOpened(this)
         break
       case 'settled':
-        if (!this.#isOwn(output.completion, session)) break
-        this.#setup.tell.onCompleted(output.completion)
-        this.#onCompletion(output.completion)
-        this.#closeWhenIdle()
+        this.#onSettled(output.completion, session)
         break
       case 'answered':
         if (output.answer !== undefined) this.#onAnswer(output.answer)
@@ -300,9 +297,17 @@ class VirtualClient implements Client {
     }
   }
 
-  /** `ended` reports the calls that end with the session. And a session gives backups back without the client. */
-  #isOwn({ call }: Completion, session: VirtualSession): boolean {
-    return this.openCalls.has(call) && !(session.hasEnded && session === this.#session)
+  #onSettled(completion: Completion, session: VirtualSession): void {
+    const { call, lock, outcome } = completion
+    // `ended` reports the calls that end with the session. And a session gives backups back without the client.
+    if (this.openCalls.has(call) && !(session.hasEnded && session === this.#session)) {
+      this.#setup.tell.onCompleted(completion)
+      this.#onCompletion(completion)
+      this.#closeWhenIdle()
+    } else if (outcome === 'granted' && !this.locks.has(lock)) {
+      // The book ended when the node let the session expire, but the next session has asked again.
+      session.put({ kind: 'call', call: { kind: 'unlock', call: session.nextNumber(), lock } })
+    }
   }
 
   /** As long as the node cannot grant locks, its client may go to another node. */

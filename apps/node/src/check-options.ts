@@ -3,8 +3,8 @@ import { checkTiming, type MembershipTiming, TIMINGS } from '@holdfast/membershi
 import { optionFaults } from '@holdfast/primitives'
 import { isLoopback } from '@holdfast/transport-ws'
 import { NodeError } from './errors.ts'
-import { isNodeOptions } from './option-shapes.ts'
-import type { NodeOptions } from './options.ts'
+import { isNodeOptions, isTls } from './option-shapes.ts'
+import type { NodeOptions, NodeTls } from './options.ts'
 
 /** The timing in the options; `undefined` when the node uses that of its cluster. */
 export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined {
@@ -14,7 +14,15 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
 /** Throws `NodeError` with all mistakes in the options, so that the caller can correct them together. */
 export function checkOptions(options: NodeOptions): void {
   const wrong = optionFaults(isNodeOptions, options, 'createNode')
-  const faults = wrong.length > 0 ? wrong : conflicts(options)
+  refuse(wrong.length > 0 ? wrong : conflicts(options))
+}
+
+/** The same for the certificates that a running node gets. */
+export function checkTls(tls: NodeTls): void {
+  refuse(optionFaults(isTls, tls, 'renewTls'))
+}
+
+function refuse(faults: readonly string[]): void {
   if (faults.length > 0) throw new NodeError(faults.join('; '), { code: 'bad-options' })
 }
 

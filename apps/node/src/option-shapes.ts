@@ -3,7 +3,15 @@
  * mistyped `tls.ca` a node that asks for no certificates.
  */
 import { type MembershipTiming, TIMINGS } from '@holdfast/membership'
-import { type Check, isEach, isNodeName, isShape, option, worded } from '@holdfast/primitives'
+import {
+  type Check,
+  isEach,
+  isNodeName,
+  isShape,
+  option,
+  secret,
+  worded,
+} from '@holdfast/primitives'
 import { isClientLimits } from '@holdfast/session'
 import type { HttpOptions } from './http/http-server.ts'
 import type { NodeOptions, NodePeer, NodeTls } from './options.ts'
@@ -11,6 +19,8 @@ import type { NodeOptions, NodePeer, NodeTls } from './options.ts'
 const { callback, flag, limit, millis, pem, text, whole } = option
 const isName = worded('1 to 64 characters of a-z A-Z 0-9 . _ -', isNodeName)
 const isPlace = isShape<HttpOptions>({}, { host: text, port: whole(0, 65_535) })
+
+export const isTls: Check = isShape<NodeTls>({ cert: pem, key: pem }, { ca: pem })
 
 const isOwnTiming = isShape<MembershipTiming>(
   {
@@ -62,9 +72,9 @@ export const isNodeOptions: Check = isShape<NodeOptions>(
     tieBreaker: isName,
     votersMax: whole(1, 32),
     dataDir: text,
-    clientToken: text,
-    peerToken: text,
-    tls: isShape<NodeTls>({ cert: pem, key: pem }, { ca: pem }),
+    clientToken: secret(text),
+    peerToken: secret(text),
+    tls: secret(isTls),
     timing: isTiming,
     limits: isLimits,
     clientLimits: isClientLimits,

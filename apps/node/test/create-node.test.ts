@@ -247,6 +247,8 @@ test.each([
   [{ witness: 'false' }, 'witness: "false" must be true or false'],
   [{ peers: 'n2=ws://127.0.0.1:9' }, 'must be a list'],
   [{ peers: [{ name: 'n2', address: 'x' }] }, 'peers[0].node is missing'],
+  [{ peerToken: 918_273_645 }, 'peerToken: the value must be a text'],
+  [{ tls: 'a private key' }, 'tls: the value must be an object'],
   [{ votes: -1, weight: 11 }, 'from 0 to 100; weight: 11 must be'],
 ])('the mistake %j starts no node', async (options, words) => {
   await expect(startAlone(options as never)).rejects.toThrow(words)

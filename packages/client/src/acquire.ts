@@ -68,12 +68,11 @@ async function askInTime(
   get: typeof ask,
 ): Promise<Lock> {
   const { signal, mode = 'EX' } = options
+  const subject = { resource: { space: place.space, name: nameOf(name) }, mode }
   const limit = new AbortController()
   let isSettled = false
   const endWait = (reason: string): void => {
-    if (isSettled) return
-    const subject = { resource: { space: place.space, name: nameOf(name) }, mode }
-    limit.abort(new LockTimeoutError(subject, reason))
+    if (!isSettled) limit.abort(new LockTimeoutError(subject, reason))
   }
   const passOn = (): void => limit.abort(signal?.reason)
   signal?.throwIfAborted()

@@ -1,5 +1,13 @@
 /** The options of `connect`, and their check. */
-import { type Check, isShape, isWord, type Millis, option, worded } from '@holdfast/primitives'
+import {
+  type Check,
+  isShape,
+  isWord,
+  type Millis,
+  option,
+  secret,
+  worded,
+} from '@holdfast/primitives'
 import { isClientLimits } from '@holdfast/session'
 import type { TlsSettings } from '@holdfast/transport-ws'
 import { isSignal } from './check-options.ts'
@@ -27,9 +35,9 @@ export const isConnectOptions: Check = isShape<ConnectOptions>(
   {},
   {
     cluster: option.text,
-    token: option.text,
+    token: secret(option.text),
     order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
-    tls: isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem }),
+    tls: secret(isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem })),
     patienceMs: option.millis,
     outliveMs: option.millis,
     signal: isSignal,

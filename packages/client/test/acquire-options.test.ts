@@ -234,6 +234,13 @@ describe('outcomes as errors', () => {
     expect(error).toMatchObject({ name: 'LockTimeoutError', code: 'lock-timed-out' })
   })
 
+  test('a wrong name with a time limit is refused before any wait for a node', async () => {
+    const { cluster } = await setting()
+    await cluster.close()
+    const acquiring = cluster.lockspace('orders').acquire(5 as never, { timeoutMs: 10 })
+    await expect(acquiring).rejects.toThrow('a name is a string')
+  })
+
   test('a time limit, also while no node can grant', async () => {
     const { node, cluster } = await setting()
     const acquiring = cluster.lockspace('orders').acquire('a', { timeoutMs: 10 })

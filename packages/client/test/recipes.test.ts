@@ -240,6 +240,11 @@ describe('runOnce', () => {
   })
 })
 
+test('a recipe takes a time limit that has passed, and an option that is undefined', async () => {
+  const options = { timeoutMs: -5, owner: undefined }
+  expect(await requestAll(here, ['a'], () => 'done', options)).toBe('done')
+})
+
 test('no recipe takes an option that would let several callers in, or one that it would ignore', async () => {
   const work = vi.fn()
   const slots = semaphore(here, 'exports', { slots: 1 })

@@ -65,7 +65,9 @@ export function tryActivate(state: State): void {
   const harmless = [...activation.ghostsUntil].map(([key, until]) =>
     harmlessFrom(state, key, until),
   )
-  const ghostsOverAt = Math.max(state.now, ...harmless)
+  // A cluster that was founded anew may not know all members of the old one. No fence covers those.
+  const unknownUntil = view.settled === 0 ? state.waits.formerTimingUntil : state.now
+  const ghostsOverAt = Math.max(state.now, unknownUntil, ...harmless)
   if (ghostsOverAt > state.now) {
     state.timers.set('ghosts', ghostsOverAt)
     return

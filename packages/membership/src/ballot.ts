@@ -1,17 +1,23 @@
-import type { NodeName } from '@holdfast/primitives'
+import type { Incarnation, NodeName } from '@holdfast/primitives'
 import { byNode } from './view.ts'
 
 /**
- * The number of one attempt to lead, as in Paxos. Ballots are ordered by round, then by name. A node never
- * uses a round twice.
+ * The number of one attempt to lead, as in Paxos. Ballots are ordered by round, then by name, then by process. A node
+ * never uses a round twice.
  */
 export interface Ballot {
   readonly round: number
   readonly node: NodeName
+  /**
+   * An operator may start two processes under one name. With equal ballots both could count the same answers, and decide
+   * different views. Older releases do not send this.
+   */
+  readonly incarnation?: Incarnation
 }
 
 /** Negative, zero or positive, as for `sort`. `undefined` is below every ballot. */
 export function compareBallots(a: Ballot | undefined, b: Ballot | undefined): number {
   if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined)
-  return a.round - b.round || byNode(a, b)
+  const [one, other] = [a.incarnation ?? '', b.incarnation ?? '']
+  return a.round - b.round || byNode(a, b) || Number(one > other) - Number(one < other)
 }

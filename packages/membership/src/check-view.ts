@@ -56,7 +56,10 @@ export const isVotes: Check = isUint(VOTES_MAX)
 export const isWeight: Check = isUint(WEIGHT_MAX)
 export const isProtocol: Check = isCount(1_000_000)
 export const isId: Check = isFilled(64)
-export const isBallot: Check = hasShape<Ballot>({ round: isCount(ROUND_MAX), node: isNodeName }, {})
+export const isBallot: Check = hasShape<Ballot>(
+  { round: isCount(ROUND_MAX), node: isNodeName },
+  { incarnation: isIncarnation },
+)
 
 const isMember = hasShape<ViewMember>(
   {

@@ -80,7 +80,7 @@ export const TIMING_WAN: MembershipTiming = {
 }
 
 /**
- * The longest promise that an order can set. A node may have lost its record, or missed the order. It still knows
+ * An order cannot raise the promise above this. A node may have lost its record, or missed the order. It still knows
  * how long it must wait for the promises of the old cluster.
  */
 export const ORDERED_PROMISE_MAX: Millis = TIMING_WAN.promiseMs

@@ -24,7 +24,7 @@ function leadIn(view: object, outstanding: object, fencing = false): [LoneVoter,
   const voter = createLoneVoter(fencing)
   voter.hear('a', { kind: 'commit', ballot: { round: 20, node: 'a' }, view })
   voter.pass(3100)
-  const ballot = { round: 21, node: 'b' }
+  const ballot = { round: 21, ...processOf('b') }
   voter.hear('a', { kind: 'pre-vote-granted', ballot })
   const orders = voter.hear('a', { kind: 'promise', ballot, outstanding, introduction })
   expect(voter.machine.status(voter.now).role).toBe('leader')
@@ -75,7 +75,11 @@ describe('a fence', () => {
     })
     voter.hear('a', { kind: 'leave', stage: 'goodbye', permanent: false })
     const orders = voter.pass(150)
-    const accepted = { kind: 'accepted', ballot: { round: 21, node: 'b' }, outstanding: nobody }
+    const accepted = {
+      kind: 'accepted',
+      ballot: { round: 21, ...processOf('b') },
+      outstanding: nobody,
+    }
     expect(callsIn([...orders, ...voter.hear('a', accepted), ...voter.pass(1000)])).toEqual([])
     expect(voter.machine.view).toMatchObject({ epoch: 7, ghosts: [ghost] })
   })

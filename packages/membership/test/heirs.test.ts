@@ -7,6 +7,7 @@ import { powerOf, successorOf } from '../src/heirs.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/limits.ts'
 import type { Reply, State } from '../src/state.ts'
 import { processOf, startLoneVoter, viewOf } from './world/lone-voter.ts'
+import { World } from './world/world.ts'
 
 /** Who may found a cluster in the place of one that cannot go on. */
 const view = viewOf(5, { ghosts: [processOf('d')], replaces: ['w'] })
@@ -82,6 +83,18 @@ describe('a cluster that an operator founds anew', () => {
     expect(formerOf(3000)).toEqual({ epoch: 5, promiseMs: 10_000, rho: 0.02 })
     expect(formerOf(30_000)).toMatchObject({ promiseMs: 30_000 })
     expect(formerOf(3000, { promiseMsMax: 4000 })).toMatchObject({ promiseMs: 4000 })
+  })
+
+  it('waits that long also when it knows no ghost, because it may not know all members', () => {
+    const last = viewOf(5, { members: [] })
+    const record = { format: 1, cluster: 'test', node: 'b', storageId: 'disk-b', view: last }
+    const anew = foundAnew({ record, clusterId: 'y', founded: 7 })
+    const world = new World({ seed: 1, genesis: ['b'] })
+    world.host('b').sim.disk.record = anew.kind === 'ok' ? anew.record : undefined
+    world.start('b')
+    const waitedMs = world.runUntil(() => world.mayTakeOver(world.process('b')), 20_000)
+    expect(waitedMs).toBeGreaterThan(10_000)
+    expect(waitedMs).toBeLessThan(11_000)
   })
 
   it('has a view within all limits, however long the old one has lasted', () => {

@@ -63,6 +63,22 @@ describe('a question whether somebody may stand', () => {
     expect(kindsTo(voter.hear('c', own), 'pre-vote-granted')).toEqual(['c'])
   })
 
+  it('is refused to a second process with the name of a member, while that one is heard', () => {
+    const isGranted = (prepare: (voter: LoneVoter) => unknown): boolean => {
+      const voter = createLoneVoter()
+      voter.passAlone(10)
+      prepare(voter)
+      const message = { cluster: 'test', clusterId: 'x', epoch: 5, address: '', ...question }
+      voter.machine.handle({ kind: 'received', from: processOf('a', 1), message }, voter.now)
+      return kindsTo(voter.machine.drain(), 'pre-vote-granted').length > 0
+    }
+    expect(isGranted((voter) => voter.hear('a', { kind: 'heard' }))).toBe(false)
+    expect(isGranted((voter) => [voter.hear('a', { kind: 'heard' }), voter.passAlone(1600)])).toBe(
+      true,
+    )
+    expect(isGranted(() => undefined)).toBe(true)
+  })
+
   it('is refused by whoever leads, however long ago it was elected', () => {
     const voter = roles.leader()
     voter.pass(5000)
@@ -79,6 +95,24 @@ describe('a question whether somebody may stand', () => {
 })
 
 describe('a ballot', () => {
+  it('differs between two processes of one name', () => {
+    const [none, first, second] = [{}, { incarnation: '1' }, { incarnation: '2' }].map((more) => ({
+      round: 1,
+      node: 'a',
+      ...more,
+    }))
+    const pairs = [
+      [none, first],
+      [first, second],
+      [second, first],
+      [first, first],
+      [first, none],
+      [none, none],
+    ] as const
+    expect(pairs.map(([a, b]) => compareBallots(a, b))).toEqual([-1, -1, 1, 0, 1, 0])
+    expect(ballotOf(createLoneVoter())).toMatchObject(processOf('b'))
+  })
+
   it('is above none, those of earlier rounds, and that of an earlier name in its round', () => {
     const rising = [
       undefined,
@@ -103,7 +137,7 @@ describe('a ballot', () => {
       const voter = createLoneVoter()
       voter.hear('a', message)
       voter.hear('a', { kind: 'overtaken', promised: { round: 3, node: 'a' } })
-      expect(ballotOf(voter), message.kind).toEqual({ round: 51, node: 'b' })
+      expect(ballotOf(voter), message.kind).toEqual({ round: 51, ...processOf('b') })
     }
   })
 

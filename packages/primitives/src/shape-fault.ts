@@ -1,5 +1,6 @@
 /** Describes the faults of a value with a wrong shape: which field is wrong, and what to do. */
 import type { Check } from './check.ts'
+import { defined } from './defined.ts'
 import { nearestName } from './nearest-name.ts'
 import { askedBy, type FieldChecks, fieldsOf, type Shape, type Shapes } from './shape.ts'
 
@@ -36,7 +37,7 @@ export function optionFaults(check: Check, options: unknown, whose: string): rea
   // The value is not shown: it may be a token in the wrong place.
   if (fields === undefined || !isObject(options))
     return [`the options of ${whose} must be an object`]
-  return [...fieldFaults(fields, options, { in: whose, path: '' })]
+  return [...fieldFaults(fields, defined(options), { in: whose, path: '' })]
 }
 
 interface Place {
@@ -71,13 +72,13 @@ function pathInside(name: string, checks: FieldChecks): string | undefined {
 
 function* valueFaults(check: Check, value: unknown, name: string): Generator<string> {
   if (check(value)) return
-  const { words = 'an object', fields, item } = askedBy(check) ?? {}
+  const { words = 'an object', fields, item, isSecret } = askedBy(check) ?? {}
   if (fields !== undefined && isObject(value)) {
     yield* fieldFaults(fields, value, { in: name, path: `${name}.` })
   } else if (item !== undefined && Array.isArray(value)) {
     for (const [at, one] of value.entries()) yield* valueFaults(item, one, `${name}[${at}]`)
   } else if (value === undefined) yield `${name} is missing: it must be ${words}`
-  else yield `${name}: ${shown(value)} must be ${words}`
+  else yield `${name}: ${isSecret ? 'the value' : shown(value)} must be ${words}`
 }
 
 function isObject(value: unknown): value is Values {

@@ -36,6 +36,8 @@ interface Asked {
   readonly fields?: FieldChecks
   /** The check of each item of a list. */
   readonly item?: Check
+  /** True when no message may show the value. */
+  readonly isSecret?: boolean
 }
 
 const asked = new WeakMap<Check, Asked>()
@@ -49,6 +51,13 @@ export function worded(words: string, check: Check): Check {
   // The copy gets the words, because the same check may have other words elsewhere.
   const own: Check = (value) => check(value)
   asked.set(own, { words })
+  return own
+}
+
+/** The check, for a value that no message may show, such as a token. */
+export function secret(check: Check): Check {
+  const own: Check = (value) => check(value)
+  asked.set(own, { ...asked.get(check), isSecret: true })
   return own
 }
 

@@ -106,6 +106,18 @@ test.each([
   expect(kinds(answered).includes('send unlock')).toBe(hasChild)
 })
 
+test('a lock gets no new backup while locks below it may still come', () => {
+  backUp()
+  first.grant(first.request(803), 804)
+  first.event({ kind: 'leaving', forMs: 5_000 }, 805)
+  second.continue(first, 805)
+  give(second, { kind: 'second', isOpen: true }, 806)
+  for (const now of [1_200, 1_600, 2_000]) {
+    expect(locksIn(second.tick(now), 'back-up')).toEqual([])
+    second.pong(now)
+  }
+})
+
 test('without a session that continues it, the lock is lost at once', () => {
   backUp()
   first.disconnect(805)

@@ -12,7 +12,7 @@ import { assertOptions, assertWork, isSignal } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
-import { deadline, type WaitOptions } from './deadline.ts'
+import { deadline, isTimeLeft, type WaitOptions } from './deadline.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
@@ -21,7 +21,7 @@ export interface AcquireAllOptions extends WaitOptions {
 
 const isAllOptions = isShape<AcquireAllOptions>(
   {},
-  { mode: option.text, signal: isSignal, timeoutMs: option.millis },
+  { mode: option.text, signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 export interface LockSet extends AsyncDisposable {

@@ -1,4 +1,4 @@
-import { type Check, isShape, option } from '@holdfast/primitives'
+import { type Check, isShape, worded } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
 import { isSignal } from '../check-options.ts'
 import type { AcquireOptions } from '../request-options.ts'
@@ -6,10 +6,16 @@ import type { AcquireOptions } from '../request-options.ts'
 /** Limits the whole time of a call that waits several times. */
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
 
+/** A limit that has passed is no mistake: a free lock is still granted. */
+export const isTimeLeft: Check = worded(
+  'a number of ms',
+  (value) => typeof value === 'number' && !Number.isNaN(value),
+)
+
 /** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
 export const isWaitOptions: Check = isShape<WaitOptions>(
   {},
-  { signal: isSignal, timeoutMs: option.millis },
+  { signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */

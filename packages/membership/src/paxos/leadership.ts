@@ -20,7 +20,7 @@ import {
   send,
   sendWhenStored,
 } from '../state.ts'
-import type { ProcessId } from '../view.ts'
+import { memberOf, type ProcessId } from '../view.ts'
 import {
   askVoters,
   newestAccepted,
@@ -57,13 +57,13 @@ export function onElectionTimeout(state: State): void {
 
 function nextBallot(state: State): Ballot {
   const round = Math.max(state.memory.promised?.round ?? 0, state.election.roundSeen) + 1
-  return { round, node: state.self.node }
+  return { round, ...state.self }
 }
 
 export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre-vote'>): void {
   if (message.epoch !== epochOf(state) || !hasVotingName(state)) return
   const { current } = state.role
-  if (current.kind === 'leader') return
+  if (current.kind === 'leader' || hasNameOfLiveMember(state, from)) return
   const heardAt = state.election.leaderHeardAt
   const hearsLeader =
     state.leader !== undefined &&
@@ -77,6 +77,12 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
     return
   }
   send(state, from.node, { kind: 'pre-vote-granted', ballot: message.ballot })
+}
+
+/** Such a process never hears the member of its name. As a leader it would evict that member, and take its place. */
+function hasNameOfLiveMember({ memory, members }: State, from: ProcessId): boolean {
+  const isHeard = members.heardForMs(from.node) > 0 && !members.isSuspect(from.node)
+  return isHeard && memberOf(memory.view, from.node)?.incarnation !== from.incarnation
 }
 
 export function onPreVoteGranted(

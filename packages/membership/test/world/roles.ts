@@ -1,7 +1,7 @@
-import { createLoneVoter, type LoneVoter, said, viewOf } from './lone-voter.ts'
+import { createLoneVoter, type LoneVoter, processOf, said, viewOf } from './lone-voter.ts'
 
 /** The ballot under which the lone voter asks for votes and leads. */
-export const own = { round: 8, node: 'b' }
+export const own = { round: 8, ...processOf('b') }
 export const nobody = { everyoneMs: 0, members: [] }
 export const introduction = { role: 'member', votes: 1, weight: 1, speaks: 1 }
 export const joining = { kind: 'join', role: 'member', votes: 0, weight: 1, speaks: 1, unheard: [] }

@@ -141,7 +141,8 @@ export class Succession implements FormerSession {
 
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
-    this.#backed?.look(now)
+    // A call that waits for the end of a backup would pass those that wait for locks below.
+    if (this.#fresh.size === 0) this.#backed?.look(now)
   }
 
   /** The session does not have this lock any more. */

@@ -5,7 +5,10 @@ import { worded } from './shape.ts'
 /** The checks of common options, by the type of their value. */
 export const option: {
   readonly [Type in 'flag' | 'text' | 'millis' | 'limit' | 'callback' | 'pem']: Check
-} & { whole(least: number, most: number): Check } = {
+} & {
+  /** Accepts a whole number in this range, both ends included. */
+  whole(least: number, most: number): Check
+} = {
   flag: worded('true or false', isFlag),
   text: worded('a text', (value) => typeof value === 'string'),
   millis: worded('a number of ms, 0 or more', isAmount),

@@ -163,6 +163,13 @@ describe('an order to change the timing', () => {
     expect(faultOf({ electionMs: 20_000 }, 'wan electionMs=20000')).toBeUndefined()
   })
 
+  it('is active at once, because no member has gone', () => {
+    const world = settled(TIMING_WAN)
+    change(world, 'a', 'fast')
+    world.run(1000)
+    expect(isServing(world, 'a')).toBe(true)
+  })
+
   it('waits until no lease rests on the timing before the last change', () => {
     const world = settled(TIMING_WAN)
     change(world, 'a', 'fast')

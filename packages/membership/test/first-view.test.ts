@@ -225,3 +225,9 @@ describe('the founder', () => {
     expect(said([...founder.hear('b', late), ...founder.hear('c', late)])).toEqual([])
   })
 })
+
+it('a founder asks for no promise while it listens for an existing cluster', () => {
+  const founder = startLoneVoter(undefined, 'a', { listenMs: 1000 })
+  const asks = (ms: number): boolean => JSON.stringify(founder.passAlone(ms)).includes('"prepare"')
+  expect([asks(900), asks(300)]).toEqual([false, true])
+})

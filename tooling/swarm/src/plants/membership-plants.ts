@@ -188,6 +188,14 @@ export const membershipPlants: readonly Bug[] = [
     file: 'packages/membership/src/heirs.ts',
     find: 'ghosts: [...members, ...view.ghosts]',
     replace: 'ghosts: [...view.ghosts]',
+    // After `found-anew` a second rule waits for the same promises.
+    also: [
+      {
+        file: 'packages/membership/src/activation.ts',
+        find: 'state.now, unknownUntil,',
+        replace: 'state.now,',
+      },
+    ],
     note: 'a cluster that was founded anew grants locks that clients of the old one still trust',
     schedule: 'majority-lost',
   },

@@ -1,6 +1,6 @@
 import { cutBetween } from '@holdfast/simulator'
 import { type Schedule, staged } from './schedule.ts'
-import { inRounds, type Stage } from './stage.ts'
+import { epochOf, inRounds, type Stage } from './stage.ts'
 
 /**
  * Two members and a witness: the smallest cluster that can decide and has a voter which does not install views.
@@ -36,6 +36,23 @@ export const commitToWitnessLost: Schedule = inRounds({
       if (leader === undefined) return
       const [far] = stage.others(leader, witness)
       stage.install(cutBetween([leader.name], [far?.name ?? '']))
-      stage.lose(['commit', 'view', 'activate'], { from: leader, to: witness })
+      // The member must not learn of its eviction from the witness.
+      stage.lose(['view'], { from: witness })
+      // A witness that hears it late supports the leader again, while its last support for that member still lasts.
+      const epoch = epochOf(leader)
+      const lateMs = stage.random.pick([0.5, 5]) * stage.promiseMs
+      let isHeard = false
+      stage.when(
+        () => epochOf(leader) > epoch,
+        () =>
+          stage.after(lateMs, () => {
+            isHeard = true
+          }),
+      )
+      stage.lose(['commit', 'view', 'activate'], {
+        from: leader,
+        to: witness,
+        until: () => isHeard,
+      })
     }),
 })

@@ -128,7 +128,11 @@ export class World {
   /** Creates an extra client at one node, which asks a question for the checks. */
   visit(node: WorldNode, name: string, workload: Workload): Client {
     const pick = (): WorldNode | undefined => (node.state === 'down' ? undefined : node)
-    const client = this.#createClient({ name, clockRate: 1, clockOffsetMs: 0 }, workload, pick)
+    const client = this.#createClient(
+      { name, clockRate: 1, clockOffsetMs: 0, isVisitor: true },
+      workload,
+      pick,
+    )
     this.redial(client)
     return client
   }
@@ -189,7 +193,10 @@ export class World {
   }
 
   #createClient(
-    options: Omit<ClientOptions, 'kind' | 'place'>,
+    {
+      isVisitor = false,
+      ...options
+    }: Omit<ClientOptions, 'kind' | 'place'> & { readonly isVisitor?: boolean },
     behaviour: Workload,
     pick: () => WorldNode | undefined,
   ): Client {
@@ -208,7 +215,8 @@ export class World {
         backUpAfterMs: this.options.pingMs / 2,
       },
       outliveMs: this.#drawOutliveMs(options.name),
-      backups: !this.options.calm && this.#drawBackups(options.name),
+      // A second session stays for a minute, and would look like a leak when a visitor is still there at the end.
+      backups: !this.options.calm && !isVisitor && this.#drawBackups(options.name),
       isClosing: () => this.#closing,
       now,
       at,

@@ -181,8 +181,20 @@ export class Sessions {
   #find(): void {
     const { current } = this
     if (this.#next !== undefined || current === undefined || current.hasEnded) return
-    this.#next = this.#create()
-    if (this.#next === undefined) this.#tryLater()
+    const next = this.#create()
+    this.#next = next
+    if (next === undefined) this.#tryLater()
+    else this.#waitForAuthority(next)
+  }
+
+  /** A witness never can grant. The client library goes on to other addresses meanwhile: see `SessionSearch`. */
+  #waitForAuthority(next: VirtualSession): void {
+    const { now, at, process, limits } = this.#setup
+    at(now() + 10 * limits.pingMsMax, () =>
+      process.whenRunning(() => {
+        if (this.#next === next) this.#giveUpNext()
+      }),
+    )
   }
 
   #tryLater(): void {

@@ -26,6 +26,15 @@ export function locksForHeap(): number {
   return Math.floor((heapBytesMax() * SHORT_AT) / LOCK_BYTES)
 }
 
+/**
+ * Whether memory is short when this part of the heap is used. `undefined` between the two marks, where the node keeps its
+ * limit. An idle node may not collect garbage again for minutes, so a lower limit would refuse all locks for that long.
+ */
+export function isShortAt(part: number): boolean | undefined {
+  if (part > SHORT_AT) return true
+  return part > FREE_AT ? undefined : false
+}
+
 export interface MemoryWatch {
   put(input: NodeInput): unknown
   tell(event: NodeEvent): void
@@ -42,8 +51,10 @@ export function watchMemory({ put, tell }: MemoryWatch): () => void {
   const look = (): void => {
     const part = oldBytes() / bytesMax
     const wasShort = isShort
-    isShort = part > (wasShort ? FREE_AT : SHORT_AT)
-    // While memory is short, the node hears it at every check, and lowers its limit each time.
+    const verdict = isShortAt(part)
+    if (verdict === undefined) return
+    isShort = verdict
+    // Each time that memory is short, the node lowers its limit.
     if (isShort || wasShort) put({ kind: 'memory', isShort })
     if (isShort !== wasShort) {
       const kind = isShort ? 'memory-short' : 'memory-free'

@@ -102,6 +102,20 @@ test('a drained node is not ready', async () => {
   await expect.poll(async () => (await ask(other, '/readyz')).status).toBe(200)
 })
 
+test('a second process with the name of a member says so', async () => {
+  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_545 + at}` }))
+  const peerToken = 'a-token-for-the-nodes'
+  await using first = await start({ peerToken, listen: { port: 18_546 }, peers: peers.slice(1) })
+  const second = { peerToken, name: 'n2', peers: peers.slice(0, 1) }
+  await using _member = await start({ ...second, listen: { port: 18_547 } })
+  await expect.poll(async () => (await ask(first, '/readyz')).status).toBe(200)
+  await using twin = await start({ ...second, join: true })
+  const words = 'another process is a member under the name n2'
+  await expect
+    .poll(async () => (await ask(twin, '/readyz')).text, { timeout: 30_000 })
+    .toContain(words)
+})
+
 test('a node that misses a quorum is alive, and says why it is not ready', async () => {
   const peers = [{ node: 'n2', address: 'ws://127.0.0.1:9' }]
   await using node = await start({ peers, peerToken: 'a-token-for-the-nodes' })

@@ -1,5 +1,6 @@
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
+import { isShortAt } from '../src/memory.ts'
 import { startNodeProcess } from './node-process.ts'
 
 const token = 'a-token-for-the-clients'
@@ -42,4 +43,8 @@ test('a node whose memory runs short refuses new locks, keeps the others, and ta
     careful.lockspace('careful').request('another', (lock) => lock.held)
   await expect.poll(() => another().catch(String)).toBe(true)
   expect([mine.held, locks.every((lock) => lock.held)]).toEqual([true, true])
+})
+
+test('a node lowers its limit only above three quarters of the heap, and lifts it at 70 %', () => {
+  expect([0.76, 0.75, 0.71, 0.7].map(isShortAt)).toEqual([true, undefined, undefined, false])
 })

@@ -4,7 +4,7 @@ import type { Terminal } from '../terminal.ts'
 import { adviceOf } from './members.ts'
 import { assertActing } from './trouble.ts'
 
-/** An order that takes longer than this gets a word of explanation, ms. */
+/** After this time the command tells the operator why the order waits, in ms. */
 const SLOW_MS = 4_000
 
 /** Gives an order to the cluster. When a cluster without any trouble refuses it, the order is wrong. */

@@ -17,7 +17,7 @@ const LOCKS_MAX = 1_000
 /** After so many looks, the session asks again for a backup that it did not get. */
 const REST_LOOKS = 25
 /**
- * So many times it asks at the next look but one. The backup on a node that has just died stays as a ghost for some
+ * After so many refusals the session still asks again soon. The backup on a node that has just died stays as a ghost for some
  * seconds, and a lock gets no other backup meanwhile.
  */
 const QUICK_TRIES = 16
@@ -97,7 +97,7 @@ export class BackedLocks {
     if (isOpen) return
     const all = [...this.#backed.values()]
     this.#backed.clear()
-    // Their backups ended with that session. The next one may well get some.
+    // The next second session gets the quick tries anew.
     this.#resting.clear()
     for (const call of all.flat()) this.#services.send(call)
   }

@@ -141,7 +141,7 @@ export class Succession implements FormerSession {
 
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
-    // A call that waits for the end of a backup would pass those that wait for locks below.
+    // No new backups while locks move here. At the end of a backup the session sends its calls, and would skip `#early`.
     if (this.#fresh.size === 0) this.#backed?.look(now)
   }
 

@@ -67,6 +67,8 @@ export interface RequestFields extends Terms {
 export interface FormerLock extends LockId {
   /** The epoch that admitted its node. After a restart the node uses the numbers of its locks again. */
   readonly joined: Epoch
+  /** For a backup: the last ask of that lock. A down-conversion has no answer, so it may still be on its way. */
+  readonly ask?: number
 }
 
 export type DirectoryMessage =
@@ -213,7 +215,10 @@ export const termShape: Shape<Terms> = [terms, optionalTerms]
 const holder = { lock: number, takenOver: number, ask: number }
 export const isLockId: Check = hasShape<LockId>({ holder: number, lock: number }, {})
 
-const isFormer = hasShape<FormerLock>({ holder: number, lock: number, joined: number }, {})
+const isFormer = hasShape<FormerLock>(
+  { holder: number, lock: number, joined: number },
+  { ask: number },
+)
 
 const request: Shape<RequestFields> = [
   { ...holder, ...terms, session: number, sessionLock: number, key: isKey },

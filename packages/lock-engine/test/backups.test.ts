@@ -1,5 +1,6 @@
 /** A backup of a lock, in another session of the same program: the program keeps the lock when either node dies. */
 import { describe, expect, test } from 'vitest'
+import type { Process } from './harness/cluster.ts'
 import { bytesOf, type Held, lastOutcome, outcomes, type Session, World } from './harness/world.ts'
 
 const TICKET = 'a ticket that nobody can guess'
@@ -133,6 +134,51 @@ test('a program goes on with a backup that its master has not granted yet', () =
   world.settle()
   const [held] = second.process.engine.held()
   expect(held).toMatchObject({ lock: lock.number, granted: 'EX', orphan: false })
+})
+
+test('a move ends only after a backup has come whose first lock is gone already', () => {
+  const { world, main, lock, second } = withoutBackup()
+  const isNoGrant = (from: Process, to: Process): boolean => !(from.id === 3 && to.id === 2)
+  world.continue(second, main, TICKET, [lock.number])
+  world.cluster.settle(isNoGrant)
+  const call = world.continue(second, main, TICKET)
+  world.cluster.settle(isNoGrant)
+  expect(second.answers.has(call)).toBe(false)
+  world.settle()
+  expect([second.inherited.has(lock.number), second.answers.has(call)]).toEqual([true, true])
+})
+
+test('a lock moves to a session that is just giving its backup back', () => {
+  const { world, main, lock, second } = backUp(3)
+  second.inherited.clear()
+  second.calls = 99
+  world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
+  world.continue(second, main, TICKET)
+  world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+  world.settle()
+  expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'EX' })
+})
+
+test('a lock gets no backup while its down-conversion is on its way to the master', () => {
+  const { world, main, lock, second } = withoutBackup()
+  world.convert(lock, 'PR')
+  world.continue(second, main, TICKET, [lock.number])
+  world.cluster.settle((from, to) => !(from.id === 1 && to.id === 3))
+  world.settle()
+  expect(second.inherited.size).toBe(0)
+  world.continue(second, main, TICKET, [lock.number])
+  world.settle()
+  expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'PR' })
+})
+
+test('a lock gets a backup from the master that has taken over', () => {
+  const { world, main, lock, second } = withoutBackup()
+  world.convert(lock, 'PR')
+  world.halt(3)
+  world.changeView()
+  world.continue(second, main, TICKET, [lock.number])
+  world.settle()
+  expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'PR' })
 })
 
 test('there is no backup without the ticket, of a persistent lock, or of one below another', () => {

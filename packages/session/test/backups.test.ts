@@ -106,6 +106,19 @@ test.each([
   expect(kinds(answered).includes('send unlock')).toBe(hasChild)
 })
 
+test('a third session asks the first one only when the master has heard that the backup is in use', () => {
+  backUp()
+  first.grant(first.request(803), 804)
+  first.event({ kind: 'leaving', forMs: 1_000 }, 805)
+  second.continue(first, 805)
+  const survival = { ticket: 'a-ticket-of-this-test', outliveMs: 0 }
+  const third = readyBench(undefined, { survival, numbers: { last: 99 } })
+  const asked = call(third.continue(second, 806), 'continue')
+  expect(kinds(third.continue(first, 806))).not.toContain('send continue')
+  const answered = third.event({ kind: 'continued', call: asked, isKnown: true }, 807)
+  expect(kinds(answered)).toContain('send continue')
+})
+
 test('a lock gets no new backup while locks below it may still come', () => {
   backUp()
   first.grant(first.request(803), 804)

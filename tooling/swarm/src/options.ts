@@ -81,6 +81,8 @@ export interface SwarmOptions {
   readonly clients: readonly ClientOptions[]
   /** The longest delay in one direction between a client and its node; 0 for embedded clients. */
   readonly clientLatencyMs: Millis
+  /** As in `ClientSetup`. */
+  readonly connectionMs?: Millis
   readonly pingMs: Millis
   readonly workload: WorkloadOptions
   readonly warmUpMs: Millis

@@ -215,6 +215,7 @@ export class World {
         backUpAfterMs: this.options.pingMs / 2,
       },
       outliveMs: this.#drawOutliveMs(options.name),
+      connectionMs: this.options.connectionMs,
       // A second session stays for a minute, and would look like a leak when a visitor is still there at the end.
       backups: !this.options.calm && !isVisitor && this.#drawBackups(options.name),
       isClosing: () => this.#closing,

@@ -144,6 +144,7 @@ export class FormerSessions {
       flags: (traits & ~flag.backup) | more | (value.block === undefined ? 0 : flag.useValue),
       ...(owner === undefined ? {} : { owner }),
       ...(parent === undefined ? {} : { parent }),
+      ...(has(more, flag.backup) ? { ask: lock.asks } : {}),
     })
   }
 

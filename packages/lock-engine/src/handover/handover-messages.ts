@@ -42,6 +42,8 @@ export interface HandedLock extends Sessions {
   readonly owner?: string
   /** The session's number of the parent lock. */
   readonly parent?: number
+  /** As in `FormerLock`. */
+  readonly ask?: number
 }
 
 export type HandoverMessage =
@@ -73,7 +75,7 @@ const isMessage = isOpenUnion<HandoverMessage>({
       mode: isMode,
       flags: isUint(flagsMax),
     },
-    { owner: isOwner, parent: number },
+    { owner: isOwner, parent: number, ask: number },
   ],
   'session-told': [{ ...sessions, isKnown: isFlag }, {}],
   'session-taken': [sessions, {}],

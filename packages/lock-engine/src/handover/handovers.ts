@@ -40,6 +40,10 @@ export class Handovers {
       send: orders.send,
       adopt: (...what) => holders.calls.inherit(...what),
       useBackups: (session) => engine.begin(holders.useBackups(session)),
+      unlocking(session, number) {
+        const lock = holders.registry.sessions.get(session)?.locks.get(number)
+        return lock?.unlock === undefined ? undefined : lock
+      },
       hasParent(session, { parent }) {
         if (parent === undefined) return true
         const above = holders.registry.sessions.get(session)?.locks.get(parent)

@@ -29,6 +29,8 @@ export interface HeirOrders {
   adopt(session: number, from: NodeId, lock: HandedLock): HeldLock | undefined
   /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
   hasParent(session: number, lock: HandedLock): boolean
+  /** The session's lock of this number, while it is being unlocked. That is a backup which the program gives back. */
+  unlocking(session: number, sessionLock: number): HeldLock | undefined
   /** Makes ordinary locks of the backups that the session has. */
   useBackups(session: number): void
 }
@@ -43,7 +45,7 @@ interface Continuation {
   /** The node of the former session; `undefined` when it is lost. */
   node: NodeId | undefined
   readonly former: number
-  /** Locks for which the master has not answered yet, by the session's number. */
+  /** Locks for which the master has not answered yet, by the session's number: adoptions, and backups in their way. */
   readonly adopting: Map<number, HeldLock>
   /**
    * Locks that cannot be adopted yet. A session that breaks while it continues another one has handed on what it
@@ -129,7 +131,7 @@ export class HeirSessions {
 
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
-    if (lock.pending !== undefined) return
+    if (lock.pending !== undefined || lock.unlock !== undefined) return
     const all = [...(this.#underWay.get(lock.session) ?? [])]
     const by = all.find(({ adopting }) => adopting.get(lock.sessionLock) === lock)
     if (by === undefined) return
@@ -158,7 +160,10 @@ export class HeirSessions {
   #offer({ session, node, adopting, offered }: Continuation, handed: HandedLock): void {
     const { sessionLock, parent = sessionLock } = handed
     const all = [...(this.#underWay.get(session) ?? [])]
-    const isUnderWay = all.some((one) => one.adopting.has(sessionLock))
+    const isAdopting = all.some((one) => one.adopting.has(sessionLock))
+    const backup = isAdopting ? undefined : this.#orders.unlocking(session, sessionLock)
+    if (backup !== undefined) adopting.set(sessionLock, backup)
+    const isUnderWay = isAdopting || backup !== undefined
     if (isUnderWay || !this.#orders.hasParent(session, handed)) {
       const awaited = isUnderWay ? sessionLock : parent
       const waiting = offered.get(awaited) ?? []
@@ -176,8 +181,8 @@ export class HeirSessions {
     for (const handed of waiting) this.#offer(continuation, handed)
   }
 
-  #tell({ session, sessionLock, granted: mode, token, range, value, unlock }: HeldLock): void {
-    if (mode === undefined || unlock !== undefined) return
+  #tell({ session, sessionLock, granted: mode, token, range, value }: HeldLock): void {
+    if (mode === undefined) return
     const { block } = value
     this.#engine.event(session, {
       kind: 'inherited',
@@ -193,6 +198,8 @@ export class HeirSessions {
     const { session, call, node, former, adopting, offered, isKnown, backups } = continuation
     if (isKnown === undefined || adopting.size + offered.size > 0) return
     const all = this.#underWay.get(session)
+    // The former node may have let go of a lock whose backup is still on its way here.
+    if (!backups && [...(all ?? [])].some((one) => one.isOvertaken && one.adopting.size > 0)) return
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
     this.#engine.event(session, { kind: 'continued', call, isKnown })

@@ -38,6 +38,8 @@ interface Fate {
 }
 
 export class Backups {
+  /** True once the session has asked for a backup. */
+  wereAsked = false
   readonly #services: BackupsServices
   /** The locks for which each call wants a backup, until the node has answered. */
   readonly #asked = new Map<number, Set<number>>()
@@ -53,6 +55,7 @@ export class Backups {
   /** Asks for backups of locks of another session. */
   ask({ claim }: FormerSession, locks: readonly number[]): void {
     if (claim === undefined) return
+    this.wereAsked = true
     for (let at = 0; at < locks.length; at += BACKUPS_MAX) {
       const call = this.#services.nextNumber()
       const some = locks.slice(at, at + BACKUPS_MAX)

@@ -1,5 +1,12 @@
-/** The sessions that this one continues, until the node has answered for each of them. */
+/**
+ * The sessions that this one continues, until the node has answered for each of them.
+ *
+ * A former session may have gone on with the backup of a lock, and the master may not have heard that yet. An older
+ * session would then still hand that lock over, and the late message would take it away again. So this session asks
+ * the older ones only after the answer for that session. By then the masters have heard all its messages.
+ */
 import type { LockCall, LockRange } from '../messages.ts'
+import type { SentCall } from './outgoing.ts'
 import type { CompletionEvent, Event, FormerSession, MovedLock } from './session-words.ts'
 
 /** A former session whose node has answered. */
@@ -11,15 +18,33 @@ interface Answered {
 export class FormerSessions {
   readonly #waiting = new Map<number, FormerSession>()
   readonly #answered: Answered[] = []
+  /** The calls that wait for the answer to an earlier one, by their numbers. */
+  readonly #unsent = new Map<number, SentCall>()
+  readonly #send: (call: SentCall) => void
+
+  constructor(send: (call: SentCall) => void) {
+    this.#send = send
+  }
 
   /** True until the node has answered for all of them. */
   get isWaiting(): boolean {
     return this.#waiting.size > 0
   }
 
-  /** `call` is the number of the call that asks for the locks of `former`. */
-  add(call: number, former: FormerSession): void {
-    this.#waiting.set(call, former)
+  /** `call` asks for the locks of `former`. Add the newest session first. */
+  add(call: SentCall, former: FormerSession): void {
+    this.#waiting.set(call.call, former)
+    this.#unsent.set(call.call, call)
+    this.#sendDue()
+  }
+
+  #sendDue(): void {
+    for (const [number, former] of this.#waiting) {
+      const call = this.#unsent.get(number)
+      this.#unsent.delete(number)
+      if (call !== undefined) this.#send(call)
+      if (former.hadBackups) return
+    }
   }
 
   get all(): readonly FormerSession[] {
@@ -44,6 +69,7 @@ export class FormerSessions {
     if (former === undefined) return []
     this.#waiting.delete(call)
     this.#answered.push({ former, isKnown })
+    this.#sendDue()
     return this.#waiting.size > 0 ? [] : this.#answered.splice(0)
   }
 }

@@ -62,6 +62,8 @@ export interface Claim {
 
 /** A session, in the form that its successor uses. */
 export interface FormerSession {
+  /** True when the session has asked for backups of the locks of another one. */
+  readonly hadBackups: boolean
   /** `undefined` when no other session can continue this one. */
   readonly claim: Claim | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */

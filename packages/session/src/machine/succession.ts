@@ -77,7 +77,10 @@ export class Succession implements FormerSession {
   readonly #backed: BackedLocks | undefined
   readonly #backups: Backups
   readonly #moving: MovingLocks
-  readonly #formers = new FormerSessions()
+  readonly #formers = new FormerSessions((call) => {
+    // An adrift session must not take locks any more: the next one asks for them.
+    if (!this.isAdrift) this.#services.send(call)
+  })
   /**
    * Locks that the program asked for and this leaving node will not grant. The next session asks for them
    * again.
@@ -165,6 +168,10 @@ export class Succession implements FormerSession {
   /** An unlock has ended. */
   onUnlocked(lock: number): void {
     this.#backups.onUnlocked(lock)
+  }
+
+  get hadBackups(): boolean {
+    return this.#backups.wereAsked
   }
 
   get claim(): Claim | undefined {
@@ -324,10 +331,12 @@ export class Succession implements FormerSession {
     for (const { calls } of former.takeIndependent()) {
       for (const asked of calls) this.#take(asked, now)
     }
-    const call = this.#services.nextNumber()
-    this.#services.send({ kind: 'continue', call, ...claim })
-    if (former.freedBy !== undefined) this.#leave(former, false, now)
-    else this.#formers.add(call, former)
+    const call = { kind: 'continue', call: this.#services.nextNumber(), ...claim } as const
+    if (former.freedBy === undefined) this.#formers.add(call, former)
+    else {
+      this.#services.send(call)
+      this.#leave(former, false, now)
+    }
   }
 
   #takeBackedUp(former: FormerSession, now: Instant): void {

@@ -7,14 +7,24 @@ const NAME = 'service-exclusion'
 /**
  * All granted locks in the tables of the nodes with authority are compatible. Orphans are left out: a node may
  * not yet have heard that its orphan was adopted. A lock and its backup have one token, and count as one lock.
+ * A session that its program continues elsewhere is left out, too: its node may be cut off, and never hear that.
  */
 export function createServiceExclusion(): Checker {
+  /** The sessions by their tickets. No two sessions of a world have one number. */
+  const sessions = new Map<string, number>()
+  const continued = new Set<number | undefined>()
   return {
     name: NAME,
+    onCall({ session, call }) {
+      if (call.kind === 'ticket') sessions.set(call.ticket, session)
+      if (call.kind === 'continue' && call.locks === undefined)
+        continued.add(sessions.get(call.ticket))
+    },
     onTables(fact) {
       const held = new Map<string, CopyFact[]>()
       for (const copy of allCopies(fact)) {
-        if (copy.mode === 'NL' || copy.unlocking || copy.orphan) continue
+        if (copy.mode === 'NL' || copy.unlocking || copy.orphan || continued.has(copy.session))
+          continue
         const others = held.get(copy.resource)
         if (others === undefined) {
           held.set(copy.resource, [copy])

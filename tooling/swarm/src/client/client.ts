@@ -154,7 +154,8 @@ class VirtualClient implements Client {
   }
 
   useAgain(lock: ClientLock): boolean {
-    if (lock.uses?.isReady !== true || this.#session?.isTrusted !== true) return false
+    const isTrusted = this.#has(lock) && this.#sessions.homeOf(lock)?.isTrusted === true
+    if (lock.uses?.isReady !== true || !isTrusted) return false
     lock.uses.next()
     this.#book.usesAgain(lock)
     return true
@@ -163,15 +164,13 @@ class VirtualClient implements Client {
   cancel(lock: ClientLock, options: CancelOptions = {}): void {
     const locks = options.subtree === true ? [lock, ...this.#book.below(lock)] : [lock]
     const waiting = locks.filter(({ pending }) => pending !== undefined && !pending.cancelling)
-    if (waiting.length === 0) return
+    if (waiting.length === 0 || !this.#has(lock)) return
     for (const one of waiting) {
       if (one.pending !== undefined) one.pending.cancelling = true
       this.#book.waitsNoMore(one)
     }
-    this.#send(
-      { kind: 'cancel', call: this.#nextCall('cancel'), lock: lock.lock, ...options },
-      lock,
-    )
+    const call = this.#nextCall('cancel')
+    this.#send({ kind: 'cancel', call, lock: lock.lock, ...options }, lock)
   }
 
   openSpace(options: OpenSpaceOptions): void {
@@ -197,10 +196,11 @@ class VirtualClient implements Client {
   }
 
   later(delayMs: Millis, action: () => void): void {
+    if (!this.connected) return
     const { life } = this.#sessions
     this.#setup.at(this.#setup.now() + delayMs, () =>
       this.#process.whenRunning(() => {
-        if (this.#session !== undefined && this.#sessions.life === life) action()
+        if (this.#sessions.life === life) action()
       }),
     )
   }

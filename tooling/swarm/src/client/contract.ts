@@ -55,6 +55,8 @@ export interface ClientSetup {
   readonly limits: ClientLimits
   /** For how long the locks outlive a broken connection. `undefined`: the client never continues a session. */
   readonly outliveMs?: Millis | undefined
+  /** The average life of a connection that is cut at random, ms. Default 4,000. */
+  readonly connectionMs?: Millis | undefined
   /** Whether the client has a second session, for backups of its locks. */
   readonly backups?: boolean
   /** True at the end of the world. No connection is cut then, because its session would stay for a while. */

@@ -200,7 +200,8 @@ export class LockBook {
   failed(lock: ClientLock, pending: PendingCall, event: Completion): void {
     const { tell, now } = this.#setup
     this.waitsNoMore(lock)
-    if (pending.kind === 'adopt') tell.onAdopting(lock.belief, 'failed')
+    if (pending.kind === 'adopt')
+      tell.onAdopting(lock.belief, event.outcome === 'lost' ? 'unheard' : 'failed')
     const isRefused = event.outcome === 'refused'
     const mode = isRefused ? lock.granted : event.mode
     // Nobody outside can tell whether the call was queued, which would have changed `persistent`.

@@ -41,6 +41,8 @@ const TOLD_WITHIN_MS = 1
 export class VirtualSession {
   readonly trust: Trust
   connection: Connection | undefined
+  /** How many sessions have asked for the locks of this one. */
+  heirs = 0
   readonly #setup: SessionSetup
   readonly #machine: SessionMachine
   readonly #thread: ConnectionThread
@@ -49,6 +51,7 @@ export class VirtualSession {
   #mustEnd = false
   #executing = false
   #isAdrift = false
+  #isReady = false
   #armedAt: Instant = Number.POSITIVE_INFINITY
 
   constructor(setup: SessionSetup) {
@@ -117,8 +120,19 @@ export class VirtualSession {
     return this.#heard.held.size > 0
   }
 
+  /** Gives up on a node that opens no session, as the client library does. */
+  awaitOpening(): void {
+    const { at, now, process, limits } = this.#setup
+    at(now() + limits.openMs, () =>
+      process.whenRunning(() => {
+        if (!this.#isReady) this.put({ kind: 'disconnected', reason: 'not opened' })
+      }),
+    )
+  }
+
   /** Takes over the locks and calls of a former session. */
   continue(former: VirtualSession): void {
+    former.heirs += 1
     this.put({ kind: 'continue', former: former.#machine.former })
     former.put({ kind: 'tick' })
   }
@@ -200,6 +214,7 @@ export class VirtualSession {
   }
 
   #execute(output: SessionOutput): void {
+    if (output.kind === 'ready') this.#isReady = true
     if (output.kind === 'adrift') {
       this.#isAdrift = true
       this.connection?.cut(0)

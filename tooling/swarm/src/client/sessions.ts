@@ -5,14 +5,13 @@
 import type { Instant } from '@holdfast/primitives'
 import type { SessionOutput } from '@holdfast/session'
 import { drawExponential } from '@holdfast/simulator'
+import { Violation } from '../checkers/checker.ts'
 import type { ClientLock, ClientSetup } from './contract.ts'
 import type { LockBook } from './lock-book.ts'
 import type { ClientProcess } from './process.ts'
 import { isOfBackups, Second } from './second.ts'
 import { VirtualSession } from './session.ts'
 
-/** The average life of a connection that is cut at random, ms. */
-const CONNECTION_MS = 4_000
 const RETRY_MS = 50
 /** Among so many of the newest sessions a thief chooses. */
 const RECENT = 20
@@ -98,14 +97,15 @@ export class Sessions {
       onCut: () => process.whenRunning(() => session.put({ kind: 'disconnected', reason: 'cut' })),
     })
     if (session.connection === undefined) return undefined
+    session.awaitOpening()
     if (outliveMs !== undefined && (outliveMs > 0 || backups)) this.#cutLater(session)
     return session
   }
 
   /** Cuts the connection after a random time. The node may hear of it, or not. */
   #cutLater(session: VirtualSession): void {
-    const { random, now, at, process, outliveMs } = this.#setup
-    at(now() + drawExponential(random, CONNECTION_MS), () => {
+    const { random, now, at, process, outliveMs, connectionMs = 4_000 } = this.#setup
+    at(now() + drawExponential(random, connectionMs), () => {
       if (session !== this.current || session.hasEnded || this.#setup.isClosing()) return
       // On one machine only a running program can lose its connection: it ends the connection itself.
       if (outliveMs === 0 && (!process.runs || process.isBlocked)) return
@@ -129,8 +129,9 @@ export class Sessions {
 
   /** The session has lost its connection, or its node leaves. */
   #moveOn(session: VirtualSession): void {
+    if (session !== this.current) return
     this.#loseTurns()
-    const second = session === this.current ? this.#second.take(session) : undefined
+    const second = this.#second.take(session)
     if (second !== undefined) this.#follow(second)
     // A node that leaves says so at once. When all of them leave, the client must not run in circles.
     else if (this.#setup.now() - this.#followedAt < RETRY_MS) this.#tryLater()
@@ -146,11 +147,20 @@ export class Sessions {
   }
 
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
-    if (output.kind === 'lost') this.#lose(output.lock)
-    else if (output.kind === 'ended') {
+    if (output.kind === 'lost') {
+      if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
+      this.#lose(output.lock)
+    } else if (output.kind === 'ended') {
       this.#formers.delete(session)
       session.cut(0)
     } else this.#setup.hear(output, session)
+  }
+
+  /** A move loses no lock, unless the lock had reached an earlier heir, and was lost with that one. */
+  #assertNotLeftBehind(number: number, { heirs }: VirtualSession): void {
+    const { book, name } = this.#setup
+    if (heirs > 1 || book.locks.get(number)?.unlocking !== false) return
+    throw new Violation('client-session', `${name} lost lock ${number} in a completed move`)
   }
 
   get #survives(): boolean {

@@ -112,22 +112,29 @@ export class KnownLocks {
     lock.range = event.range
   }
 
-  /** Notes that a session got a lock of a former session. Only the party may differ, when that is the session. */
   #inherit(
     incarnation: Incarnation,
     session: number,
-    event: Extract<SessionEvent, { readonly kind: 'inherited' }>,
+    { lock, mode, range }: Extract<SessionEvent, { readonly kind: 'inherited' }>,
   ): void {
+    const moved = this.arriving(incarnation, session, lock)
+    if (moved === undefined) return
+    this.#processes.of(incarnation).set(`${session}/${lock}`, { ...moved, mode, range })
+  }
+
+  /** A lock of a former session, as the next session has it. Only the party may differ, when that is the session. */
+  arriving(
+    incarnation: Incarnation,
+    session: string | number,
+    lock: number,
+  ): KnownLock | undefined {
     const of = `${incarnation}/${session}`
-    const former = this.#findFormer(of, event.lock)
-    if (former === undefined) return
-    const key = `${of}/${event.lock}`
+    const former = this.#findFormer(of, lock)
+    if (former === undefined) return undefined
+    const key = `${of}/${lock}`
     const ofSession = former.alone ? key : of
     const party = former.owner === undefined ? ofSession : former.party
-    const { mode, range } = event
-    const locks = this.#processes.of(incarnation)
-    const lock = { ...former, key, session: of, party, mode, range, pending: undefined }
-    locks.set(`${session}/${event.lock}`, lock)
+    return { ...former, key, session: of, party, pending: undefined }
   }
 
   /** Finds the same lock in the latest session that this one continues. */
@@ -136,7 +143,10 @@ export class KnownLocks {
       const slash = name.lastIndexOf('/')
       const process = this.#newest.get(name.slice(0, slash))
       if (process === undefined) continue
-      const former = this.get(process, name.slice(slash + 1), lock)
+      const number = name.slice(slash + 1)
+      // The former session may have got the lock from an earlier one, and never have heard of it.
+      const former =
+        this.get(process, number, lock) ?? this.#findFormer(`${process}/${number}`, lock)
       if (former !== undefined) return former
     }
     return undefined

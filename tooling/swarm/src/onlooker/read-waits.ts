@@ -32,7 +32,9 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
   for (const report of reports) {
     const incarnation = processes.get(report.holder)
     if (incarnation === undefined) continue
-    const known = locks.get(incarnation, report.session, report.lock)
+    const place = [incarnation, report.session, report.lock] as const
+    // The master knows of a move before the session does.
+    const known = locks.get(...place) ?? locks.arriving(...place)
     if (known === undefined) continue
     const key = pathKey(report.resource)
     const others = byResource.get(key)

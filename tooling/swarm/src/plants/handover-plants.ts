@@ -1,6 +1,7 @@
 import type { Bug } from './plant.ts'
 
 const former = 'packages/lock-engine/src/handover/former-sessions.ts'
+const heir = 'packages/lock-engine/src/handover/heir-sessions.ts'
 
 /** Bugs of sessions that continue each other. */
 export const handoverPlants: readonly Bug[] = [
@@ -10,6 +11,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'entry?.ticket !== undefined && isSame(entry.ticket, ticket)',
     replace: 'entry !== undefined',
     note: 'a program gets the locks of another one by the name of its session',
+    schedule: 'slow-moves',
   },
   {
     name: 'former-session-goes-on',
@@ -17,6 +19,7 @@ export const handoverPlants: readonly Bug[] = [
     find: '    entry.isContinued = true\n',
     replace: '',
     note: 'a session that another one continues is granted more, and keeps its locks',
+    schedule: 'slow-moves',
   },
   {
     name: 'handed-over-unsure',
@@ -24,6 +27,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'lock.pending !== undefined || lock.cancel !== undefined',
     replace: 'false',
     note: 'a lock is handed over while its master still has to hear of a conversion',
+    schedule: 'broken-moves',
   },
   {
     name: 'broken-connection-frees-locks',
@@ -46,6 +50,39 @@ export const handoverPlants: readonly Bug[] = [
     find: '    this.#heirs.push(heir)\n',
     replace: '',
     note: 'a program trusts its former node for a lock that the next node has already',
+    schedule: 'next-node-fails',
+  },
+  {
+    name: 'backup-used-too-late',
+    file: 'packages/session/src/machine/former-sessions.ts',
+    find: '      if (former.hadBackups) return\n',
+    replace: '',
+    note: 'a backup that the master hears of late takes the lock away from a later session',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'move-ends-before-backup',
+    file: heir,
+    find: 'one.isOvertaken && one.adopting.size > 0',
+    replace: 'false',
+    note: 'a move ends while the backup of a lock is on its way, and the lock is lost',
+    schedule: 'slow-moves',
+  },
+  {
+    name: 'move-meets-leaving-backup',
+    file: heir,
+    find: 'isAdopting ? undefined : this.#orders.unlocking(session, sessionLock)',
+    replace: 'undefined',
+    note: 'a lock does not move to the session that is giving its backup back',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'backup-of-an-old-mode',
+    file: 'packages/lock-engine/src/master/master-table.ts',
+    find: ' && held.ask >= (former.ask ?? 0)',
+    replace: '',
+    note: 'a backup gets the mode that its lock had before a down-conversion',
+    schedule: 'broken-moves',
   },
   {
     name: 'trust-of-the-next-session',

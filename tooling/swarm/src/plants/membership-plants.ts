@@ -210,10 +210,18 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'old-disk-blocks-the-heirs',
     file: 'packages/membership/src/heirs.ts',
-    find: ' || !isQuorum(view, onDisks)',
+    find: ' || restsOnMemory(view)',
     replace: '',
     note: 'nodes without disks never serve again beside one that has kept its disk',
     schedule: 'some-forgetful',
+  },
+  {
+    name: 'joined-disk-blocks-heirs',
+    file: 'packages/membership/src/paxos/acceptor.ts',
+    find: ' && !restsOnMemory(present)',
+    replace: '',
+    note: 'nodes without disks never serve again beside one with a disk that has joined them',
+    schedule: 'forgetful-in-turn',
   },
   {
     name: 'own-timing-wins',

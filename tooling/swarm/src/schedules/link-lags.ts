@@ -29,7 +29,7 @@ export const linkLags: Schedule = inRounds({
     const [first, second] = [stage.node('n4'), stage.node('n5')]
     const silent = random.pick(stage.others(first, second))
     let healed = false
-    stage.loseLink(silent, () => healed)
+    stage.loseLink({ from: silent, until: () => healed })
     stage.after(promiseMs / 10, () => first.crash())
     stage.when(
       () => isActiveWithout(leader, first),

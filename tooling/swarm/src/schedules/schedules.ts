@@ -18,6 +18,7 @@ import { lateJoin } from './late-join.ts'
 import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
 import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
+import { brokenMoves, nextNodeFails, slowMoves } from './moves.ts'
 import { namesComeAndGo } from './names-come-and-go.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
@@ -29,7 +30,6 @@ import type { Schedule } from './schedule.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
-import { slowMoves } from './slow-moves.ts'
 import { someForgetful } from './some-forgetful.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
@@ -78,6 +78,8 @@ export const schedules: readonly Schedule[] = [
   eagerClient,
   rangesLoseMasters,
   slowMoves,
+  nextNodeFails,
+  brokenMoves,
 ]
 
 export function findSchedule(name: string): Schedule {

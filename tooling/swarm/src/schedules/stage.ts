@@ -28,7 +28,7 @@ export interface Stage {
   /** Also delivers other nodes' messages of these kinds to this node, after at most `lateMs`. */
   leadAstray(kinds: readonly string[], how: { to: WorldNode; lateMs: Millis }): void
   /** Drops only the parts of a node's packets that are about locks. */
-  loseLink(from: WorldNode, until: () => boolean): void
+  loseLink(way: Way): void
   isolate(node: WorldNode): void
   /** Nobody starts the node again before the end of the round. */
   abandon(node: WorldNode): void
@@ -155,7 +155,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     expectService: (withinMs, nodes) => expect(withinMs, () => missingView(world, nodes)),
     promiseMs: world.options.timing.promiseMs,
     install,
-    lose: (kinds, way) => install(losing(kinds, way)),
+    lose: (kinds, way) => install(losing(way, (flight) => carries(flight, kinds))),
     repeatLate: (kinds, { from, lateMs }) =>
       install((flight) =>
         flight.from === from.name && carries(flight, kinds) ? { delaysMs: [1, lateMs] } : 'pass',
@@ -168,10 +168,7 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
         }
         return 'pass'
       }),
-    loseLink: (from, until) =>
-      install((flight) =>
-        flight.from === from.name && !until() && hasLink(flight) ? 'drop' : 'pass',
-      ),
+    loseLink: (way) => install(losing(way, hasLink)),
     isolate: (node) => install(isolate(node.name)),
     abandon({ name }) {
       world.abandoned.add(name)
@@ -190,12 +187,15 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
   }
 }
 
-function losing(kinds: readonly string[], { from, to, until }: Way): Rule<unknown> {
+function losing(
+  { from, to, until }: Way,
+  isLost: (flight: Flight<unknown>) => boolean,
+): Rule<unknown> {
   return (flight) => {
     if (until?.() === true) return 'pass'
     if (from !== undefined && flight.from !== from.name) return 'pass'
     if (to !== undefined && flight.to !== to.name) return 'pass'
-    return carries(flight, kinds) ? 'drop' : 'pass'
+    return isLost(flight) ? 'drop' : 'pass'
   }
 }
 

@@ -1,0 +1,75 @@
+/** Clients move their locks to other nodes, and something fails in the middle. */
+import { drain } from '../faults/drain.ts'
+import type { SwarmOptions } from '../options.ts'
+import type { WorldNode } from '../world-node.ts'
+import { type Schedule, staged, voters } from './schedule.ts'
+import { inRounds, type Stage } from './stage.ts'
+
+/** An operator drains a node. The lock messages of one node, to one other node or to all, are lost for a while. */
+export const slowMoves: Schedule = inRounds({
+  name: 'slow-moves',
+  prepare: withMovingClients,
+  promises: 5,
+  round: (stage, leader) =>
+    whenDrained(stage, leader, (drained) => {
+      const { promiseMs, random, world } = stage
+      const healsAt = world.simulation.now + promiseMs * random.pick([1.2, 2, 3])
+      const from = random.pick([drained, ...stage.others()])
+      const to = random.chance(1, 2) ? { to: random.pick(stage.others(from)) } : {}
+      stage.loseLink({ from, ...to, until: () => world.simulation.now > healsAt })
+    }),
+})
+
+/** A node to which locks move hangs. A master has given it some of the locks, and the node has not heard that. */
+export const nextNodeFails: Schedule = inRounds({
+  name: 'next-node-fails',
+  prepare: withMovingClients,
+  promises: 5,
+  round: (stage, leader) =>
+    whenDrained(stage, leader, (drained) => {
+      const { promiseMs, random } = stage
+      const next = random.pick(stage.others(drained))
+      for (const from of stage.others(drained, next)) stage.loseLink({ from, to: next })
+      stage.after(promiseMs * random.pick([0.1, 0.2, 0.4]), () => next.pause())
+      stage.atEnd(() => next.resume({ tick: 'before' }))
+    }),
+})
+
+/** The connections of clients break often, while the lock messages between two nodes are late. The view stays. */
+export const brokenMoves: Schedule = inRounds({
+  name: 'broken-moves',
+  prepare(options) {
+    const world = withMovingClients(options)
+    const { promiseMs } = options.timing
+    const workload = { ...world.workload, convertShare: 80, holdMs: promiseMs, hotShare: 50 }
+    return { ...world, workload, connectionMs: promiseMs, faultMs: 20 * promiseMs }
+  },
+  promises: 2,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const healsAt = world.simulation.now + promiseMs * random.pick([0.5, 1, 1.5])
+    const from = random.pick(stage.others())
+    const to = random.pick(stage.others(from))
+    stage.loseLink({ from, to, until: () => world.simulation.now > healsAt })
+  },
+})
+
+/** Clients hold their locks for long. Clients that open lockspaces or leave orphans would not move. */
+function withMovingClients(options: SwarmOptions): SwarmOptions {
+  const { workload, timing } = options
+  const terms = { ...workload.terms, persistent: 0 }
+  return {
+    ...staged(options, voters(3)),
+    workload: { ...workload, terms, opened: undefined, holdMs: 2 * timing.promiseMs, hotShare: 90 },
+  }
+}
+
+function whenDrained(stage: Stage, leader: WorldNode, action: (drained: WorldNode) => void): void {
+  const resume = drain(stage.world, stage.random)
+  if (resume !== undefined) stage.atEnd(resume)
+  const drained = () => leader.machine?.view?.members.find((member) => member.drained)?.node
+  stage.when(
+    () => drained() !== undefined,
+    () => action(stage.node(drained() ?? '')),
+  )
+}

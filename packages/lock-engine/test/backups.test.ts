@@ -13,7 +13,7 @@ interface Play {
 }
 
 /** Node `master` masters the resource, node 1 has the lock, and node 2 its backup. */
-function backUp(master: number, mode: 'EX' | 'PR' = 'EX'): Play {
+function backUp(master: number, mode: 'EX' | 'PR' | 'CR' = 'EX'): Play {
   const world = new World({ nodes: 4 })
   const first = world.request(world.session(master), 'a', 'NL')
   world.settle()
@@ -179,6 +179,18 @@ test('a lock gets a backup from the master that has taken over', () => {
   world.continue(second, main, TICKET, [lock.number])
   world.settle()
   expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'PR' })
+})
+
+test('a writer that is lost spoils the value, although a backup in its earlier mode is left', () => {
+  const { world, main, lock } = backUp(3, 'CR')
+  world.convert(lock, 'PW', { useValue: true })
+  world.settle()
+  expect(lastOutcome(lock)).toBe('granted')
+  world.close(main)
+  world.settle()
+  const reader = world.request(world.session(4), 'a', 'PR', { useValue: true })
+  world.settle()
+  expect(reader.completions[0]).toMatchObject({ outcome: 'granted', value: { valid: false } })
 })
 
 test('there is no backup without the ticket, of a persistent lock, or of one below another', () => {

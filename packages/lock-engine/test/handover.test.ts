@@ -218,6 +218,26 @@ test('the question of an earlier session comes late, and frees nothing', () => {
   }
 })
 
+test('persistent locks that have moved leave no orphans, although their session ends in portions', () => {
+  const world = new World({ nodes: 2, limits: { portion: 1 } })
+  const [master, former, heir] = [world.session(2), open(world, 1), world.session(1)]
+  const names = ['a', 'b', 'c', 'd', 'e', 'f']
+  for (const name of names) world.request(master, name, 'NL')
+  world.settle()
+  for (const name of names) world.request(former, name, 'EX', { persistent: true })
+  world.settle()
+  const call = world.continue(heir, former, TICKET)
+  for (const _ of names) world.cluster.goOn(heir.process)
+  // The nodes speak in turn. So the master asks for the former locks only when their session is closing.
+  for (let turn = 0; !heir.answers.has(call) && turn < 20; turn += 1) {
+    world.cluster.settle((from) => from.id === 1 + (turn % 2))
+  }
+  world.cluster.pass(100)
+  expect(heir.process.engine.held().map(({ session }) => session)).toEqual(
+    names.map(() => heir.number),
+  )
+})
+
 test('a request that is queued and then granted before its cancel goes to the heir (F2)', () => {
   const world = new World({ nodes: 2 })
   world.request(world.session(2), 'a', 'NL')

@@ -17,8 +17,8 @@ import { isVoterOf, type View, type ViewVoter } from './view.ts'
  * cluster, which names the cluster that it replaces.
  *
  * The heirs cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
- * reach, and then two clusters serve until they meet. So `canInherit` restricts which nodes with a disk take
- * part.
+ * reach, and then two clusters serve until they meet. So a node with a disk takes part only as a first voter
+ * (`canInherit`).
  */
 export type Power = 'go on' | 'found'
 
@@ -61,13 +61,8 @@ export function votersAmong<T extends Voice>(view: View, voices: readonly T[]): 
  */
 export function isHeir(view: View, voter: ViewVoter, storageId: string | undefined): boolean {
   if (storageId === undefined) return false
-  return storageId !== voter.storageId || isInMemory(storageId) || restsOnMemory(view)
-}
-
-/** True when each quorum needs a record that is only in memory. */
-export function restsOnMemory(view: View): boolean {
   const onDisks = view.voters.filter((one) => !isInMemory(one.storageId)).map(({ node }) => node)
-  return !isQuorum(view, onDisks)
+  return storageId !== voter.storageId || isInMemory(storageId) || !isQuorum(view, onDisks)
 }
 
 /**

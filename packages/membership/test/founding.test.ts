@@ -252,40 +252,24 @@ describe('nodes that keep nothing', () => {
     expect(eraAt(world)).toBeLessThan(1800)
   })
 
-  it.each(['kept', 'lost'] as const)(
-    'serve beside a node that may only join, with a folder that is %s',
-    (disk) => {
-      const forgets = { votes: 1, inMemory: true }
-      const world = new World({
-        seed: 3,
-        genesis: names,
-        hosts: { b: forgets, c: forgets },
-        isUnchecked: true,
-      })
-      for (const node of names) world.start(node)
-      world.run(5000)
-      world.crash('a')
-      world.host('a').options = { votes: 1, genesis: ['b', 'c'] }
-      world.start('a', { disk })
-      restart(world, 'b')
-      world.run(300)
-      restart(world, 'c')
-      runOn(world, 25_000)
-      expect(serving(world)).toEqual(['a b c'])
-    },
-  )
-
   it.each([
-    ['do not found a cluster of disks anew with a node that may only join', false, []],
-    ['do that when the record of that node is in memory', true, ['a b c']],
-  ] as const)('%s', (_, inMemory, clusters) => {
-    const world = new World({ seed: 3, genesis: names, isUnchecked: true })
+    ['wait beside a node with its old folder that may only join', false, 'kept', []],
+    ['wait beside such a node when its folder is new', false, 'lost', []],
+    ['serve beside such a node when its record is in memory', true, 'kept', ['a b c']],
+  ] as const)('%s', (_, inMemory, disk, clusters) => {
+    const forgets = { votes: 1, inMemory: true }
+    const world = new World({
+      seed: 3,
+      genesis: names,
+      hosts: { b: forgets, c: forgets },
+      isUnchecked: true,
+    })
     for (const node of names) world.start(node)
     world.run(5000)
     world.crash('a')
     world.host('a').options = { votes: 1, genesis: ['b', 'c'], inMemory }
+    world.start('a', { disk })
     restart(world, 'b')
-    world.start('a', { disk: 'lost' })
     world.run(300)
     restart(world, 'c')
     runOn(world, 25_000)

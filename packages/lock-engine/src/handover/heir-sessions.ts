@@ -198,8 +198,6 @@ export class HeirSessions {
     const { session, call, node, former, adopting, offered, isKnown, backups } = continuation
     if (isKnown === undefined || adopting.size + offered.size > 0) return
     const all = this.#underWay.get(session)
-    // The former node may have let go of a lock whose backup is still on its way here.
-    if (!backups && [...(all ?? [])].some((one) => one.isOvertaken && one.adopting.size > 0)) return
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
     this.#engine.event(session, { kind: 'continued', call, isKnown })

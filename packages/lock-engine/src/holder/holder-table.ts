@@ -207,6 +207,7 @@ export class HolderTable {
         if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
         onGranted(this.#engine, lock, answer)
         if (answer.adopted?.from !== undefined) this.#sayTook(lock)
+        else if (lock.beside !== undefined && !has(lock.traits, flag.backup)) this.#useBackup(lock)
         break
       case 'queued':
         onQueued(this.#engine, lock, answer)
@@ -238,20 +239,24 @@ export class HolderTable {
     for (const lock of this.registry.sessions.get(session)?.locks.values() ?? []) {
       if (has(lock.traits, flag.backup) && lock.unlock === undefined) {
         lock.traits &= ~flag.backup
-        // The grant of a request under way gives the lock the traits that were asked for.
+        // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
         const { pending } = lock
-        if (pending !== undefined)
-          lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
-        lock.adopted = lock.beside
-        lock.beside = undefined
-        this.#sayTook(lock)
+        if (pending === undefined) this.#useBackup(lock)
+        else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
       }
       yield
     }
   }
 
+  #useBackup(lock: HeldLock): void {
+    lock.adopted = lock.beside
+    this.#sayTook(lock)
+  }
+
   /** Confirms that this lock has the orphan now, so that the former holder can let go of it. */
-  #sayTook({ sentTo, number, sentFor: takenOver, asks: ask }: HeldLock): void {
+  #sayTook(lock: HeldLock): void {
+    const { sentTo, number, sentFor: takenOver, asks: ask } = lock
+    lock.beside = undefined
     if (sentTo === undefined) return
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }

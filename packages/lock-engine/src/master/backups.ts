@@ -7,6 +7,7 @@
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `Adoptions`
  */
 import { flag, has } from '../flags.ts'
+import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
 
 /** True for a backup that nobody uses, beside the lock itself. Lists leave it out. */
@@ -43,8 +44,10 @@ export function part(copy: MasterCopy): MasterCopy | undefined {
 
 /**
  * True when a lost lock leaves its value as it is, because the program has the other lock. The end of that one then
- * decides.
+ * decides. A program that has converted one of them had given the other one up.
  */
-export function isHeldTwice({ twin }: MasterCopy): boolean {
-  return twin?.placed === true && !twin.ghost
+export function isHeldTwice({ twin, granted, range }: MasterCopy): boolean {
+  return (
+    twin?.placed === true && !twin.ghost && twin.granted === granted && isSame(twin.range, range)
+  )
 }

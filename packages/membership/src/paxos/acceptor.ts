@@ -1,6 +1,6 @@
 import { type Ballot, compareBallots } from '../ballot.ts'
 import { isReplaced } from '../cluster-order.ts'
-import { isHeir, restsOnMemory } from '../heirs.ts'
+import { isHeir } from '../heirs.ts'
 import { learn } from '../installation.ts'
 import { noteLeader, stepDown } from '../leader-contact.ts'
 import type { MessageOf } from '../messages.ts'
@@ -108,11 +108,11 @@ function mayFollow(state: State, view: View): boolean {
 
 /**
  * The present view may be an old one: see `heirs.ts`. So a node with a disk founds anew only as a first voter, and an
- * operator can rule that out. That rule does not hold where a plain restart would end the service for good.
+ * operator can rule that out. A node without a disk could never serve again by that rule.
  */
 function canInherit(present: View, { self, memory, options }: State): boolean {
   const isFirst = options.genesis.some(({ node }) => node === self.node)
-  if (!isFirst && options.inMemory !== true && !restsOnMemory(present)) return false
+  if (options.inMemory !== true && !isFirst) return false
   return present.voters.some(
     (voter) => voter.node === self.node && isHeir(present, voter, memory.storageId),
   )

@@ -21,7 +21,11 @@ export function createOwnDeadlocks(locks: KnownLocks): Checker {
     if (lock === undefined) return
     const others = conversions.get(lock.resource)
     const isOfConversions = [...(others ?? [])].some((key) => key !== lock.key)
-    if (isOfConversions || waitsForItself(locks, lock)) return
+    // The master knows of a move before the session does.
+    const named = Number(/its own lock (\d+)/.exec(event.reason ?? '')?.[1])
+    const isArriving =
+      locks.arriving(process.incarnation, session, named)?.resource === lock.resource
+    if (isOfConversions || isArriving || waitsForItself(locks, lock)) return
     throw new Violation(
       NAME,
       `call ${event.call} of session ${session} of ${process.node} ended as a deadlock, and nothing of the kind was there: ${event.reason}`,

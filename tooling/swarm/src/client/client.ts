@@ -154,8 +154,7 @@ class VirtualClient implements Client {
   }
 
   useAgain(lock: ClientLock): boolean {
-    const isTrusted = this.#has(lock) && this.#sessions.homeOf(lock)?.isTrusted === true
-    if (lock.uses?.isReady !== true || !isTrusted) return false
+    if (!lock.uses?.isReady || !this.#has(lock) || !this.#sessions.isHomeTrusted(lock)) return false
     lock.uses.next()
     this.#book.usesAgain(lock)
     return true
@@ -273,7 +272,8 @@ class VirtualClient implements Client {
         this.#onSettled(output.completion, session)
         break
       case 'answered':
-        if (output.answer !== undefined) this.#onAnswer(output.answer)
+        if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)
+        else this.#onAnswer(output.answer)
         break
       case 'blocking': {
         const lock = this.locks.get(output.lock)
@@ -356,7 +356,7 @@ class VirtualClient implements Client {
     } else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
       // The unlock was refused, because there are locks below. The client holds the lock without using it.
-      if (open?.kind !== 'unlock') return
+      if (open?.kind !== 'unlock' || event.code !== 'children') return
       lock.unlocking = false
       this.#setup.behaviour.onKept?.(this, lock)
     }

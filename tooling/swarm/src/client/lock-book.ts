@@ -200,8 +200,7 @@ export class LockBook {
   failed(lock: ClientLock, pending: PendingCall, event: Completion): void {
     const { tell, now } = this.#setup
     this.waitsNoMore(lock)
-    if (pending.kind === 'adopt')
-      tell.onAdopting(lock.belief, event.outcome === 'lost' ? 'unheard' : 'failed')
+    if (pending.kind === 'adopt') tell.onAdopting(lock.belief, 'failed')
     const isRefused = event.outcome === 'refused'
     const mode = isRefused ? lock.granted : event.mode
     // Nobody outside can tell whether the call was queued, which would have changed `persistent`.
@@ -228,6 +227,7 @@ export class LockBook {
     const at = this.#setup.now()
     const { tell } = this.#setup
     const stays = this.#staying().has(lock)
+    if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
     this.waitsNoMore(lock)
     belief.mode = undefined
     if (stays) tell.onOrphan({ at, belief: former, former: belief, certain: false, incarnation })

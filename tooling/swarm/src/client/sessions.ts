@@ -63,6 +63,10 @@ export class Sessions {
     return [...this.#formers].find(({ trust }) => trust === lock?.home) ?? this.current
   }
 
+  isHomeTrusted(lock: ClientLock): boolean {
+    return this.homeOf(lock)?.isTrusted === true
+  }
+
   open(): boolean {
     this.current ??= this.#create()
     return this.current !== undefined
@@ -147,6 +151,9 @@ export class Sessions {
   }
 
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
+    // The node may have carried out a call whose answer is lost.
+    if (output.kind === 'settled' && output.completion.outcome === 'lost')
+      this.#lose(output.completion.lock)
     if (output.kind === 'lost') {
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
       this.#lose(output.lock)

@@ -210,18 +210,10 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'old-disk-blocks-the-heirs',
     file: 'packages/membership/src/heirs.ts',
-    find: ' || restsOnMemory(view)',
+    find: ' || !isQuorum(view, onDisks)',
     replace: '',
     note: 'nodes without disks never serve again beside one that has kept its disk',
     schedule: 'some-forgetful',
-  },
-  {
-    name: 'joined-disk-blocks-heirs',
-    file: 'packages/membership/src/paxos/acceptor.ts',
-    find: ' && !restsOnMemory(present)',
-    replace: '',
-    note: 'nodes without disks never serve again beside one with a disk that has joined them',
-    schedule: 'forgetful-in-turn',
   },
   {
     name: 'own-timing-wins',

@@ -2,7 +2,7 @@
 import { drain } from '../faults/drain.ts'
 import type { SwarmOptions } from '../options.ts'
 import type { WorldNode } from '../world-node.ts'
-import { type Schedule, staged, voters } from './schedule.ts'
+import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /** An operator drains a node. The lock messages of one node, to one other node or to all, are lost for a while. */
@@ -53,6 +53,21 @@ export const brokenMoves: Schedule = inRounds({
     stage.loseLink({ from, to, until: () => world.simulation.now > healsAt })
   },
 })
+
+/** The connections of clients break often, in a world with its own nodes, network and faults. */
+export const movesInFaults: Schedule = {
+  name: 'moves-in-faults',
+  hasDrawnFaults: true,
+  prepare(options) {
+    const { workload } = withMovingClients(options)
+    return {
+      ...options,
+      workload: { ...workload, convertShare: 60 },
+      connectionMs: 2 * options.timing.promiseMs,
+    }
+  },
+  run: runWithoutFaults,
+}
 
 /** Clients hold their locks for long. Clients that open lockspaces or leave orphans would not move. */
 function withMovingClients(options: SwarmOptions): SwarmOptions {

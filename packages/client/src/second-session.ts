@@ -103,6 +103,8 @@ export class SecondSession {
   /** Gives the second session away, because the first one has ended or its node leaves. */
   take(first: Session): Session | undefined {
     if (this.#first !== first) return undefined
+    // The locks would be trusted only as long as both sessions.
+    if (this.#second?.trusted() === false) this.close()
     const second = this.#second
     this.#first = undefined
     this.#second = undefined

@@ -88,6 +88,8 @@ export class SessionKeeper {
   #promoted: Session | undefined
   /** Sessions that the next one continues. They are adrift, or on a node that leaves. */
   readonly #formers = new Set<Session>()
+  /** A new session while its tenants move in. It has no locks yet, so it need not outlive its connection. */
+  #entering: Session | undefined
   #openSignal: AbortSignal | undefined
   /** The session for new calls. */
   #current: Session | undefined
@@ -221,7 +223,10 @@ export class SessionKeeper {
       if (!isPlanned) this.#pace.ended(this.#clock.now() - openedAt)
       this.#onEnd(session, end)
     })
-    await this.#moveInto(session)
+    if (session !== promoted) this.#entering = session
+    await this.#moveInto(session).finally(() => {
+      this.#entering = undefined
+    })
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
     this.#second.follow(session)
@@ -317,6 +322,7 @@ export class SessionKeeper {
     session.onBackups((news) => this.#second.hear(session, news))
     session.onAdrift(() => {
       if (this.#second.is(session)) session.abandon('the connection of the second session is lost')
+      else if (this.#entering === session) session.abandon('the connection is lost')
       else this.#replace(session)
     })
     return session
@@ -364,12 +370,13 @@ export class SessionKeeper {
   /** The session may have been lost while the client still moved to it. */
   async #openAgain(): Promise<void> {
     await this.#opening?.catch(() => undefined)
-    try {
-      await this.next(undefined)
-    } catch (error) {
-      // The second session has taken over, and has ended soon after that.
-      if (!SessionClosedError.is(error) || this.#isClosed) throw error
-      await this.next(undefined)
+    for (let tries = 1; ; tries += 1) {
+      try {
+        await this.next(undefined)
+        return
+      } catch (error) {
+        if (!SessionClosedError.is(error) || this.#isClosed || tries === REOPEN_TRIES) throw error
+      }
     }
   }
 
@@ -384,6 +391,9 @@ export class SessionKeeper {
 
 /** Each connection that breaks during a move adds this pause. It is short, because the trust in the locks runs out. */
 const BROKEN_PAUSE_MS = 20
+
+/** So many sessions in a row may end before they have taken the locks over. */
+const REOPEN_TRIES = 4
 
 /** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
 const STOPPING_MS = 2_000

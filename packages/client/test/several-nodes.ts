@@ -27,6 +27,9 @@ export class SeveralNodes {
   /** Nodes that say nothing any more. */
   readonly mute = new Set<string>()
   readonly leaving = new Set<string>()
+  /** From such an event on, the events of its session wait for `goOn`. */
+  stalls: (line: Line, event: SessionEvent) => boolean = () => false
+  readonly stalled: [Line, SessionEvent][] = []
   /** Each port waits for this before it opens. */
   gate: Promise<unknown> = Promise.resolve()
   leaseMs = 60_000
@@ -37,6 +40,8 @@ export class SeveralNodes {
   skipped = 0
   /** How many locks have come to another session. */
   inherited = 0
+  /** How many pongs the program has got. */
+  pongs = 0
   readonly #engine = createLockEngine()
   #sessions = 0
 
@@ -99,10 +104,21 @@ export class SeveralNodes {
     }
   }
 
+  /** Delivers the events that `stalls` has held back. */
+  goOn(): void {
+    this.stalls = () => false
+    for (const [line, event] of this.stalled.splice(0)) this.tell(line, event)
+  }
+
   tell(line: Line, event: SessionEvent): void {
+    if (this.stalled.some(([one]) => one === line) || this.stalls(line, event)) {
+      this.stalled.push([line, event])
+      return
+    }
     setImmediate(() => {
       if (this.mute.has(line.node) || !line.isOpen) return
       if (event.kind === 'inherited') this.inherited += 1
+      if (event.kind === 'pong') this.pongs += 1
       line.client.onEvents([event])
     })
   }

@@ -69,3 +69,15 @@ export function commonMode(a: LockMode, b: LockMode): LockMode {
   if ((a === 'PR' && b === 'CW') || (a === 'CW' && b === 'PR')) return 'CR'
   return rankOf(a) < rankOf(b) ? a : b
 }
+
+/** The terms that a down-conversion must not have, because it never waits. */
+export const waitingTerms = [
+  'tellHolders',
+  'atHead',
+  'anyOrder',
+  'alternatePR',
+  'alternateCW',
+  'demote',
+  'noDeadlockWait',
+  'timeoutMs',
+] as const

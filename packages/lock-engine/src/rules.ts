@@ -1,5 +1,5 @@
 /** Rules that the client needs too. */
-export { forgetsWhatItBlocks } from './conversion.ts'
+export { forgetsWhatItBlocks, waitingTerms } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
 export { isPlainCall } from './lone/plain-calls.ts'

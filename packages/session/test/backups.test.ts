@@ -119,6 +119,25 @@ test('a third session asks the first one only when the master has heard that the
   expect(kinds(answered)).toContain('send continue')
 })
 
+test('a second session that is not trusted stops the first one at once, so that no lock changes its mode', () => {
+  give(second, { kind: 'back-up', former: first.machine.former, locks: [held.lock] })
+  first.tick(400)
+  first.pong(400)
+  expect(first.trusts(worth)).toBe(true)
+  second.continue(first, worth)
+  expect(first.trusts(worth)).toBe(false)
+})
+
+test('the answer for backups does not overtake a backup that waits for trust', () => {
+  const asked = give(second, { kind: 'back-up', former: first.machine.former, locks: [held.lock] })
+  second.event(inherited(held.lock), worth + 1)
+  const answered = second.event(
+    { kind: 'continued', call: call(asked, 'continue'), isKnown: true },
+    worth + 2,
+  )
+  expect(kinds([...answered, ...second.pong(worth + 3)])).not.toContain('no-backups')
+})
+
 test('a lock gets no new backup while locks below it may still come', () => {
   backUp()
   first.grant(first.request(803), 804)

@@ -178,6 +178,18 @@ describe('a call whose answer was lost', () => {
     expect(kinds(play((former, lock) => convert(former, lock), {}))).toContain('send convert')
   })
 
+  test('a conversion that may only lack its value is made again without terms of waiting', () => {
+    const range = { start: 6n, end: 7n }
+    const terms = { mode: 'EX', range, useValue: true, value: new Uint8Array(1) }
+    const outputs = play(
+      (former, lock) => convert(former, lock, { ...terms, queueFair: true, atHead: true }),
+      { range } as never,
+    )
+    const sent = outputs.flatMap((output) => (output.kind === 'send' ? [output.call] : []))
+    expect(sent).toMatchObject([{ ...terms, queueFair: false }])
+    expect(sent[0]).not.toHaveProperty('atHead')
+  })
+
   test('an unlock that was carried out is one', () => {
     const outputs = play(({ machine }, lock) => ({
       kind: 'unlock',

@@ -178,6 +178,7 @@ export class HeirSessions {
   #offerAgain(continuation: Continuation, awaited: number): void {
     const waiting = continuation.offered.get(awaited) ?? []
     continuation.offered.delete(awaited)
+    if (continuation.isOvertaken) return
     for (const handed of waiting) this.#offer(continuation, handed)
   }
 

@@ -1,5 +1,5 @@
 /** Finds the fault of a call, in words that say what to do. Returns `undefined` for a good call. */
-import { type Claim, isDown, leastMode, neverWaits } from '../conversion.ts'
+import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import { ownerLengthMax, priorityMax } from '../limits.ts'
 import { canWriteValue, type LockMode, lockModes } from '../lock-mode.ts'
@@ -122,24 +122,13 @@ function waitFault(lock: HeldLock, granted: LockMode, convert: Convert): string 
   const to = { mode: convert.mode, range }
   if (convert.queueFair && neverWaits(from, to)) return neverWaitsFault(from, to, 'queueFair')
   if (!isDown(from, to)) return undefined
-  const given = downFlags.find((name) => convert[name] !== undefined && convert[name] !== false)
+  const given = waitingTerms.find((name) => convert[name] !== undefined && convert[name] !== false)
   return given === undefined ? undefined : neverWaitsFault(from, to, given)
 }
 
 function neverWaitsFault(from: Claim, to: Claim, given: string): string {
   return `from ${from.mode} to ${to.mode} never waits: leave out ${given}`
 }
-
-const downFlags = [
-  'tellHolders',
-  'atHead',
-  'anyOrder',
-  'alternatePR',
-  'alternateCW',
-  'demote',
-  'noDeadlockWait',
-  'timeoutMs',
-] as const satisfies readonly (keyof Convert)[]
 
 function moveFault(
   granted: LockMode,

@@ -60,7 +60,12 @@ export class Adoptions {
     const { holder, lock, owner, priority } = first
     const kept = owner === undefined ? { priority } : { owner, priority }
     backup.adopted = { from: { holder, lock }, ...kept }
+    // The new holder of a backup has adopted that one already. From now on its messages wait for the first lock.
+    const earlier = this.#orphans.get(backup)
+    const waiting = earlier && this.#byOrphan.get(earlier)?.messages
+    if (earlier !== undefined) this.#add(earlier)
     this.#letGo(first, backup)
+    this.#byOrphan.get(first)?.messages.push(...(waiting ?? []))
   }
 
   #add(orphan: MasterCopy, adopter?: MasterCopy): void {

@@ -15,6 +15,11 @@ export function isBackup({ twin, traits }: MasterCopy): boolean {
   return twin !== undefined && has(traits, flag.backup)
 }
 
+/** True for a lock whose backup has gone to a later session. The program goes on with that one. */
+export function isOvertaken(copy: MasterCopy): boolean {
+  return copy.twin !== undefined && !isBackup(copy) && !isBackup(copy.twin)
+}
+
 export function pairUp(lock: MasterCopy, backup: MasterCopy): void {
   // The lock may have been a backup itself, whose holder has not heard that the other one has gone.
   lock.traits &= ~flag.backup

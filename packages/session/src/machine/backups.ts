@@ -115,6 +115,11 @@ export class Backups {
     }
   }
 
+  /** True for a backup, also while it is given back. The program's own calls on that lock are in the first session. */
+  has(lock: number): boolean {
+    return this.#mine.has(lock) || this.#dropping.has(lock)
+  }
+
   #isAsked(lock: number): boolean {
     return [...this.#asked.values()].some((locks) => locks.has(lock))
   }

@@ -5,6 +5,7 @@
  * session would then still hand that lock over, and the late message would take it away again. So this session asks
  * the older ones only after the answer for that session. By then the masters have heard all its messages.
  */
+import { waitingTerms } from '@holdfast/lock-engine/rules'
 import type { LockCall, LockRange } from '../messages.ts'
 import type { SentCall } from './outgoing.ts'
 import type { CompletionEvent, Event, FormerSession, MovedLock } from './session-words.ts'
@@ -96,6 +97,18 @@ export function outcomeBy(
   }
 }
 
+/**
+ * The call to make again for a lock that has come. A conversion that may be done already is repeated only for its
+ * value. It does not wait then, and the node would refuse terms of waiting.
+ */
+export function repeated(call: LockCall, { mode, range }: Event<'inherited'>): LockCall {
+  if (call.kind !== 'convert' || call.value === undefined || !hasAsked(call, mode, range))
+    return call
+  const plain = { ...call, queueFair: false }
+  for (const term of waitingTerms) delete plain[term]
+  return plain
+}
+
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
 /**
@@ -103,9 +116,12 @@ type Convert = Extract<LockCall, { readonly kind: 'convert' }>
  * call. So a call with a value is repeated, because the value may not be written yet.
  */
 function isDone(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  const isSame = call.range === undefined || isEqual(call.range, range)
   const mayWrite = call.value !== undefined && (mode === 'EX' || mode === 'PW')
-  return call.mode === mode && isSame && !mayWrite
+  return hasAsked(call, mode, range) && !mayWrite
+}
+
+function hasAsked(call: Convert, mode: string, range: LockRange | undefined): boolean {
+  return call.mode === mode && (call.range === undefined || isEqual(call.range, range))
 }
 
 function isEqual(a: LockRange, b: LockRange | undefined): boolean {

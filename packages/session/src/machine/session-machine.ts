@@ -38,7 +38,7 @@ import { Succession, type SuccessionServices } from './succession.ts'
 import { Trust } from './trust.ts'
 
 /** Events that keep their order behind a grant that waits for trust. */
-type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited'>
+type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continued'>
 
 /** How many regular pings may have no answer before the client takes the node for cut off. */
 const UNANSWERED_MAX = 3
@@ -229,6 +229,7 @@ class OwnedSession implements SessionMachine {
       case 'blocking':
       case 'lost':
       case 'inherited':
+      case 'continued':
         this.#onLockEvent(event, now)
         break
       case 'pong':
@@ -320,14 +321,13 @@ class OwnedSession implements SessionMachine {
   }
 
   #pass(event: Parked, now: Instant): void {
-    if (event.kind === 'completion') {
-      this.#settle(event)
-      return
-    }
-    if (event.kind === 'inherited') {
-      this.#succession.onInherited(event, now)
-      return
-    }
+    if (event.kind === 'completion') this.#settle(event)
+    else if (event.kind === 'inherited') this.#succession.onInherited(event, now)
+    else if (event.kind === 'continued') this.#succession.onEvent(event, now)
+    else this.#tellHolder(event)
+  }
+
+  #tellHolder(event: Event<'lost' | 'blocking'>): void {
     const { lock } = event
     if (!this.#held.has(lock)) return
     if (event.kind === 'lost') this.#lose(lock, { reason: 'lockspace-left' })

@@ -27,7 +27,7 @@ import {
   isWithdrawn,
   toEnd,
 } from './call-ends.ts'
-import { FormerSessions, outcomeBy } from './former-sessions.ts'
+import { FormerSessions, outcomeBy, repeated } from './former-sessions.ts'
 import type { Survival } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import type { SentCall } from './outgoing.ts'
@@ -278,7 +278,7 @@ export class Succession implements FormerSession {
   }
 
   take(lock: number): MovedLock | undefined {
-    return this.#moving.take(lock)
+    return this.#backups.has(lock) ? undefined : this.#moving.take(lock)
   }
 
   get hasMore(): boolean {
@@ -320,7 +320,9 @@ export class Succession implements FormerSession {
   #continue(former: FormerSession, now: Instant): void {
     const { claim } = former
     if (claim === undefined) return
-    if (now >= this.#services.trust.until && former.freedBy === undefined) {
+    // A session with backups must stop the former one at once. Otherwise a lock there could get another mode.
+    const mayWait = former.freedBy === undefined && !this.hadBackups
+    if (mayWait && now >= this.#services.trust.until) {
       this.#deferred.push(former)
       return
     }
@@ -380,7 +382,8 @@ export class Succession implements FormerSession {
     this.#services.put({ kind: 'moved', lock, listener })
     for (const asked of calls) {
       const completion = outcomeBy(asked.call, event)
-      if (completion === undefined) this.#services.call(asked, now)
+      if (completion === undefined)
+        this.#services.call({ ...asked, call: repeated(asked.call, event) }, now)
       else this.#services.put({ kind: 'settled', asked, completion })
     }
   }

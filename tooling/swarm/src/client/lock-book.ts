@@ -202,14 +202,14 @@ export class LockBook {
     this.waitsNoMore(lock)
     if (pending.kind === 'adopt') tell.onAdopting(lock.belief, 'failed')
     const isRefused = event.outcome === 'refused'
-    const mode = isRefused ? lock.granted : event.mode
+    const mode = event.mode ?? (isRefused ? lock.granted : undefined)
     // Nobody outside can tell whether the call was queued, which would have changed `persistent`.
     const named = pending.persistent !== undefined && pending.persistent !== lock.persistent
     if (named && !isRefused) lock.persistent = undefined
     if (mode === undefined && !lock.unlocking) this.drop(lock)
     else if (mode !== undefined && lock.granted !== undefined) {
       lock.granted = mode
-      if (!isRefused) lock.range = event.range
+      if (event.mode !== undefined) lock.range = event.range
       if (lock.unlocking) return
       lock.belief.mode = mode
       lock.belief.range = lock.range

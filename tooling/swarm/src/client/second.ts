@@ -57,6 +57,7 @@ export class Second {
   /** Gives the second session away, because the first one has ended or its node leaves. */
   take(first: VirtualSession): VirtualSession | undefined {
     if (first !== this.#first || !this.#isReady) return undefined
+    if (this.#session?.isTrusted === false) this.end(0)
     const second = this.#session
     this.#forget()
     return second

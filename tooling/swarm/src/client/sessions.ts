@@ -6,6 +6,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { SessionOutput } from '@holdfast/session'
 import { drawExponential } from '@holdfast/simulator'
 import { Violation } from '../checkers/checker.ts'
+import type { Completion } from './completion.ts'
 import type { ClientLock, ClientSetup } from './contract.ts'
 import type { LockBook } from './lock-book.ts'
 import type { ClientProcess } from './process.ts'
@@ -151,9 +152,7 @@ export class Sessions {
   }
 
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
-    // The node may have carried out a call whose answer is lost.
-    if (output.kind === 'settled' && output.completion.outcome === 'lost')
-      this.#lose(output.completion.lock)
+    if (output.kind === 'settled') this.#loseUnanswered(output.completion)
     if (output.kind === 'lost') {
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
       this.#lose(output.lock)
@@ -161,6 +160,13 @@ export class Sessions {
       this.#formers.delete(session)
       session.cut(0)
     } else this.#setup.hear(output, session)
+  }
+
+  /** The node may have granted a new lock whose answer is lost. */
+  #loseUnanswered({ call, lock: number, outcome }: Completion): void {
+    const lock = this.#setup.book.locks.get(number)
+    const isNew = lock?.granted === undefined && lock?.pending?.call === call
+    if (isNew && outcome === 'lost') this.#lose(number)
   }
 
   /** A move loses no lock, unless the lock had reached an earlier heir, and was lost with that one. */

@@ -1,0 +1,137 @@
+/** A program goes on with its backup through later sessions, while single links are late. */
+import { describe, expect, test } from 'vitest'
+import type { Process } from './harness/cluster.ts'
+import { bytesOf, type Session, textOf, World } from './harness/world.ts'
+
+const TICKET = 'a ticket that nobody can guess'
+const MASTER = 6
+const NEW = { outcome: 'granted', valid: true, text: 'new' }
+
+/** Accepts all links but this one. */
+function without(from: number, to: number): (one: Process, other: Process) => boolean {
+  return (one, other) => one.id !== from || other.id !== to
+}
+
+function ticketed(world: World, node: number): Session {
+  const session = world.session(node)
+  const { process, number } = session
+  world.cluster.give(process, { kind: 'session-ticket', session: number, ticket: TICKET })
+  return session
+}
+
+/** Node 1 has the lock, and node 2 its backup. The value is `old`. */
+function backedUp(mode: 'EX' | 'NL' = 'EX') {
+  const world = new World({ nodes: 6 })
+  world.request(world.session(MASTER), 'a', 'NL')
+  world.settle()
+  const first = ticketed(world, 1)
+  const lock = world.request(first, 'a', 'EX', { useValue: true })
+  world.settle()
+  world.convert(lock, 'NL', { useValue: true, value: bytesOf('old') })
+  world.convert(lock, mode, { useValue: true })
+  world.settle()
+  const second = ticketed(world, 2)
+  world.continue(second, first, TICKET, [lock.number])
+  world.settle()
+  expect(second.inherited.size).toBe(1)
+  return { world, first, second, lock }
+}
+
+function read(world: World): unknown {
+  const reader = world.request(world.session(MASTER), 'a', 'PR', { useValue: true })
+  world.settle()
+  const { outcome, value } = reader.completions[0] ?? {}
+  return { outcome, valid: value?.valid, text: textOf(value?.bytes) }
+}
+
+test.each([false, true])(
+  'an unlock does not overtake the write before it (node 1 is dead: %s)',
+  (isDead) => {
+    const { world, first, second, lock } = backedUp()
+    const late = without(1, MASTER)
+    if (isDead) world.halt(1)
+    else world.close(first)
+    const third = ticketed(world, 3)
+    const call = world.continue(third, second, TICKET)
+    while (!third.answers.has(call)) expect(world.cluster.deliverOne(late)).toBe(true)
+    third.calls = 99
+    const write = { mode: 'PR', noQueue: false, queueFair: false, useValue: true } as const
+    world.call(third, {
+      kind: 'convert',
+      call: 98,
+      lock: lock.number,
+      ...write,
+      value: bytesOf('new'),
+    })
+    world.cluster.settle((from, to) => from.id === 3 && to.id === MASTER)
+    world.cluster.settle(late)
+    world.call(third, { kind: 'unlock', call: 99, lock: lock.number })
+    world.cluster.settle(late)
+    world.settle()
+    if (isDead) world.changeView()
+    expect(read(world)).toEqual(NEW)
+  },
+)
+
+describe('when the master hears late that a third session has the backup', () => {
+  function play() {
+    const { world, first, second } = backedUp()
+    const late = without(3, MASTER)
+    const [third, fourth] = [ticketed(world, 3), ticketed(world, 4)]
+    world.continue(third, second, TICKET)
+    while (third.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+    const calls = [third, second].map((former) => world.continue(fourth, former, TICKET))
+    world.cluster.settle(late)
+    calls.push(world.continue(fourth, first, TICKET))
+    while (fourth.inherited.size === 0 && world.cluster.deliverOne(late));
+    world.cluster.settle((from, to) => from.id === 3 && to.id === MASTER)
+    world.settle()
+    return { world, third, fourth, calls }
+  }
+
+  test('the move to a fourth session ends', () => {
+    const { fourth, calls } = play()
+    expect([fourth.inherited.size, calls.every((call) => fourth.answers.has(call))]).toEqual([
+      1,
+      true,
+    ])
+  })
+
+  test('the fourth session keeps the lock until a fifth has it', () => {
+    const { world, third, fourth } = play()
+    world.close(third)
+    const other = world.request(world.session(MASTER), 'a', 'EX')
+    world.settle()
+    world.continue(ticketed(world, 5), fourth, TICKET)
+    world.cluster.settle(without(4, 5))
+    expect(other.completions).toEqual([])
+  })
+})
+
+test('an old backup in NL does not keep the value of a dead writer valid', () => {
+  const { world, second, lock } = backedUp('NL')
+  world.convert(lock, 'EX', { useValue: true })
+  world.settle()
+  world.convert(lock, 'NL', { useValue: true, value: bytesOf('new') })
+  world.cluster.cut(world.node(1))
+  world.halt(1)
+  world.changeView()
+  world.close(second)
+  expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
+})
+
+test('a backup that waited for an unlock is not made after the move has begun', () => {
+  const { world, first, second, lock } = backedUp()
+  second.calls = 50
+  world.call(second, { kind: 'unlock', call: 50, lock: lock.number })
+  for (const locks of [[lock.number], undefined]) {
+    world.continue(second, first, TICKET, locks)
+    world.cluster.settle(without(MASTER, 2))
+  }
+  world.cluster.settle(without(1, MASTER))
+  second.calls = 99
+  world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
+  world.cluster.settle(without(1, MASTER))
+  world.settle()
+  expect(read(world)).toEqual(NEW)
+})

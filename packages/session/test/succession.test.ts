@@ -170,9 +170,18 @@ describe('a call whose answer was lost', () => {
   }
 
   test('a conversion that was carried out is granted', () => {
-    const outputs = play((former, lock) => convert(former, lock), { mode: 'PR' } as never)
+    const writing = { useValue: true, value: new Uint8Array(1) }
+    const outputs = play((former, lock) => convert(former, lock, writing), { mode: 'PR' } as never)
     expect(ends(outputs)).toEqual(['granted 4'])
   })
+
+  test.each([{ invalidate: true }, { persistent: true }])(
+    'a conversion to the same mode with %j is made again',
+    (terms) => {
+      const outputs = play((former, lock) => convert(former, lock, { mode: 'EX', ...terms }), {})
+      expect([ends(outputs), kinds(outputs).includes('send convert')]).toEqual([[], true])
+    },
+  )
 
   test('a conversion that was not is made again', () => {
     expect(kinds(play((former, lock) => convert(former, lock), {}))).toContain('send convert')

@@ -98,12 +98,11 @@ export function outcomeBy(
 }
 
 /**
- * The call to make again for a lock that has come. A conversion that may be done already is repeated only for its
- * value. It does not wait then, and the node would refuse terms of waiting.
+ * The call to make again for a lock that has come. A conversion that may be done already does not wait, and the node
+ * would refuse terms of waiting.
  */
 export function repeated(call: LockCall, { mode, range }: Event<'inherited'>): LockCall {
-  if (call.kind !== 'convert' || call.value === undefined || !hasAsked(call, mode, range))
-    return call
+  if (call.kind !== 'convert' || !hasAsked(call, mode, range)) return call
   const plain = { ...call, queueFair: false }
   for (const term of waitingTerms) delete plain[term]
   return plain
@@ -112,12 +111,14 @@ export function repeated(call: LockCall, { mode, range }: Event<'inherited'>): L
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
 /**
- * True when the lock has the mode and range that the call asked for. The lock may have had them before the
- * call. So a call with a value is repeated, because the value may not be written yet.
+ * True when the conversion was certainly carried out. A lock may have had its mode and range before the call, which
+ * then changes only its value or its terms. So the call is certain only when its use of the value needs another
+ * earlier mode.
  */
 function isDone(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  const mayWrite = call.value !== undefined && (mode === 'EX' || mode === 'PW')
-  return hasAsked(call, mode, range) && !mayWrite
+  const writes = call.value !== undefined || call.invalidate === true
+  const isWriter = mode === 'EX' || mode === 'PW'
+  return hasAsked(call, mode, range) && (isWriter ? call.useValue && !writes : writes)
 }
 
 function hasAsked(call: Convert, mode: string, range: LockRange | undefined): boolean {

@@ -184,6 +184,8 @@ export class Sessions {
     for (const former of this.#formers) if (former.gaveAway(number)) to.took(number)
     const lock = this.#setup.book.locks.get(number)
     if (lock !== undefined) lock.home = to.trust
+    // The former session may have adopted an orphan unheard.
+    if (lock?.pending?.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'unheard')
   }
 
   #lose(number: number): void {

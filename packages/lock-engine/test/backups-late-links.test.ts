@@ -120,6 +120,15 @@ test('an old backup in NL does not keep the value of a dead writer valid', () =>
   expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
+test('a writer that is lost while its backup goes back spoils the value', () => {
+  const { world, first, second, lock } = backedUp()
+  second.calls = 99
+  world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
+  world.close(first)
+  world.cluster.settle(without(2, MASTER))
+  expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
+})
+
 test('a backup that waited for an unlock is not made after the move has begun', () => {
   const { world, first, second, lock } = backedUp()
   second.calls = 50

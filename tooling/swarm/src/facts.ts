@@ -130,7 +130,7 @@ export interface OrphanFact {
 export interface WriteFact {
   readonly belief: Belief
   readonly write: { readonly bytes: Uint8Array } | 'invalidate'
-  /** What decides whether the value is written. With an alternate mode, the granted mode decides. */
+  /** What decides whether the value is written. For a conversion, the granted mode decides. */
   readonly depends: 'on nothing' | 'on the mode' | 'on the mode and a demotion'
 }
 

@@ -176,9 +176,9 @@ class Values {
     const { possible, doubt } = value
     value.doubt = write === 'invalidate'
     value.possible = new Set()
-    if (write === 'invalidate') return
-    const text = textOf(write.bytes)
+    const text = write === 'invalidate' ? write : textOf(write.bytes)
     if (depends !== 'on nothing') value.choice = { text, possible, doubt }
+    if (write === 'invalidate') return
     // A conversion whose lock was demoted writes nothing, and other clients go on meanwhile.
     if (depends === 'on the mode and a demotion') eitherWay(value)
     value.possible.add(text)

@@ -102,8 +102,9 @@ export class LockBook {
     const { mode, range = lock.range, demote, value, invalidate } = options
     const alternates = alternatesOf(options)
     const writes = valueIsWritten(before, mode, alternates.length > 0)
-    const onMode = demote === true ? 'on the mode and a demotion' : 'on the mode'
-    const depends = conversionWrites(before, mode) ? 'on nothing' : onMode
+    // Any conversion may wait, and be cancelled, while the backup of a broken session is in its way.
+    const mayBeDemoted = demote === true && !conversionWrites(before, mode)
+    const depends = mayBeDemoted ? 'on the mode and a demotion' : 'on the mode'
     if (writes && invalidate === true) this.#wrote(lock, 'invalidate', depends)
     else if (writes && lock.useValue) this.#wrote(lock, { bytes: value }, depends)
     const certain = alternates.reduce(weakerOf, weakerOf(before, mode))

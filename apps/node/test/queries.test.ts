@@ -74,6 +74,9 @@ describe('queries at real nodes', () => {
     await expect(lock?.convert('EX', { timeoutMs: 50 })).rejects.toThrow(
       new RegExp(`^EX on q/mine: .*; PR is held by .* \\(pid ${process.pid}\\) for \\d+ ms$`),
     )
+    const busy = /^EX on q\/mine: busy, .*; PR is held by .* \(pid \d+\) for /
+    await expect(lock?.convert('EX', { noQueue: true })).rejects.toThrow(busy)
+    await expect(first?.lockspace('q').acquire('mine', { noQueue: true })).rejects.toThrow(busy)
     expect(lock?.held).toBe(true)
   })
 

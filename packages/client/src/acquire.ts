@@ -24,7 +24,7 @@ import { endOverdue } from './overdue.ts'
 import { nextSession, type Place } from './place.ts'
 import type { AcquireOptions } from './request-options.ts'
 import type { Session } from './session/session.ts'
-import { timeoutError } from './who-has.ts'
+import { busyError, UNREAD } from './who-has.ts'
 
 interface AcquireWish extends Wish {
   readonly options: AcquireOptions
@@ -223,10 +223,12 @@ class Asking {
     // The session granted nothing, so another session can safely ask again.
     if (place.keeper.reconnect && mayMove(completion, wish, ended)) {
       resolve(acquireLater(place, wish))
-    } else if (outcome === 'timed-out') {
-      void timeoutError(lock.home, { ...lock.subject, range: wish.options.range }).then(reject)
     } else if (outcome === 'denied' && wish.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
+    } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {
+      void busyError(lock.home, outcome, { ...lock.subject, range: wish.options.range }).then(
+        reject,
+      )
     } else reject(outcomeError(lock.subject, completion, ended))
   }
 }

@@ -78,7 +78,7 @@ export function duringWrite(lost: LockLostError): LockLostError {
   return Object.assign(error, { message, mayHaveWritten: true })
 }
 
-/** Another program has the lock, and the call was not to wait. Try again later. */
+/** Another program has the lock, and the call was not to wait. Try again later. The message tells which program. */
 export class LockDeniedError extends LockError {
   override readonly name = 'LockDeniedError'
   readonly code = 'lock-denied'

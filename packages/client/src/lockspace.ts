@@ -14,7 +14,7 @@ import type {
   AdoptOptions,
   EnqueueOptions,
 } from './request-options.ts'
-import { whoHas } from './who-has.ts'
+import { UNREAD, whoHas } from './who-has.ts'
 
 /** A set of names. The same name in another lockspace is another resource. */
 export interface Lockspace {
@@ -101,8 +101,9 @@ export class NamedLockspace implements Lockspace {
   ): Promise<Lock | undefined> {
     // The copy of a text would be an object.
     assertObject(options, 'a lock', 'mode: "PR"')
+    const once = { ...options, noQueue: true, [UNREAD]: true }
     try {
-      return await this.acquire(name, { ...options, noQueue: true })
+      return await this.acquire(name, once)
     } catch (error) {
       if (LockDeniedError.is(error)) return undefined
       throw error

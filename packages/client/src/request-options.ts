@@ -31,7 +31,10 @@ export interface AcquireOptions extends PlaceOptions {
   readonly timeoutMs?: number
   /** Gets the value block with the grant, as `lock.value`. Default false. */
   readonly useValue?: boolean
-  /** Rejects with `LockDeniedError` instead of waiting. Default false. */
+  /**
+   * Rejects with `LockDeniedError` instead of waiting. The error names the holder, which costs a query and up to
+   * 250 ms; `tryAcquire` spares that. Default false.
+   */
   readonly noQueue?: boolean
   /** Waits only for conflicting locks, and not for earlier requests. Default false. */
   readonly anyOrder?: boolean

@@ -3,7 +3,7 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import { type LockReport, type ResourceName, wordsOfProgram } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { type LockSubject, LockTimeoutError } from './errors.ts'
+import { LockDeniedError, type LockSubject, LockTimeoutError } from './errors.ts'
 import { type RangeLike, rangeOf } from './name.ts'
 import type { Session } from './session/session.ts'
 
@@ -67,14 +67,18 @@ function blocks(held: LockReport, { mode, range, own }: LateCall, session: Sessi
   return !isApart && !isCompatible(held.granted ?? 'NL', mode)
 }
 
-/**
- * The error for a call that has waited for its `timeoutMs`. It takes a moment to learn which program has the lock.
- */
-export async function timeoutError(session: Session, late: LateCall): Promise<Error> {
-  return new LockTimeoutError(
-    late,
-    holderIn(await sharedList(session, late.resource), late, session),
-  )
+/** Marks the options of a call whose caller does not read the error, so that the client need not ask for the holder. */
+export const UNREAD: unique symbol = Symbol('unread')
+
+/** The error for a call that was not to wait, or not that long. It takes a moment to learn which program has the lock. */
+export async function busyError(
+  session: Session,
+  outcome: 'denied' | 'timed-out',
+  late: LateCall,
+): Promise<Error> {
+  const holder = holderIn(await sharedList(session, late.resource), late, session)
+  if (outcome === 'timed-out') return new LockTimeoutError(late, holder)
+  return new LockDeniedError(late, holder && `busy, and the call was not to wait; ${holder}`)
 }
 
 /** The questions of each session that have no answer yet, by their resources. */

@@ -238,6 +238,23 @@ test('persistent locks that have moved leave no orphans, although their session 
   )
 })
 
+test('a list has a lock once while it moves', () => {
+  const world = new World({ nodes: 3 })
+  const master = world.session(3)
+  world.request(master, 'a', 'NL')
+  world.settle()
+  const [former, heir] = [open(world, 1), world.session(2)]
+  world.request(former, 'a', 'EX')
+  world.settle()
+  world.continue(heir, former, TICKET)
+  while (heir.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+  const call = world.query(master, { scope: 'node' })
+  world.cluster.settle((from, to) => from.id === 3 && to.id === 3)
+  const answer = master.answers.get(call)
+  const modes = answer?.kind === 'report' ? answer.locks?.map(({ granted }) => granted) : []
+  expect(modes?.sort()).toEqual(['EX', 'NL'])
+})
+
 test('a request that is queued and then granted before its cancel goes to the heir (F2)', () => {
   const world = new World({ nodes: 2 })
   world.request(world.session(2), 'a', 'NL')

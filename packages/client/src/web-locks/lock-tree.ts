@@ -18,6 +18,7 @@ import { CallRefusedError, ConnectError, LockDeniedError, SessionClosedError } f
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
+import { UNREAD } from '../who-has.ts'
 import type { LockRequest } from './arguments.ts'
 import { resourceOf } from './resource-name.ts'
 
@@ -84,6 +85,7 @@ export class LockTree {
       parent,
       mode: mode === 'shared' ? 'PR' : 'PW',
       noQueue: ifAvailable,
+      ...{ [UNREAD]: true },
       // By the specification a deadlock is not resolved.
       noDeadlockWait: true,
       ...(signal === undefined ? {} : { signal }),

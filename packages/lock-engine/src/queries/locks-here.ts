@@ -24,11 +24,13 @@ export class LocksHere {
 
   /**
    * Finds locks while others come and go. A lock that is there all the time comes exactly once.
-   * `undefined` stands for a look that found no lock. Backups of locks are left out.
+   * `undefined` stands for a look that found no lock. Backups are left out, and so are locks that have a new holder.
    */
   *find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
     for (const copy of this.#find(filter)) {
-      yield copy === undefined || isBackup(copy) ? undefined : copy
+      const isListed =
+        copy !== undefined && !isBackup(copy) && !this.masters.adoptions.isAdopted(copy)
+      yield isListed ? copy : undefined
     }
   }
 

@@ -3,8 +3,9 @@ import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/se
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from './errors.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 import type { Session } from './session/session.ts'
-import type { SessionKeeper, SessionTenant } from './session-keeper.ts'
+import type { SessionKeeper } from './session-keeper.ts'
 import { tellCallback } from './tell-callback.ts'
+import type { SessionTenant } from './tenants.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
@@ -70,7 +71,14 @@ export async function openLockspace(
   const session = await keeper.next(undefined)
   const tenancy = new Tenancy(keeper, space, options)
   await tenancy.openIn(session, options)
-  keeper.tenants.set(space, tenancy)
+  keeper.tenants.add(space, tenancy, session)
+  // Another session may have replaced that one meanwhile. If it ends, too, the next one gets all tenants.
+  if (keeper.current !== session) {
+    await keeper
+      .next(undefined)
+      .then((next) => keeper.tenants.moveInto(next))
+      .catch(() => undefined)
+  }
   return new OpenedLockspace(tenancy)
 }
 
@@ -124,9 +132,18 @@ class Tenancy implements SessionTenant {
 
   async leave(options: LeaveOptions = {}): Promise<void> {
     if (this.#isOver) return
-    const session = this.keeper.current
-    if (session !== undefined) await this.#leaveIn(session, options)
+    // Locks that are moving are in no session that could leave, and the next move may begin meanwhile.
+    let left: Session | undefined
+    for (;;) {
+      const session = await this.keeper.afterMoves()
+      if (session === undefined || session === left) break
+      await this.#leaveIn(session, options)
+      left = session
+    }
     this.#end()
+    const { second, tenants } = this.keeper
+    if (second === undefined || !tenants.isIn(second, this)) return
+    await this.#leaveIn(second, { force: 'discard' }).catch(() => undefined)
   }
 
   assertOpen(): void {

@@ -24,6 +24,8 @@ export class SecondSession {
   /** The session whose locks have backups. */
   #first: Session | undefined
   #second: Session | undefined
+  /** The next second session, while its tenants move in. */
+  #preparing: Session | undefined
   #isOpening = false
   #pauseMs = FIRST_PAUSE_MS
   #openAt: Instant = Number.NEGATIVE_INFINITY
@@ -33,7 +35,7 @@ export class SecondSession {
   }
 
   is(session: Session): boolean {
-    return this.#second === session
+    return this.#second === session || this.#preparing === session
   }
 
   /** The session that calls are made in has changed. */
@@ -66,6 +68,7 @@ export class SecondSession {
     this.#isOpening = true
     try {
       const second = await this.#findOther(first, await countAddresses(first))
+      this.#preparing = second
       if (second !== undefined) await this.#options.prepare(second)
       if (second === undefined || this.#first !== first || first.ended !== undefined)
         second?.close()
@@ -73,6 +76,7 @@ export class SecondSession {
     } catch {
       // The addresses are tried again, as long as there are locks without a backup.
     }
+    this.#preparing = undefined
     this.#isOpening = false
     if (this.#second !== undefined) return
     this.#openAt = now() + this.#pauseMs

@@ -15,6 +15,7 @@ import { systemClock } from './session/system-clock.ts'
 import type { SessionPort } from './session-port.ts'
 import { SessionSearch } from './session-search.ts'
 import { tellCallback } from './tell-callback.ts'
+import { Tenants } from './tenants.ts'
 
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {
@@ -46,12 +47,6 @@ export interface ClusterOptions {
   readonly clock?: SessionClock
 }
 
-/** State that each new session needs before the program may use it. */
-export interface SessionTenant {
-  /** Prepares the session. Rejects only when the session has ended. */
-  moveInto(session: Session): Promise<void>
-}
-
 /** A node that leaves the cluster. */
 export interface LeavingNode {
   readonly node: NodeName
@@ -67,8 +62,7 @@ export interface LeavingNode {
 export class SessionKeeper {
   readonly reconnect: boolean
   readonly onCallbackError: (error: unknown) => void
-  /** The tenants by their lockspaces. */
-  readonly tenants: Map<string, SessionTenant> = new Map()
+  readonly tenants: Tenants = new Tenants()
   readonly kept: KeptLocks = new KeptLocks()
   readonly #options: ClusterOptions
   readonly #limits: ClientLimits
@@ -82,14 +76,11 @@ export class SessionKeeper {
   readonly #own = new WeakSet<Session>()
   readonly #open = new Set<Session>()
   readonly #numbers = { last: 0 }
-  readonly #tenantsIn = new WeakMap<Session, Set<SessionTenant>>()
   readonly #second: SecondSession
   /** The second session, after it has continued the first one. It becomes the present session. */
   #promoted: Session | undefined
   /** Sessions that the next one continues. They are adrift, or on a node that leaves. */
   readonly #formers = new Set<Session>()
-  /** A new session while its tenants move in. It has no locks yet, so it need not outlive its connection. */
-  #entering: Session | undefined
   #openSignal: AbortSignal | undefined
   /** The session for new calls. */
   #current: Session | undefined
@@ -113,7 +104,7 @@ export class SessionKeeper {
     this.#openSignal = signal
     this.#second = new SecondSession({
       open: () => this.#openOne(),
-      prepare: (session) => this.#moveInto(session),
+      prepare: (session) => this.tenants.moveInto(session),
       countAddresses: async (first) => {
         await options.others?.learn(await statusAt(first), this.#closing.signal)
         return (options.portsMax ?? 1) + (options.others?.tokens.size ?? 0)
@@ -223,25 +214,28 @@ export class SessionKeeper {
       if (!isPlanned) this.#pace.ended(this.#clock.now() - openedAt)
       this.#onEnd(session, end)
     })
-    if (session !== promoted) this.#entering = session
-    await this.#moveInto(session).finally(() => {
-      this.#entering = undefined
-    })
+    // An adrift session answers no tenant. The next one continues it, with all that it has by now.
+    const adrift = new Promise<void>((resolve) => session.onAdrift(resolve))
+    if (!this.#formers.has(session)) await Promise.race([this.tenants.moveInto(session), adrift])
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
     this.#second.follow(session)
-    if (session !== promoted) this.#continueIn(session)
+    if (session !== promoted && !this.#formers.has(session)) this.#continueIn(session)
     if (!session.canGrant) this.#replace(session)
     return session
   }
 
-  /** Moves in who is not there yet. The second session has had its tenants since it began. */
-  async #moveInto(session: Session): Promise<void> {
-    const there = this.#tenantsIn.get(session) ?? new Set()
-    this.#tenantsIn.set(session, there)
-    const others = [...this.tenants.values()].filter((tenant) => !there.has(tenant))
-    for (const tenant of others) there.add(tenant)
-    await Promise.all(others.map((tenant) => tenant.moveInto(session)))
+  /** The present session, when it has all locks of the former ones. */
+  async afterMoves(): Promise<Session | undefined> {
+    for (const former of this.#formers) {
+      if (former.ended === undefined) await new Promise((resolve) => former.onEnd(resolve))
+    }
+    return this.#current
+  }
+
+  /** The session that has the backups. */
+  get second(): Session | undefined {
+    return [...this.#open].find((session) => this.#second.is(session))
   }
 
   /** The latest one first. It may have the locks above those that an earlier one still has. */
@@ -322,7 +316,6 @@ export class SessionKeeper {
     session.onBackups((news) => this.#second.hear(session, news))
     session.onAdrift(() => {
       if (this.#second.is(session)) session.abandon('the connection of the second session is lost')
-      else if (this.#entering === session) session.abandon('the connection is lost')
       else this.#replace(session)
     })
     return session

@@ -51,8 +51,8 @@ function holderIn(
   late: LateCall,
   session: Session,
 ): string | undefined {
-  const all = locks.filter(({ granted = 'NL' }) => granted !== 'NL')
-  const inTheWay = all.filter((lock) => blocks(lock, late, session))
+  const all = locks.filter((lock) => (lock.granted ?? 'NL') !== 'NL' && !isOwn(lock, late, session))
+  const inTheWay = all.filter((lock) => blocks(lock, late))
   // A call without any conflict waits behind an earlier one, which waits for these.
   const holders = inTheWay.length === 0 ? all : inTheWay
   const [first] = holders.toSorted((a, b) => b.forMs - a.forMs)
@@ -61,8 +61,11 @@ function holderIn(
   return `${first.granted} is held by ${ownerOf(first)} for ${lengthOf(first.forMs)}${more}`
 }
 
-function blocks(held: LockReport, { mode, range, own }: LateCall, session: Session): boolean {
-  if (held.lock === own && `${held.node}/${held.session}` === session.opened.session) return false
+function isOwn(held: LockReport, { own }: LateCall, session: Session): boolean {
+  return held.lock === own && `${held.node}/${held.session}` === session.opened.session
+}
+
+function blocks(held: LockReport, { mode, range }: LateCall): boolean {
   const isApart = range !== undefined && !overlaps(held.range, rangeOf(range))
   return !isApart && !isCompatible(held.granted ?? 'NL', mode)
 }

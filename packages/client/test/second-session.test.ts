@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Cluster } from '../src/cluster.ts'
 import type { Lock } from '../src/lock.ts'
 import type { ClusterOptions } from '../src/session-keeper.ts'
-import { inTime, type Line, pause, SeveralNodes, until } from './several-nodes.ts'
+import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
 interface Play {
   readonly cluster: Cluster
@@ -18,16 +18,10 @@ async function backedUp(nodes: SeveralNodes, options: Partial<ClusterOptions> = 
   return { cluster, lock }
 }
 
-function line({ lines }: SeveralNodes, at: number): Line {
-  const found = lines[at]
-  if (found === undefined) throw new Error(`there is no session ${at + 1}`)
-  return found
-}
-
 test('a lock goes on in the second session', async () => {
   const nodes = new SeveralNodes(['n1', 'n2'])
   const { cluster, lock } = await backedUp(nodes)
-  nodes.cut(line(nodes, 0))
+  nodes.cut(nodes.line(0))
   await pause(30)
   expect(lock.held).toBe(true)
   expect(await inTime(lock.unlock())).toBe(undefined)
@@ -53,7 +47,7 @@ describe('an unlock does not wait for a second node', () => {
     nodes.authorityMs = 300
     const cluster = await nodes.connect()
     const lock = await cluster.lockspace('s').acquire('a')
-    await until(() => nodes.lines.length === 2 && line(nodes, 1).calls.length >= 2)
+    await until(() => nodes.lines.length === 2 && nodes.line(1).calls.length >= 2)
     nodes.mute.add('n2')
     await pause(30)
     const ended = await inTime(lock.unlock())
@@ -88,8 +82,8 @@ describe('when the first and the second session end together', () => {
       if (hasSecond) await until(() => nodes.inherited === 1, 'the backup')
       await older.unlock()
       const young = await cluster.lockspace('s').acquire('b')
-      nodes.breakOff(line(nodes, 0))
-      if (hasSecond) nodes.breakOff(line(nodes, 1))
+      nodes.breakOff(nodes.line(0))
+      if (hasSecond) nodes.breakOff(nodes.line(1))
       await pause(100)
       const { held } = young
       await cluster.close()
@@ -112,13 +106,13 @@ test('a second session that opens too late does not take the locks away', async 
   toSecond.resolve()
   await until(() => nodes.lines.length === 2)
   await pause(20)
-  nodes.breakOff(line(nodes, 0))
+  nodes.breakOff(nodes.line(0))
   await pause(20)
   toThird.resolve()
   await pause(30)
   nodes.leave('n2')
   await pause(30)
-  nodes.breakOff(line(nodes, 1))
+  nodes.breakOff(nodes.line(1))
   await pause(50)
   const ended = await inTime(lock.unlock().catch(String))
   await cluster.close()
@@ -134,7 +128,7 @@ test('the second session opens a lockspace before it asks for locks there', asyn
   await other.lockspace('orders').acquire('b')
   const waiting = space.acquire('b').catch(() => undefined)
   await until(() => nodes.inherited === 1, 'the backup')
-  nodes.cut(line(nodes, 0))
+  nodes.cut(nodes.line(0))
   await pause(50)
   const second = nodes.lines.find(({ calls }) => calls.some(({ kind }) => kind === 'continue'))
   const kinds = second?.calls.map(({ kind }) => kind) ?? []

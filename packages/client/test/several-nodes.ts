@@ -70,6 +70,13 @@ export class SeveralNodes {
     return this.lines.filter(({ isOpen }) => isOpen)
   }
 
+  /** The session that was opened at this place, from 0. */
+  line(at: number): Line {
+    const found = this.lines[at]
+    if (found === undefined) throw new Error(`there is no session ${at + 1}`)
+    return found
+  }
+
   get lockCount(): number {
     return this.#engine.lockCount
   }

@@ -1,6 +1,6 @@
 /** Locks move to a node whose answers stall, or whose connection breaks. */
 import { describe, expect, test } from 'vitest'
-import { inTime, type Line, SeveralNodes, until } from './several-nodes.ts'
+import { SeveralNodes, until } from './several-nodes.ts'
 
 const limits = { pingMsMax: 20, backUpAfterMs: 100 }
 
@@ -10,15 +10,9 @@ function threeNodes(): SeveralNodes {
   return nodes
 }
 
-function line({ lines }: SeveralNodes, at: number): Line {
-  const found = lines[at]
-  if (found === undefined) throw new Error(`there is no session ${at + 1}`)
-  return found
-}
-
 describe.each([
   ['stalls', (nodes: SeveralNodes) => nodes.goOn()],
-  ['breaks', (nodes: SeveralNodes) => nodes.breakOff(line(nodes, 1))],
+  ['breaks', (nodes: SeveralNodes) => nodes.breakOff(nodes.line(1))],
 ])(
   'a call waits for the end of its backup, the first node leaves, and the second connection %s',
   (_, end) => {
@@ -31,7 +25,7 @@ describe.each([
       await until(() => nodes.inherited === 2, 'the backups')
       nodes.stalls = ({ node }) => node === 'n2'
       const move = async (): Promise<void> => {
-        const { calls } = line(nodes, 1)
+        const { calls } = nodes.line(1)
         await until(() => calls.some(({ kind }) => kind === 'unlock'))
         nodes.leave('n1')
         await until(() =>
@@ -81,17 +75,4 @@ test('a lock does not go on in the old mode of a backup whose session was not tr
   const other = await nodes.connect({ portsMax: 1 })
   expect([lock.held, await other.lockspace('s').tryAcquire('a')]).toEqual([true, undefined])
   await Promise.all([cluster.close(), other.close()])
-})
-
-test('a connection that breaks while a lockspace opens in it is replaced at once', async () => {
-  const nodes = threeNodes()
-  const cluster = await nodes.connect({ portsMax: 3, limits: { backUpAfterMs: 60_000 } })
-  const lock = await (await cluster.openLockspace('s', {})).acquire('a')
-  nodes.stalls = ({ node }, { kind }) => node === 'n2' && kind === 'space'
-  nodes.breakOff(line(nodes, 0))
-  await until(() => nodes.stalled.length > 0)
-  nodes.breakOff(line(nodes, 1))
-  expect(await inTime(until(() => nodes.inherited === 1))).toBe(undefined)
-  expect(lock.held).toBe(true)
-  await cluster.close()
 })

@@ -10,7 +10,7 @@ export interface PeerLimits {
   readonly silenceMs: Millis
   /** The time from one dial to the next. Default 250 ms. */
   readonly redialMs: Millis
-  /** The same after a refusal, because the next dial would probably be refused, too. Default 2,000 ms. */
+  /** The same for an address that has refused, because the next dial would probably be refused, too. Default 2,000 ms. */
   readonly refusedRedialMs: Millis
   /** How long a dial may take. Default 500 ms. */
   readonly dialMs: Millis

@@ -23,6 +23,8 @@ export class Peer {
   #writtenAt: Instant
   #dial: AbortController | undefined
   #dialFrom: Instant
+  /** The address that refused the last dial, and when it may be dialed again. Other addresses need not wait. */
+  #refused: { readonly address: string; readonly until: Instant } | undefined
   /** The channels that are full. */
   readonly #held = new WeakSet<Channel>()
   /** An older channel to another process of the peer's name, and when that process last spoke. */
@@ -143,6 +145,7 @@ export class Peer {
     const wanted = now - this.#writtenAt < limits.forgetMs && !this.#closed
     const known = address !== undefined && address !== node
     if (!wanted || !known || now < this.#dialFrom) return
+    if (address === this.#refused?.address && now < this.#refused.until) return
     if (this.#dial !== undefined || this.isConnected()) return
     this.#dialFrom = now + limits.redialMs
     void this.#dialNow(address)
@@ -161,19 +164,19 @@ export class Peer {
     try {
       this.adopt(await transport.dial({ address, node }, { signal: dial.signal }))
     } catch (error) {
-      this.#onDialFailed(error)
+      this.#onDialFailed(address, error)
     } finally {
       cancel()
       this.#dial = undefined
     }
   }
 
-  #onDialFailed(error: unknown): void {
+  #onDialFailed(address: string, error: unknown): void {
     const { clock, limits, node } = this.#options
     const reason = error instanceof Error ? error.message : String(error)
     const silent =
       TransportError.is(error) && ['unreachable', 'handshake-timeout'].includes(error.code)
-    if (!silent) this.#dialFrom = clock.now() + limits.refusedRedialMs
+    if (!silent) this.#refused = { address, until: clock.now() + limits.refusedRedialMs }
     if (!this.#closed) this.#observe({ kind: 'dial-failed', node, reason })
   }
 

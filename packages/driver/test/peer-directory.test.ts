@@ -174,6 +174,15 @@ describe('a peer directory', () => {
     expect(kinds(a, 'dial-failed')).toBe(2)
   })
 
+  it('dials another address of a peer soon after a refusal', async () => {
+    const [a, b, c] = [await createNode('a'), await createNode('b'), await createNode('c')]
+    for (const { address } of [b, c]) {
+      a.directory.send({ node: 'c', address }, say('x'))
+      await clock.advance(400)
+    }
+    expect([kinds(a, 'dial-failed'), c.channels.length]).toEqual([1, 1])
+  })
+
   it('closes a silent channel after a second and dials anew at once', async () => {
     const [a, b] = [await createNode('a'), await createNode('b')]
     a.directory.send(to(b), say('x'))

@@ -1,7 +1,7 @@
 /** Rules that the client needs too. */
-export { forgetsWhatItBlocks, waitingTerms } from './conversion.ts'
+export { forgetsWhatItBlocks, isDown, waitingTerms } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
 export { isPlainCall } from './lone/plain-calls.ts'
 export { overlaps } from './ranges/range.ts'
-export { type Conversion, whileConverting } from './while-converting.ts'
+export { whileConverting } from './while-converting.ts'

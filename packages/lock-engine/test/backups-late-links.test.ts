@@ -129,6 +129,19 @@ test('a writer that is lost while its backup goes back spoils the value', () => 
   expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
+test('a backup that goes back while its master leaves does not spoil the value', () => {
+  const { world, second, lock } = backedUp()
+  world.request(world.session(5), 'a', 'NL')
+  world.settle()
+  second.calls = 99
+  world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
+  world.changeView({ leaving: [MASTER] })
+  world.unlock(lock)
+  const reader = world.request(world.session(5), 'a', 'PR', { useValue: true })
+  world.settle()
+  expect(reader.completions[0]?.value).toMatchObject({ valid: true, bytes: bytesOf('old') })
+})
+
 test('a backup that waited for an unlock is not made after the move has begun', () => {
   const { world, first, second, lock } = backedUp()
   second.calls = 50

@@ -138,6 +138,20 @@ describe('after a broken connection', () => {
   })
 })
 
+test.each([
+  [1_000, 'adrift'],
+  [0, 'ended'],
+])(
+  'a request does not wait for the whole lease at a node that hangs (outliveMs %i)',
+  (outliveMs, how) => {
+    const session = readyBench(undefined, { survival: { ticket, outliveMs }, numbers: { last: 0 } })
+    session.request(1)
+    const heard = [200, 400, 600, 780].flatMap((now) => kinds(session.tick(now)))
+    expect(heard).not.toContain(how)
+    expect(kinds(session.tick(950))).toContain(how)
+  },
+)
+
 test('calls on a tree keep their order, whatever the order in which its locks come', () => {
   const { former, next, held } = pair()
   const below = former.request(3)

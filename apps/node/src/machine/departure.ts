@@ -19,6 +19,8 @@ const DRAIN_PART = 7 / 12
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
 const PROMISED_DRAINS = 4 / 3
+/** A move of fewer locks is slow only because the machine is busy, and its clients need no longer promises. */
+const MANY_LOCKS = 1_000
 
 export class Departure {
   readonly #givenDrainMs: Millis | undefined
@@ -28,6 +30,7 @@ export class Departure {
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
   #isDrained = false
+  #hasManyLocks = false
   /** True once the node has said goodbye. */
   isGone = false
   /** True when every member that stays has opened the resources of this node. */
@@ -43,9 +46,10 @@ export class Departure {
     return this.#startedAt !== undefined
   }
 
-  /** Begins the departure. Returns false when it has begun already. */
-  start(now: Instant): boolean {
+  /** Begins the departure of a node with so many locks. Returns false when it has begun already. */
+  start(locks: number, now: Instant): boolean {
     if (this.underWay) return false
+    this.#hasManyLocks = locks >= MANY_LOCKS
     this.#drainMs =
       this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_PART * this.#promiseMs()))
     this.#startedAt = now
@@ -65,7 +69,8 @@ export class Departure {
    */
   mayPromiseFor(now: Instant): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
-    const isLongMove = this.#prolongedMs > 0 || this.#movedAt - this.#startedAt >= this.#drainMs / 8
+    const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
+    const isLongMove = this.#prolongedMs > 0 || isSlow
     const lengthMs = isLongMove || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }

@@ -12,10 +12,12 @@ interface Stop {
   readonly outliveMs: number
   /** When the node stops, as a part of the time between two heartbeats. */
   readonly phase: number
+  /** How long a message between nodes takes. */
+  readonly latencyMs?: number
 }
 
 /** The holder on n3 pings until its session ends, and then closes its connection. Returns the time until the next grant. */
-function handOnMs({ timing, how, outliveMs, phase }: Stop): number {
+function handOnMs({ timing, how, outliveMs, phase, latencyMs = 1 }: Stop): number {
   const cluster = new MachineCluster(names, {}, { timing })
   cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
   const [holder, waiter] = [cluster.session('n3'), cluster.session('n2')]
@@ -33,6 +35,7 @@ function handOnMs({ timing, how, outliveMs, phase }: Stop): number {
   }
   cluster.run((2 + phase) * timing.heartbeatMs)
   live()
+  cluster.latencyMs = latencyMs
   if (how === 'leave') cluster.give('n3', { kind: 'leave' })
   else cluster.crash('n3')
   const tookMs = cluster.runUntil(() => {
@@ -53,4 +56,9 @@ describe.each(['default', 'fast', 'wan'] as const)('with the timing %s', (name) 
       expect(handOnMs({ ...stop, how: 'leave' })).toBeLessThan(handOnMs({ ...stop, how: 'crash' }))
     }
   })
+})
+
+test('so it does when the nodes are slow to take its resources over', () => {
+  const stop = { timing: TIMINGS.default, outliveMs: 10_000, phase: 0, latencyMs: 60 }
+  expect(handOnMs({ ...stop, how: 'leave' })).toBeLessThan(handOnMs({ ...stop, how: 'crash' }))
 })

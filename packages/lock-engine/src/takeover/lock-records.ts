@@ -118,10 +118,11 @@ function writesBesideOthers({ granted, range, owner }: HeldLock, { flags }: Pend
 }
 
 /** The unlock of a granted lock. The former master may have carried it out. */
-function unlockInFlight({ granted, unlock }: HeldLock): UnlockInFlight | undefined {
+function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight | undefined {
   if (granted === undefined || unlock === undefined) return undefined
   const { invalidate, value } = unlock
-  return { invalidate, ...(value && { value }) }
+  const isBackup = has(traits, flag.backup)
+  return { invalidate, ...(value && { value }), ...(isBackup && { isBackup }) }
 }
 
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {

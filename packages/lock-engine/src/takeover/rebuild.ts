@@ -101,10 +101,15 @@ function writeFinal(resource: Resource, lock: LockId, unlock: UnlockInFlight): v
     // If the value is valid, a holder read it after this lock had gone.
     if (resource.value.valid || unlock.value === undefined) return
     resource.value = { ...invalidated(resource.value), bytes: unlock.value }
-  } else if (handedOver.writers.some((writer) => isSame(writer, lock))) {
-    if (unlock.invalidate) resource.value = invalidated(resource.value)
-    else if (unlock.value !== undefined) resource.value = written(resource.value, unlock.value)
+    return
   }
+  const writer = handedOver.writers.find((one) => isSame(one, lock))
+  if (writer === undefined) return
+  const isFirst = (copy: MasterCopy): boolean =>
+    writer.twin !== undefined && isSame(copy, writer.twin)
+  if (unlock.isBackup === true && [...resource.copies()].some(isFirst)) return
+  if (unlock.invalidate) resource.value = invalidated(resource.value)
+  else if (unlock.value !== undefined) resource.value = written(resource.value, unlock.value)
 }
 
 function isSame(a: LockId, b: LockId): boolean {

@@ -128,6 +128,8 @@ export interface ConversionInFlight {
 export interface UnlockInFlight {
   readonly value?: Uint8Array
   readonly invalidate: boolean
+  /** A backup goes back. It spoils the value only if its first lock has gone. */
+  readonly isBackup?: boolean
 }
 
 /** A record, and the node that needs it. */
@@ -169,7 +171,10 @@ const isWriter = hasShape<WriterRecord>(
   { twin: isLockId },
 )
 
-const isUnlock = hasShape<UnlockInFlight>({ invalidate: isFlag }, { value: isValue })
+const isUnlock = hasShape<UnlockInFlight>(
+  { invalidate: isFlag },
+  { value: isValue, isBackup: isFlag },
+)
 
 const resource = { key: isKey, takenOver: number }
 

@@ -5,10 +5,8 @@
  * session would then still hand that lock over, and the late message would take it away again. So this session asks
  * the older ones only after the answer for that session. By then the masters have heard all its messages.
  */
-import { waitingTerms } from '@holdfast/lock-engine/rules'
-import type { LockCall, LockRange } from '../messages.ts'
 import type { SentCall } from './outgoing.ts'
-import type { CompletionEvent, Event, FormerSession, MovedLock } from './session-words.ts'
+import type { FormerSession, MovedLock } from './session-words.ts'
 
 /** A former session whose node has answered. */
 interface Answered {
@@ -73,58 +71,4 @@ export class FormerSessions {
     this.#sendDue()
     return this.#waiting.size > 0 ? [] : this.#answered.splice(0)
   }
-}
-
-/**
- * The completion of a call whose answer was lost, as the present state of the lock shows it. `undefined`
- * when the call has to be made again.
- */
-export function outcomeBy(
-  call: LockCall,
-  { lock, mode, token, range, value }: Event<'inherited'>,
-): CompletionEvent | undefined {
-  const isNew = call.kind === 'request' || call.kind === 'adopt'
-  if (!isNew && !(call.kind === 'convert' && isDone(call, mode, range))) return undefined
-  return {
-    kind: 'completion',
-    call: call.call,
-    lock,
-    outcome: 'granted',
-    mode,
-    ...(token === undefined ? {} : { token }),
-    ...(range === undefined ? {} : { range }),
-    ...(value === undefined || !call.useValue ? {} : { value }),
-  }
-}
-
-/**
- * The call to make again for a lock that has come. A conversion that may be done already does not wait, and the node
- * would refuse terms of waiting.
- */
-export function repeated(call: LockCall, { mode, range }: Event<'inherited'>): LockCall {
-  if (call.kind !== 'convert' || !hasAsked(call, mode, range)) return call
-  const plain = { ...call, queueFair: false }
-  for (const term of waitingTerms) delete plain[term]
-  return plain
-}
-
-type Convert = Extract<LockCall, { readonly kind: 'convert' }>
-
-/**
- * True when the conversion was certainly carried out. A lock may have had its mode and range before the call, which
- * then changes only its value or its terms. So the call is certain only when its use of the value needs another
- * earlier mode.
- */
-function isDone(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  const writes = call.value !== undefined || call.invalidate === true
-  const isWriter = mode === 'EX' || mode === 'PW'
-  return hasAsked(call, mode, range) && (isWriter ? call.useValue && !writes : writes)
-}
-
-function hasAsked(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  return call.mode === mode && (call.range === undefined || isEqual(call.range, range))
-}
-
-function isEqual(a: LockRange, b: LockRange | undefined): boolean {
-  return b !== undefined && a.start === b.start && a.end === b.end
 }

@@ -166,9 +166,16 @@ class OwnedSession implements SessionMachine {
     this.#succession.left(lock, false)
   }
 
-  /** True when the connection is up but no answer comes. A new connection can then still save the locks. */
-  get #isCutOff(): boolean {
-    return this.#unanswered > UNANSWERED_MAX && this.#held.size > 0 && this.#succession.outlives
+  /**
+   * True when the connection is up but no answer comes. A new connection can then still save the locks. Calls of a
+   * session without locks go to another node when the last promise of this one is over.
+   */
+  #isCutOff(now: Instant): boolean {
+    if (this.#unanswered <= UNANSWERED_MAX) return false
+    if (this.#held.size > 0) return this.#succession.outlives
+    return (
+      this.#pending.size > 0 && now >= this.#trust.until && this.#succession.claim !== undefined
+    )
   }
 
   #judge(now: Instant): void {
@@ -180,7 +187,7 @@ class OwnedSession implements SessionMachine {
       if (!this.#succession.useBackups(end, now)) this.#stop(end)
     } else if (now >= this.#pingAt && this.#succession.pings) {
       this.#unanswered += 1
-      if (this.#isCutOff) this.#succession.onDisconnected('the node answers no more', now)
+      if (this.#isCutOff(now)) this.#succession.onDisconnected('the node answers no more', now)
       else this.#ping(now)
     }
   }

@@ -27,7 +27,8 @@ import {
   isWithdrawn,
   toEnd,
 } from './call-ends.ts'
-import { FormerSessions, outcomeBy, repeated } from './former-sessions.ts'
+import { FormerSessions } from './former-sessions.ts'
+import { resumed } from './lost-answers.ts'
 import type { Survival } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import type { SentCall } from './outgoing.ts'
@@ -380,11 +381,9 @@ export class Succession implements FormerSession {
     const { listener, calls } = moved
     this.#services.held.set(lock, listener)
     this.#services.put({ kind: 'moved', lock, listener })
-    for (const asked of calls) {
-      const completion = outcomeBy(asked.call, event)
-      if (completion === undefined)
-        this.#services.call({ ...asked, call: repeated(asked.call, event) }, now)
-      else this.#services.put({ kind: 'settled', asked, completion })
+    for (const next of resumed(calls, event)) {
+      if (next.kind === 'settled') this.#services.put(next)
+      else this.#services.call(next, now)
     }
   }
 

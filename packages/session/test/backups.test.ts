@@ -138,6 +138,14 @@ test('the answer for backups does not overtake a backup that waits for trust', (
   expect(kinds([...answered, ...second.pong(worth + 3)])).not.toContain('no-backups')
 })
 
+test('a request of a session that has ended is made again before its node can hand the lock over', () => {
+  backUp()
+  first.request(803)
+  first.disconnect(805)
+  const sent = kinds(second.continue(first, 805)).filter((kind) => kind.startsWith('send'))
+  expect(sent).toEqual(['send request', 'send continue'])
+})
+
 test('a lock gets no new backup while locks below it may still come', () => {
   backUp()
   first.grant(first.request(803), 804)
@@ -219,8 +227,8 @@ test('a program that waits for the lock is named again when the second session t
   expect(kinds(second.continue(first, 805))).toEqual([
     'moved',
     'blocking',
-    'send continue',
     'continued',
+    'send continue',
   ])
 })
 

@@ -337,8 +337,9 @@ export class Succession implements FormerSession {
     const call = { kind: 'continue', call: this.#services.nextNumber(), ...claim } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
-      this.#services.send(call)
+      // Its requests go first, too: the node may not have freed their locks yet.
       this.#leave(former, false, now)
+      this.#services.send(call)
     }
   }
 

@@ -273,7 +273,7 @@ export class Sessions {
     this.current = undefined
     this.#next = undefined
     this.#formers.clear()
-    this.#second.end(tellAfterMs)
     for (const session of all) session?.cut(tellAfterMs)
+    this.#second.end(tellAfterMs)
   }
 }

@@ -64,13 +64,13 @@ export class Departure {
 
   /**
    * The longest promise that the node may make now, in ms. It never reaches beyond the time for which the node
-   * certainly stays, because no view waits for it after that. It is shorter while no locks move, because the sessions
-   * then end with the time to drain.
+   * certainly stays, because no view waits for it after that. It is shorter for a session whose locks do not move,
+   * because that session ends with the time to drain.
    */
-  mayPromiseFor(now: Instant): Millis {
+  mayPromiseFor(now: Instant, isMoving: boolean): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
-    const isLongMove = this.#prolongedMs > 0 || isSlow
+    const isLongMove = isMoving || isSlow || this.#prolongedMs > 0
     const lengthMs = isLongMove || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }

@@ -37,8 +37,8 @@ export interface SessionDeskContext {
   readonly outbox: Outbox
   /** True when the lock engine may get a call now. */
   takesCalls(): boolean
-  /** How long the node may still act, in ms; 0 when it may not. */
-  authorityMs(now: Instant): number
+  /** How long the node may still act, in ms; 0 when it may not. `isMoving`: for a session whose locks move. */
+  authorityMs(now: Instant, isMoving?: boolean): number
   /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
   rho(): number
   /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
@@ -175,8 +175,9 @@ export class SessionDesk {
   #pong(session: SessionNumber, { call, sent }: Ping, now: Instant): void {
     const { limits, outbox } = this.#context
     const outliveMs = this.#sessions.outlivesFor(session) || Number.POSITIVE_INFINITY
-    const trustedMs = Math.min(this.#context.authorityMs(now), outliveMs, limits.sessionLeaseMs)
     const isOpen = this.#sessions.has(session)
+    const mayActMs = this.#context.authorityMs(now, !isOpen)
+    const trustedMs = Math.min(mayActMs, outliveMs, limits.sessionLeaseMs)
     if (!isOpen && !this.#endings.prolong(session, trustedMs, now)) return
     if (isOpen && trustedMs > 0) this.#promises.make(session, now + trustedMs)
     const authorityMs = lengthForClients(trustedMs, this.#context.rho())

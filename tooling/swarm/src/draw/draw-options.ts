@@ -22,7 +22,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
   const random = createRandom(`${seed}/options`)
   const long = forced.long ?? false
   const timing = drawTiming(random.fork('timing'), long)
-  const schedule = forced.schedule ?? drawSchedule(random.fork('schedule'))
+  const schedule = forced.schedule ?? scheduleOf(seed)
   const cluster = drawNodes(random.fork('nodes'), timing.rho)
   const path = drawPath(random.fork('path'), timing)
   const faultMs = Math.max(timing.promiseMs * random.pick([6, 8]), long ? 40_000 : 4_000)
@@ -64,8 +64,10 @@ function drawTokens(random: Random): Pick<SwarmOptions, 'tokensPerView' | 'found
   return { tokensPerView: random.pick([20, 2_000, 2 ** 27]), founded: Math.max(0, founded) }
 }
 
-function drawSchedule(random: Random): string | undefined {
-  return random.chance(1, SCHEDULED_ONE_IN) ? random.pick(schedules).name : undefined
+/** The scripts take turns, so that a short run plays each of them. */
+function scheduleOf(seed: number): string | undefined {
+  if (seed % SCHEDULED_ONE_IN !== 0) return undefined
+  return schedules[(seed / SCHEDULED_ONE_IN) % schedules.length]?.name
 }
 
 function drawDisk(random: Random): DiskBehaviour {

@@ -72,7 +72,7 @@ export const movesInFaults: Schedule = {
 /** Clients hold their locks for long. Clients that open lockspaces or leave orphans would not move. */
 function withMovingClients(options: SwarmOptions): SwarmOptions {
   const { workload, timing } = options
-  const terms = { ...workload.terms, persistent: 0 }
+  const terms = { ...workload.terms, persistent: 0, demote: 30 }
   return {
     ...staged(options, voters(3)),
     workload: { ...workload, terms, opened: undefined, holdMs: 2 * timing.promiseMs, hotShare: 90 },

@@ -78,12 +78,19 @@ export function duringWrite(lost: LockLostError): LockLostError {
   return Object.assign(error, { message, mayHaveWritten: true })
 }
 
+const BUSY = 'busy, and the call was not to wait'
+
+/** The reason of a `LockDeniedError`, with the holder if that is known. */
+export function busyWith(holder: string | undefined): string {
+  return holder === undefined ? BUSY : `${BUSY}; ${holder}`
+}
+
 /** Another program has the lock, and the call was not to wait. Try again later. The message tells which program. */
 export class LockDeniedError extends LockError {
   override readonly name = 'LockDeniedError'
   readonly code = 'lock-denied'
 
-  constructor(subject: LockSubject, why = 'busy, and the call was not to wait') {
+  constructor(subject: LockSubject, why: string = BUSY) {
     super(subject, why)
   }
 

@@ -3,7 +3,7 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import { type LockReport, type ResourceName, wordsOfProgram } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { LockDeniedError, type LockSubject, LockTimeoutError } from './errors.ts'
+import { busyWith, LockDeniedError, type LockSubject, LockTimeoutError } from './errors.ts'
 import { type RangeLike, rangeOf } from './name.ts'
 import type { Session } from './session/session.ts'
 
@@ -81,7 +81,7 @@ export async function busyError(
 ): Promise<Error> {
   const holder = holderIn(await sharedList(session, late.resource), late, session)
   if (outcome === 'timed-out') return new LockTimeoutError(late, holder)
-  return new LockDeniedError(late, holder && `busy, and the call was not to wait; ${holder}`)
+  return new LockDeniedError(late, busyWith(holder))
 }
 
 /** The questions of each session that have no answer yet, by their resources. */

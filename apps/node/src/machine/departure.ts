@@ -19,7 +19,7 @@ const DRAIN_PART = 7 / 12
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
 const PROMISED_DRAINS = 4 / 3
-/** A move of fewer locks is slow only because the machine is busy, and its clients need no longer promises. */
+/** From this many locks on, a node whose move is slow makes longer promises. With fewer, its machine is merely busy. */
 const MANY_LOCKS = 1_000
 
 export class Departure {

@@ -49,7 +49,7 @@ export function part(copy: MasterCopy): MasterCopy | undefined {
 
 /**
  * True when a lost lock leaves its value as it is, because the program has the other lock. The end of that one then
- * decides. A program that has converted one of them had given the other one up.
+ * decides. A backup in another mode or range does not count: it is left over from a broken session.
  */
 export function isHeldTwice({ twin, granted, range }: MasterCopy): boolean {
   return (

@@ -228,10 +228,13 @@ test('persistent locks that have moved leave no orphans, although their session 
   world.settle()
   const call = world.continue(heir, former, TICKET)
   for (const _ of names) world.cluster.goOn(heir.process)
-  // The nodes speak in turn. So the master asks for the former locks only when their session is closing.
-  for (let turn = 0; !heir.answers.has(call) && turn < 20; turn += 1) {
-    world.cluster.settle((from) => from.id === 1 + (turn % 2))
+  // Each link delivers in turn. So the master asks for the former locks only when their session is closing.
+  for (let turn = 0; !heir.answers.has(call) && turn < 60; turn += 1) {
+    world.cluster.settle((from, to) => from.id === 1 + (turn % 2) && to.id !== from.id)
+    world.cluster.settle((from, to) => from.id === to.id)
+    if (!heir.answers.has(call)) world.cluster.goOn(heir.process)
   }
+  expect(heir.answers.has(call)).toBe(true)
   world.cluster.pass(100)
   expect(heir.process.engine.held().map(({ session }) => session)).toEqual(
     names.map(() => heir.number),

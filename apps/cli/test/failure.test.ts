@@ -26,6 +26,7 @@ describe('a client that dies', () => {
       listen: { port: 0 },
       clientToken: cluster.access.token,
       peerToken: 'a-token-for-the-nodes',
+      quickStart: true,
       timing: { ...lengths, ...steps, rho: 0.01 },
       limits: { sessionLeaseMs: HOUR_MS },
     }

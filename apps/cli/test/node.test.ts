@@ -54,7 +54,7 @@ function daemon(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): 
 }
 
 const lonely = ['--name', 'n1', '--peers', 'n2=ws://127.0.0.1:9']
-const secret = { HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes' }
+const secret = { HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes', HOLDFAST_QUICK_START: 'true' }
 
 test('tells every wrong setting at once, with its source and the fix', async () => {
   const { ended, stderr } = daemon(['--votes', 'many'], { HOLDFAST_CLUSTR: 'x' })

@@ -5,21 +5,23 @@ import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
 
 /**
- * How long a node without a record listens before it may found a cluster. If a cluster counts this node in, its
- * members dial the node again and again, and one of them does so in this time. A node without peers and without
- * a token for them cannot be dialed, so it need not wait.
+ * How long a node without a record listens before it may found a cluster. The node has two reasons to wait:
  *
- * A node with TLS has clients on other machines. They may not have heard of the end of an earlier start that left no
- * record, and may still trust their locks. So such a node waits until each promise of that start is over. An
- * operator may have changed the timing since the options were written, so the node expects the longest promise.
+ * - A cluster may count this node in. Its members then dial the node again and again, and one of them does so in
+ *   the short time that even `quickStart` leaves.
+ * - An earlier start of this node may have made promises that no record remembers. A node that hangs, or a client
+ *   that is cut off, relies on them until they run out. An order may have changed the timing since the options
+ *   were written, so the node expects the longest promise.
+ *
+ * A node that only programs of its own machine can reach, and no other node, does not wait.
  */
 export function listenMsOf(options: NodeOptions): Millis {
-  const { peers = [], peerToken, transport } = options
+  const { peers = [], peerToken, transport, tls, quickStart = false } = options
+  const isAlone = peers.length === 0 && (peerToken ?? transport ?? tls) === undefined
+  if (isAlone) return 0
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
-  const longestMs = Math.max(promiseMs, ORDERED_PROMISE_MAX)
-  if (options.tls !== undefined) return (longestMs * (1 + rho)) / (1 - rho)
-  const canBeCalled = peers.length > 0 || peerToken !== undefined || transport !== undefined
-  return canBeCalled ? Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs) : 0
+  if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
+  return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
 }
 
 /**

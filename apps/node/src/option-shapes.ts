@@ -68,6 +68,7 @@ export const isNodeOptions: Check = isShape<NodeOptions>(
     votes: whole(0, 100),
     weight: whole(0, 10),
     join: flag,
+    quickStart: flag,
     witness: flag,
     tieBreaker: isName,
     votersMax: whole(1, 32),

@@ -69,6 +69,7 @@ test('with timing `wan`, nodes gather and take one back over round trips of half
         .map((other) => ({ node: other.name, address: other.address })),
       dataDir: join(dataDir, name),
       peerToken,
+      quickStart: true,
       clientToken,
     })
   const gathered = async (node: Node): Promise<void> => {

@@ -25,6 +25,7 @@ async function storyOf(
       peers: addresses.filter((peer) => peer.node !== name),
       timing: { ...TIMING_FAST, promiseMs },
       limits: { sessionLeaseMs: 3_600_000 },
+      quickStart: true,
       transport: (identity) => network.transport(identity),
       async fence(dead, incarnation) {
         // A very busy machine may get another start evicted, too.

@@ -13,7 +13,7 @@ test('clients cannot take the open files that a node needs for its record and fo
   const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-files-'))
   try {
     await using first = await startNodeProcess({
-      node: { name: 'n1', listen: { port: 0 }, clientToken, peerToken, dataDir },
+      node: { name: 'n1', listen: { port: 0 }, clientToken, peerToken, dataDir, quickStart: true },
       filesMax: 128,
     })
     await using client = await connect(first.address, { token: clientToken })

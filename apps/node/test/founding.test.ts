@@ -1,8 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connect } from '@holdfast/client'
 import { afterEach, expect, test, vi } from 'vitest'
 import { createNode, type Node, type NodeOptions, type NodePeer } from '../src/index.ts'
+import { startNodeProcess } from './node-process.ts'
 
 /** Nodes that are started as operators start them over the years: never two clusters of one name. */
 const PORTS: Readonly<Record<string, number>> = { n1: 18_511, n2: 18_512, n3: 18_513 }
@@ -22,7 +24,14 @@ function peersOf(...names: readonly string[]): readonly NodePeer[] {
 
 async function start(name: string, options: Partial<NodeOptions> = {}): Promise<Node> {
   const listen = { port: PORTS[name] ?? 0 }
-  const node = await createNode({ name, listen, peerToken, timing: 'fast', ...options })
+  const node = await createNode({
+    name,
+    listen,
+    peerToken,
+    timing: 'fast',
+    quickStart: true,
+    ...options,
+  })
   running.set(name, node)
   return node
 }
@@ -101,4 +110,19 @@ test('nodes without folders serve again after they were killed and started in tu
   }
   await everybodyServes()
   expect(await tokenAt(running.get('n1') as Node)).toBeGreaterThan(before)
+})
+
+test('a new cluster grants no lock that a client of its hung predecessor still trusts', async () => {
+  const clientToken = 'a-token-for-the-clients'
+  const options = { name: 'n1', listen: { port: 0 }, peerToken, clientToken }
+  // An order may have given the predecessor this timing. The options of its successor do not tell.
+  const earlier = { ...options, timing: 'wan', quickStart: true } as const
+  await using predecessor = await startNodeProcess({ node: earlier })
+  await using client = await connect(predecessor.address, { token: clientToken })
+  const first = await client.lockspace('a').acquire('b')
+  predecessor.freeze()
+  await using successor = await createNode(options)
+  await using session = await successor.connect()
+  await using second = await session.lockspace('a').acquire('b')
+  expect({ first: first.held, second: second.held }).toEqual({ first: false, second: true })
 })

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 
 const start = (options: Partial<NodeOptions>): Promise<Node> =>
-  createNode({ name: 'n1', listen: { port: 0 }, http: {}, ...options })
+  createNode({ name: 'n1', listen: { port: 0 }, http: {}, quickStart: true, ...options })
 
 interface Answer {
   readonly status: number

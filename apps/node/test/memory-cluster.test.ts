@@ -29,6 +29,7 @@ async function startWorld(options: Partial<NodeOptions> = {}): Promise<World> {
       peers,
       timing: 'fast',
       ...options,
+      quickStart: true,
       transport: (identity) => network.transport(identity),
       onEvent: (event) => events.push([name, event]),
     })

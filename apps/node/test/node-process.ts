@@ -10,6 +10,8 @@ export interface NodeProcess extends AsyncDisposable {
   readonly events: readonly NodeEvent[]
   /** What the process wrote when it ended by itself; empty while it runs. */
   readonly lastWords: () => string
+  /** Makes the process hang: its connections stay open, and it answers nothing. */
+  readonly freeze: () => void
 }
 
 export interface NodeProcessOptions {
@@ -56,6 +58,7 @@ export async function startNodeProcess(options: NodeProcessOptions): Promise<Nod
     address: await address,
     events,
     lastWords: () => ((child.exitCode ?? child.signalCode) ? errors : ''),
+    freeze: () => void child.kill('SIGSTOP'),
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')
       await ended

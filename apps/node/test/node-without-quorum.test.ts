@@ -15,6 +15,7 @@ beforeAll(async () => {
     listen: { port: 0 },
     clientToken,
     peerToken,
+    quickStart: true,
     join: true,
     // Nobody listens there.
     peers: [{ node: 'n1', address: 'ws://127.0.0.1:9' }],

@@ -19,6 +19,7 @@ beforeAll(async () => {
         name,
         peers,
         timing: 'default',
+        quickStart: true,
         transport: (identity) => network.transport(identity),
       })
     }),

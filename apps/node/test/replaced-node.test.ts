@@ -19,6 +19,7 @@ function cluster(): Start {
       name,
       peers: addresses.filter((peer) => peer.node !== name),
       timing: 'fast',
+      quickStart: true,
       transport: (identity) => network.transport(identity),
       ...options,
     })

@@ -31,6 +31,7 @@ test('three whole nodes run over UDP, which is not ordered and loses what it lik
       name,
       peers: others.map(([other, at]) => ({ node: other, address: `udp://127.0.0.1:${at}` })),
       timing: 'fast',
+      quickStart: true,
       transport: (identity) => udpTransport({ identity, port }),
     })
     nodes.push(node)

@@ -22,6 +22,7 @@ beforeAll(async () => {
         name,
         peers,
         timing: 'default',
+        quickStart: true,
         transport: (identity) => network.transport(identity),
       })
     }),

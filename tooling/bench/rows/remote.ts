@@ -29,6 +29,7 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
     listen: { port },
     clientToken: CLIENT_TOKEN,
     peerToken: PEER_TOKEN,
+    quickStart: true,
     peers: [{ node: 'far', address: await master.hear() }],
   })
   const cluster = await node.connect()

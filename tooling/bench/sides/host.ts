@@ -11,7 +11,12 @@ import { PEER_TOKEN } from './tokens.ts'
 
 const AFTER_MS = 3_000
 const many = Number(process.argv[2])
-const node = await createNode({ name: 'host', listen: { port: 0 }, peerToken: PEER_TOKEN })
+const node = await createNode({
+  name: 'host',
+  listen: { port: 0 },
+  peerToken: PEER_TOKEN,
+  quickStart: true,
+})
 await holdMany(many, await openSessions(many, () => node.connect()))
 tell(node.address)
 await hear()

@@ -10,6 +10,7 @@ const node = await createNode({
   listen: { port: 0 },
   clientToken: CLIENT_TOKEN,
   peerToken: PEER_TOKEN,
+  quickStart: true,
   peers: [{ node: 'near', address: near }],
 })
 tell(node.address)

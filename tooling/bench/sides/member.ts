@@ -13,6 +13,7 @@ const node = await createNode({
   listen: { port: Number(own) },
   clientToken: CLIENT_TOKEN,
   peerToken: PEER_TOKEN,
+  quickStart: true,
   peers: ports
     .filter((port) => port !== own)
     .map((port) => ({ node: `n${port}`, address: `ws://127.0.0.1:${port}` })),

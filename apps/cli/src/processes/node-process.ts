@@ -30,7 +30,7 @@ export interface NodeProcessOptions {
   readonly onNews: (news: NodeNews) => void
 }
 
-/** A node in a process of its own. */
+/** A node for development and demonstrations, in a process of its own. */
 export interface NodeProcess {
   readonly name: string
   readonly address: string
@@ -51,6 +51,7 @@ export function startNodeProcess(options: NodeProcessOptions): NodeProcess {
     ['--data-dir', dataDir],
     ...(timing === undefined ? [] : [['--timing', timing]]),
     ...(peers === '' ? [] : [['--peers', peers]]),
+    ['--quick-start'],
     ['--log', 'json'],
     ['--end-with-stdin'],
     options.moreFlags ?? [],

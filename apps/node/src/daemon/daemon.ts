@@ -144,6 +144,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     witness: settings.witness,
     weight,
     join: settings.join,
+    quickStart: settings.quickStart,
     http: { host: httpHost, ...(httpPort === undefined ? {} : { port: httpPort }) },
     dataDir: settings.dataDir ?? join('.holdfast', name),
     limits: {

@@ -31,6 +31,7 @@ export async function rehearse(pairs: number = PAIRS): Promise<number> {
   const node = await createNode({
     name: 'rehearsal',
     cluster,
+    quickStart: true,
     clientToken: tokens.client,
     transport: (identity) =>
       webSocketTransport({ identity, tokens, listen: { host: '127.0.0.1', port: 0 } }),

@@ -37,6 +37,7 @@ export interface NodeSettings {
   readonly votersMax?: number
   readonly permanent: boolean
   readonly join: boolean
+  readonly quickStart: boolean
   readonly dataDir?: string
   readonly timing?: 'default' | 'fast' | 'wan'
   readonly clientToken?: string
@@ -158,6 +159,11 @@ export const settings: readonly Setting[] = [
   {
     key: 'join',
     about: 'join a cluster that exists, rather than being one of its first voters',
+    ...isOn,
+  },
+  {
+    key: 'quickStart',
+    about: 'for tests: found a cluster without waiting 10 s for the locks of an earlier one',
     ...isOn,
   },
   {

@@ -54,7 +54,10 @@ function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
   }
   if (missing.length === 0) {
     const why = `${self} has heard all first voters and waits for the first view`
-    return { why, help: `wait a few seconds, or 10 s with TLS; ${TO_FOUND}` }
+    return {
+      why,
+      help: `wait until all of them have run for 10 s, which --quick-start spares a test; ${TO_FOUND}`,
+    }
   }
   return {
     why: `a new cluster begins when all of its first voters are there, and ${self} misses ${names}`,

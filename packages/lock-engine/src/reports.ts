@@ -34,6 +34,8 @@ export interface EngineLockReport extends LockFacts {
   readonly lock: number
   /** When the lock came into its queue, on the clock of the master. */
   readonly since: Instant
+  /** True for a backup, and for a lock that has a new holder. Lists for people leave these out. */
+  readonly isUnlisted?: true
 }
 
 /** One lock at its holder. */
@@ -71,13 +73,19 @@ export function countsOf(session: SessionLocks | undefined): SessionCounts {
   return { held, waiting }
 }
 
-export function lockReports({ locks }: AllLocks, limit: number): readonly EngineLockReport[] {
+export function lockReports(
+  { locks }: AllLocks,
+  limit: number,
+  withUnlisted: boolean,
+): readonly EngineLockReport[] {
   const reports: EngineLockReport[] = []
   let looks = 0
-  for (const copy of locks.find({ details: false })) {
+  for (const copy of locks.findWithUnlisted({ details: false })) {
     looks += 1
     if (looks > looksMax || reports.length >= limit) break
-    if (copy !== undefined) reports.push(reportOf(copy))
+    if (copy === undefined) continue
+    if (locks.isListed(copy)) reports.push(reportOf(copy))
+    else if (withUnlisted) reports.push({ ...reportOf(copy), isUnlisted: true })
   }
   return reports
 }

@@ -14,7 +14,7 @@
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { lockKey } from '../lock-id.ts'
 import { wordsOfCycle } from './cycle-words.ts'
-import { type Cycle, findCycles } from './cycles.ts'
+import { type Deadlock, findCycles } from './cycles.ts'
 import {
   type DeadlockMessage,
   locksPerCheckMax,
@@ -57,7 +57,7 @@ export class Batch {
   /** Questions without a complete answer. */
   readonly #awaited = new Map<number, { readonly to: NodeId; readonly question: Question }>()
   #phase: 'read' | 'check' | 'end' | 'over' = 'read'
-  #cycles: readonly Cycle[] = []
+  #deadlocks: readonly Deadlock[] = []
   /** Locks that have changed since they were read. */
   #changed = new Set<string>()
   readonly #rounds = { read: 0, check: 0, end: 0 }
@@ -151,8 +151,8 @@ export class Batch {
   }
 
   *#check(): Generator<undefined, void> {
-    this.#cycles = yield* findCycles(this.#reading.waits)
-    if (this.#cycles.length === 0) {
+    this.#deadlocks = yield* findCycles(this.#reading.waits)
+    if (this.#deadlocks.length === 0) {
       this.#phase = 'over'
       return
     }
@@ -163,7 +163,7 @@ export class Batch {
     }
     this.#phase = 'check'
     this.#rounds.check += 1
-    for (const [master, locks] of locksByMaster(this.#cycles)) {
+    for (const [master, locks] of locksByMaster(this.#deadlocks)) {
       for (const page of pages(locks, locksPerCheckMax)) {
         this.#ask(master, { kind: 'deadlock-check', ask: this.#world.nextAsk(), locks: page })
       }
@@ -171,14 +171,14 @@ export class Batch {
   }
 
   #end(): void {
-    const whole = this.#cycles.filter((cycle) => !this.#hasChanged(cycle))
+    const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))
     if (whole.length === 0) {
       this.#goOn()
       return
     }
     this.#phase = 'end'
     this.#rounds.end += 1
-    for (const cycle of whole) {
+    for (const { cycle } of whole) {
       const { wait, master } = cycle[0].read
       const ask = this.#world.nextAsk()
       const words = wordsOfCycle(cycle)
@@ -186,8 +186,8 @@ export class Batch {
     }
   }
 
-  #hasChanged(cycle: Cycle): boolean {
-    return cycle.some(({ read, blocker }) => {
+  #hasChanged({ grounds }: Deadlock): boolean {
+    return grounds.some(({ read, blocker }) => {
       return this.#changed.has(lockKey(read.wait)) || this.#changed.has(lockKey(blocker))
     })
   }
@@ -212,10 +212,12 @@ function versionOf({ holder, lock, version }: LockVersion): LockVersion {
   return { holder, lock, version }
 }
 
-/** All locks of the cycles, each once. */
-function locksByMaster(cycles: readonly Cycle[]): ReadonlyMap<NodeId, readonly LockVersion[]> {
+/** All locks that the deadlocks rest on, each once. */
+function locksByMaster(
+  deadlocks: readonly Deadlock[],
+): ReadonlyMap<NodeId, readonly LockVersion[]> {
   const found = new Map<NodeId, Map<string, LockVersion>>()
-  for (const { read, blocker } of cycles.flat()) {
+  for (const { read, blocker } of deadlocks.flatMap(({ grounds }) => grounds)) {
     const locks = found.get(read.master) ?? new Map<string, LockVersion>()
     found.set(read.master, locks)
     for (const lock of [read.wait, blocker]) locks.set(nameOfVersion(lock), versionOf(lock))

@@ -26,6 +26,12 @@ export interface Step {
  */
 export type Cycle = readonly [Step, ...Step[]]
 
+export interface Deadlock {
+  readonly cycle: Cycle
+  /** The edges that the choice of the victim rests on: the cycle, and a lock of the victim's party that blocks. */
+  readonly grounds: readonly Step[]
+}
+
 /**
  * Finds cycles of parties that wait for each other's granted modes. Only when there are none, it finds cycles
  * in which the order of a queue has a part. The reason: a party that only stands in a queue before a deadlock
@@ -35,7 +41,7 @@ export type Cycle = readonly [Step, ...Step[]]
  * call that loses first. No two of these cycles share a party. The shortest cycle of all would cost one walk for
  * each party. The generator yields after each edge.
  */
-export function* findCycles(reads: readonly ReadWait[]): Generator<undefined, readonly Cycle[]> {
+export function* findCycles(reads: readonly ReadWait[]): Generator<undefined, readonly Deadlock[]> {
   const all = yield* graphOf(reads, false)
   const knots = yield* all.knots()
   if (knots.length === 0) return []
@@ -59,8 +65,8 @@ function* graphOf(
 function* cyclesIn(
   graph: PartyGraph,
   knots: readonly ReadonlySet<Party>[],
-): Generator<undefined, readonly Cycle[]> {
-  const cycles: Cycle[] = []
+): Generator<undefined, readonly Deadlock[]> {
+  const cycles: Deadlock[] = []
   for (const knot of knots) {
     const cycle = yield* graph.cycleIn(knot)
     if (cycle !== undefined) cycles.push(cycle)
@@ -112,12 +118,15 @@ class PartyGraph {
     }
   }
 
-  *cycleIn(knot: ReadonlySet<Party>): Generator<undefined, Cycle | undefined> {
+  *cycleIn(knot: ReadonlySet<Party>): Generator<undefined, Deadlock | undefined> {
     // A cycle of young calls may end by itself. If it lasts, the call that closed it starts another search.
     if (!this.#isDue(knot)) return undefined
     const holding = yield* this.#holdingIn(knot)
-    const first = yield* this.#firstToLose(holding.size > 0 ? holding : knot, knot)
-    return first === undefined ? undefined : yield* this.#cycleThrough(first, knot)
+    const first = yield* this.#firstToLose(holding.size > 0 ? holding.keys() : knot, knot)
+    const cycle = first === undefined ? undefined : yield* this.#cycleThrough(first, knot)
+    if (cycle === undefined) return undefined
+    const held = cycle.at(-1)?.blocker.held ? undefined : holding.get(cycle[0].read.wait.party)
+    return { cycle, grounds: held === undefined ? cycle : [...cycle, held] }
   }
 
   #isDue(knot: ReadonlySet<Party>): boolean {
@@ -127,12 +136,13 @@ class PartyGraph {
     return false
   }
 
-  /** The parties whose granted modes block others of the set. */
-  *#holdingIn(knot: ReadonlySet<Party>): Generator<undefined, ReadonlySet<Party>> {
-    const holding = new Set<Party>()
+  /** The parties whose granted modes block others of the set, each with one such edge. */
+  *#holdingIn(knot: ReadonlySet<Party>): Generator<undefined, ReadonlyMap<Party, Step>> {
+    const holding = new Map<Party, Step>()
     for (const party of knot) {
-      for (const { blocker } of this.#steps(party)) {
-        if (blocker.held && knot.has(blocker.party)) holding.add(blocker.party)
+      for (const step of this.#steps(party)) {
+        const { blocker } = step
+        if (blocker.held && knot.has(blocker.party)) holding.set(blocker.party, step)
         yield undefined
       }
     }
@@ -140,7 +150,7 @@ class PartyGraph {
   }
 
   *#firstToLose(
-    parties: ReadonlySet<Party>,
+    parties: Iterable<Party>,
     knot: ReadonlySet<Party>,
   ): Generator<undefined, ReadWait | undefined> {
     let first: ReadWait | undefined

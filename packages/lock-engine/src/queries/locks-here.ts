@@ -27,14 +27,17 @@ export class LocksHere {
    * `undefined` stands for a look that found no lock. Backups are left out, and so are locks that have a new holder.
    */
   *find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
-    for (const copy of this.#find(filter)) {
-      const isListed =
-        copy !== undefined && !isBackup(copy) && !this.masters.adoptions.isAdopted(copy)
-      yield isListed ? copy : undefined
+    for (const copy of this.findWithUnlisted(filter)) {
+      yield copy !== undefined && this.isListed(copy) ? copy : undefined
     }
   }
 
-  *#find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+  /** False for the second copy of a lock that a program has through two sessions. */
+  isListed(copy: MasterCopy): boolean {
+    return !isBackup(copy) && !this.masters.adoptions.isAdopted(copy)
+  }
+
+  *findWithUnlisted(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
     const { key, below, holder } = filter
     const { trees } = this.masters
     if (key !== undefined) {

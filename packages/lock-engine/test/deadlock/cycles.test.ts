@@ -20,7 +20,7 @@ function waitOf(party: string, others: readonly string[], priority = 128): ReadW
 }
 
 function partiesOf(reads: readonly ReadWait[]): readonly (readonly string[])[] {
-  return toEnd(findCycles(reads)).map((cycle) => cycle.map(({ read }) => read.wait.party))
+  return toEnd(findCycles(reads)).map(({ cycle }) => cycle.map(({ read }) => read.wait.party))
 }
 
 describe('cycles among parties', () => {
@@ -61,6 +61,14 @@ describe('cycles among parties', () => {
   test('over held locks come first, so a party that only stands in a queue is spared', () => {
     const deadlock = [waitOf('a', ['b']), waitOf('b', ['a', '<c'])]
     expect(partiesOf([...deadlock, waitOf('c', ['a'], 1)])).toEqual([['b', 'a']])
+  })
+
+  test('rest on the held lock that lets a party lose, also when that lock is not on the cycle', () => {
+    // The lock of b may be gone by now. Then b only stands in a queue, and must not lose.
+    const ring = [waitOf('a', ['c']), waitOf('b', ['a', '<d'], 1), waitOf('c', ['<b'])]
+    const [found] = toEnd(findCycles([...ring, waitOf('d', ['<e']), waitOf('e', ['b'])]))
+    const edges = found?.grounds.map(({ read, blocker }) => read.wait.party + blocker.party)
+    expect(edges).toEqual(['ba', 'ac', 'cb', 'eb'])
   })
 
   test('by the order of a queue spare a party that holds nothing the others wait for', () => {

@@ -47,7 +47,10 @@ export const replace: Fault = (world, random) => {
   return random.chance(1, 2) ? () => node.start() : () => undefined
 }
 
-/** One node comes back at another address, or all nodes do, as after a power failure. */
+/**
+ * One node comes back at another address, or all nodes do, as after a power failure. No member calls a node that still
+ * waits to join. So the operator restarts such a node with the new addresses.
+ */
 export const move: Fault = (world, random) => {
   const nodes = random.chance(1, 3) ? world.nodes : [random.pick(world.nodes)]
   for (const node of nodes) {
@@ -58,5 +61,11 @@ export const move: Fault = (world, random) => {
   for (const node of nodes) {
     if (node.starts > 0) world.simulation.after(random.below(promiseMs), () => node.start())
   }
-  return () => undefined
+  return () => {
+    for (const node of world.nodes) {
+      if (node.machine === undefined || node.machine.view !== undefined) continue
+      node.crash()
+      node.start()
+    }
+  }
 }

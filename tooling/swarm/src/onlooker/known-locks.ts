@@ -33,6 +33,9 @@ export class KnownLocks {
   /** Calls without a completion, oldest first. */
   readonly #open = new Map<string, number>()
 
+  /** When the last session ended with such calls. A late link keeps them at their masters for a while. */
+  abandonedAt = Number.NEGATIVE_INFINITY
+
   /** The time of the oldest call without a completion. */
   get oldest(): number | undefined {
     for (const at of this.#open.values()) return at
@@ -61,7 +64,7 @@ export class KnownLocks {
       const key = `${incarnation}/${session}`
       this.#formers.set(key, [call.session, ...(this.#formers.get(key) ?? [])])
     }
-    if (call.kind === 'close') this.#closeSession(incarnation, session)
+    if (call.kind === 'close') this.#closeSession(incarnation, session, at)
     if (call.kind !== 'request' && call.kind !== 'adopt' && call.kind !== 'convert') return
     this.#open.set(`${incarnation}/${session}/${call.call}`, at)
     if (call.kind === 'convert') {
@@ -98,9 +101,9 @@ export class KnownLocks {
     })
   }
 
-  onEvent({ process, session, event }: EventFact): void {
+  onEvent({ at, process, session, event }: EventFact): void {
     const { incarnation } = process
-    if (event.kind === 'closed') this.#closeSession(incarnation, session)
+    if (event.kind === 'closed') this.#closeSession(incarnation, session, at)
     if (event.kind === 'inherited') this.#inherit(incarnation, session, event)
     if (event.kind !== 'completion') return
     this.#open.delete(`${incarnation}/${session}/${event.call}`)
@@ -155,9 +158,13 @@ export class KnownLocks {
   /**
    * Keeps the locks of the closed session: some become orphans, and the masters have all of them for a while.
    */
-  #closeSession(incarnation: Incarnation, session: number): void {
+  #closeSession(incarnation: Incarnation, session: number, at: number): void {
     const prefix = `${incarnation}/${session}/`
-    for (const key of this.#open.keys()) if (key.startsWith(prefix)) this.#open.delete(key)
+    for (const key of this.#open.keys()) {
+      if (!key.startsWith(prefix)) continue
+      this.#open.delete(key)
+      this.abandonedAt = at
+    }
   }
 
   onEnd(incarnation: Incarnation): void {

@@ -11,6 +11,8 @@ import { readWaits } from './read-waits.ts'
 
 /** Shorter than the shortest wait after which the search looks at a call, by any clock. */
 const QUIET_MS = 40
+/** How long the onlooker expects masters to keep the calls of a session that has ended. */
+const ABANDONED_MS = 500
 
 export class Onlooker {
   readonly locks = new KnownLocks()
@@ -65,7 +67,8 @@ export class Onlooker {
   }
 
   get #isTime(): boolean {
-    const { oldest } = this.locks
+    const { oldest, abandonedAt } = this.locks
+    if (this.#now() - abandonedAt < ABANDONED_MS) return true
     return oldest !== undefined && this.#now() - oldest > QUIET_MS
   }
 }

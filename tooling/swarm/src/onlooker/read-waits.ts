@@ -24,7 +24,7 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
   const { machine } = node
   const view = machine?.view
   if (machine === undefined || view === undefined) return []
-  const reports = machine.engine.locks(LOCKS_MAX)
+  const reports = machine.engine.locks(LOCKS_MAX, { withUnlisted: true })
   if (!reports.some(({ queue }) => queue !== 'granted')) return []
   const processes = new Map<NodeId, Incarnation>()
   for (const { id, incarnation } of view.members) processes.set(id, incarnation)
@@ -102,6 +102,6 @@ function blockerOf(
   const parts = moves ? [known.range, pending.range ?? known.range] : [known.range]
   const hits = isFriend || isSharing ? 0 : parts.filter((part) => overlap(part, range)).length
   if (!comesFirst && hits === 0) return undefined
-  const certain = !shielded && (comesFirst || hits === parts.length)
+  const certain = !shielded && report.isUnlisted !== true && (comesFirst || hits === parts.length)
   return { key, party, state, held: hits > 0, certain }
 }

@@ -5,8 +5,8 @@ export const deadlockPlants: readonly Bug[] = [
   {
     name: 'no-second-reading',
     file: 'packages/lock-engine/src/deadlock/batch.ts',
-    find: 'const whole = this.#cycles.filter((cycle) => !this.#hasChanged(cycle))',
-    replace: 'const whole = this.#cycles',
+    find: 'const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))',
+    replace: 'const whole = this.#deadlocks',
     note: 'a phantom: the edges of a cycle were never there at one moment',
     schedule: 'quiet-rings',
   },
@@ -39,7 +39,7 @@ export const deadlockPlants: readonly Bug[] = [
   {
     name: 'waiters-lose-for-others',
     file: 'packages/lock-engine/src/deadlock/cycles.ts',
-    find: 'this.#firstToLose(holding.size > 0 ? holding : knot, knot)',
+    find: 'this.#firstToLose(holding.size > 0 ? holding.keys() : knot, knot)',
     replace: 'this.#firstToLose(knot, knot)',
     note: 'a party that only stands in a queue before a deadlock loses',
     schedule: 'quiet-rings',

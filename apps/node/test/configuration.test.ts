@@ -24,6 +24,7 @@ describe('configuration', () => {
         witness: false,
         permanent: false,
         join: false,
+        quickStart: false,
         sessionLeaseMs: 10_000,
         leaveMs: 5_000,
         httpHost: '127.0.0.1',

@@ -54,7 +54,6 @@ test.each([false, true])(
     const third = ticketed(world, 3)
     const call = world.continue(third, second, TICKET)
     while (!third.answers.has(call)) expect(world.cluster.deliverOne(late)).toBe(true)
-    third.calls = 99
     const write = { mode: 'PR', noQueue: false, queueFair: false, useValue: true } as const
     world.call(third, {
       kind: 'convert',
@@ -65,7 +64,7 @@ test.each([false, true])(
     })
     world.cluster.settle((from, to) => from.id === 3 && to.id === MASTER)
     world.cluster.settle(late)
-    world.call(third, { kind: 'unlock', call: 99, lock: lock.number })
+    world.call(third, { kind: 'unlock', lock: lock.number })
     world.cluster.settle(late)
     world.settle()
     if (isDead) world.changeView()
@@ -114,16 +113,14 @@ test('an old backup in NL does not keep the value of a dead writer valid', () =>
   world.settle()
   world.convert(lock, 'NL', { useValue: true, value: bytesOf('new') })
   world.cluster.cut(world.node(1))
-  world.halt(1)
-  world.changeView()
+  world.kill(1)
   world.close(second)
   expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
 test('a writer that is lost while its backup goes back spoils the value', () => {
   const { world, first, second, lock } = backedUp()
-  second.calls = 99
-  world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
+  world.call(second, { kind: 'unlock', lock: lock.number })
   world.close(first)
   world.cluster.settle(without(2, MASTER))
   expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
@@ -133,8 +130,7 @@ test('a backup that goes back while its master leaves does not spoil the value',
   const { world, second, lock } = backedUp()
   world.request(world.session(5), 'a', 'NL')
   world.settle()
-  second.calls = 99
-  world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
+  world.call(second, { kind: 'unlock', lock: lock.number })
   world.changeView({ leaving: [MASTER] })
   world.unlock(lock)
   const reader = world.request(world.session(5), 'a', 'PR', { useValue: true })
@@ -144,15 +140,13 @@ test('a backup that goes back while its master leaves does not spoil the value',
 
 test('a backup that waited for an unlock is not made after the move has begun', () => {
   const { world, first, second, lock } = backedUp()
-  second.calls = 50
-  world.call(second, { kind: 'unlock', call: 50, lock: lock.number })
+  world.call(second, { kind: 'unlock', lock: lock.number })
   for (const locks of [[lock.number], undefined]) {
     world.continue(second, first, TICKET, locks)
     world.cluster.settle(without(MASTER, 2))
   }
   world.cluster.settle(without(1, MASTER))
-  second.calls = 99
-  world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
+  world.call(second, { kind: 'unlock', lock: lock.number, value: bytesOf('new') })
   world.cluster.settle(without(1, MASTER))
   world.settle()
   expect(read(world)).toEqual(NEW)

@@ -48,8 +48,7 @@ function backedUp(master: number, { hasBelow = false, isBackup = true } = {}): P
 }
 
 function unlockIn(session: Session, { number: lock }: Held, world: World): void {
-  session.calls += 1
-  world.call(session, { kind: 'unlock', call: session.calls, lock })
+  world.call(session, { kind: 'unlock', lock })
   world.settle()
 }
 
@@ -129,20 +128,10 @@ test.each([true, false])('a deadlock is found beside a backup (owners: %s)', (ha
   const [main, other] = [ticketed(world, 1, TICKET), world.session(3)]
   const ask = (session: Session, name: string, owner: string): Held => {
     if (hasOwners) return world.request(session, name, 'EX', { owner })
-    const number = session.locks.size + 1
-    const held: Held = { session, number, completions: [], blocking: [] }
-    session.locks.set(number, held)
-    session.calls += 1
+    const held = world.newLock(session)
     const resource = { space: 'test', name }
     const flags = { noQueue: false, useValue: false, notify: false }
-    const call = {
-      kind: 'request',
-      call: session.calls,
-      lock: number,
-      resource,
-      mode: 'EX',
-    } as const
-    world.call(session, { ...call, ...flags })
+    world.call(session, { kind: 'request', lock: held.number, resource, mode: 'EX', ...flags })
     return held
   }
   const a = ask(main, 'a', 'A')

@@ -49,8 +49,7 @@ describe.each([1, 2, 3])('the master is on node %i', (master) => {
     const { world, main, lock, second } = backUp(master)
     const waiter = world.request(world.session(4), 'a', 'EX', { useValue: true })
     world.settle()
-    world.halt(1)
-    world.changeView()
+    world.kill(1)
     const call = world.continue(second, main, TICKET)
     world.settle()
     expect(second.answers.get(call)).toMatchObject({ isKnown: false })
@@ -59,7 +58,6 @@ describe.each([1, 2, 3])('the master is on node %i', (master) => {
       2,
     )
 
-    second.calls = 99
     world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
     world.settle()
     const [granted] = waiter.completions
@@ -73,8 +71,7 @@ describe.each([1, 2, 3])('the master is on node %i', (master) => {
   test('when the node of the backup dies, the lock stays as it was', () => {
     const { world, lock } = backUp(master)
     const waiter = world.request(world.session(4), 'a', 'PR', { useValue: true })
-    world.halt(2)
-    world.changeView()
+    world.kill(2)
     expect(lastOutcome(waiter)).toBe(undefined)
     world.unlock(lock)
     world.settle()
@@ -103,7 +100,6 @@ test('a session that is continued gives up its lock, and the backup stays', () =
     expect.objectContaining({ isKnown: true }),
   ])
   expect(outcomes(waiter)).toEqual([])
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
   world.settle()
   expect(waiter.completions[0]).toMatchObject({ outcome: 'granted', value: { valid: true } })
@@ -119,7 +115,6 @@ test('the backup of a lock stays one when a third session gets the lock', () => 
   const waiter = world.request(world.session(1), 'a', 'EX')
   for (const session of [second, third]) {
     expect(outcomes(waiter)).toEqual([])
-    session.calls = 99
     world.call(session, { kind: 'unlock', call: 99, lock: lock.number })
     world.settle()
   }
@@ -151,7 +146,6 @@ test('a move ends only after a backup has come whose first lock is gone already'
 test('a lock moves to a session that is just giving its backup back', () => {
   const { world, main, lock, second } = backUp(3)
   second.inherited.clear()
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
   world.continue(second, main, TICKET)
   world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
@@ -174,8 +168,7 @@ test('a lock gets no backup while its down-conversion is on its way to the maste
 test('a lock gets a backup from the master that has taken over', () => {
   const { world, main, lock, second } = withoutBackup()
   world.convert(lock, 'PR')
-  world.halt(3)
-  world.changeView()
+  world.kill(3)
   world.continue(second, main, TICKET, [lock.number])
   world.settle()
   expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'PR' })
@@ -276,8 +269,7 @@ describe.each([true, false])('backup: %s', (isBackup) => {
 
 test('a third session that continues the second one gets the lock', () => {
   const { world, second } = written()
-  world.halt(1)
-  world.changeView()
+  world.kill(1)
   const third = world.session(4)
   world.continue(third, second, 'ticket of the second session')
   world.settle()
@@ -312,7 +304,6 @@ test.each([true, false])(
   (isBackup) => {
     const { world, main, lock, second } = written()
     const giveBack = (invalidate: boolean): void => {
-      second.calls = 99
       world.call(second, { kind: 'unlock', call: 99, lock: lock.number, invalidate })
       world.settle()
     }
@@ -328,7 +319,6 @@ test('a value that was written through the backup stays valid when the ghost of 
   const { world, main, lock, second } = written()
   world.halt(1)
   world.continue(second, main, TICKET)
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
   world.settle()
   world.changeView()
@@ -338,7 +328,6 @@ test('a value that was written through the backup stays valid when the ghost of 
 test('an unlock through the backup waits until the first node has let go, so others find the lock free', () => {
   const { world, main, lock, second } = written()
   world.continue(second, main, TICKET)
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
   world.cluster.settle((from, to) => from.id !== 1 && to.id !== 1)
   expect(second.completions.get(99)).toBe(undefined)
@@ -350,7 +339,6 @@ test('an unlock through the backup waits until the first node has let go, so oth
 test('a value that was written through the backup stays valid when the first session is over', () => {
   const { world, main, lock, second } = written()
   world.continue(second, main, TICKET)
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
   world.cluster.settle((from, to) => !(from.id === 3 && to.id === 2))
   world.settle()
@@ -365,13 +353,11 @@ test.each([true, false])(
     const { world, main, lock, second } = written({ owner: 'o' })
     const heir = isBackup ? second : world.session(4)
     if (!isBackup) {
-      second.calls = 99
       world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
       world.settle()
     }
     world.continue(heir, main, TICKET)
     world.settle()
-    heir.calls = 199
     world.call(heir, { kind: 'unlock', call: 199, lock: lock.number })
     world.settle()
     expect(read(world)).toEqual({ outcome: 'granted', valid: true, text: 'old' })
@@ -380,14 +366,12 @@ test.each([true, false])(
 
 test('both locks survive their master', () => {
   const { world, lock, second } = written()
-  world.halt(3)
-  world.changeView()
+  world.kill(3)
   for (const { state, engine } of world.cluster.processes)
     if (state === 'up') engine.checkInvariants()
   const waiter = world.request(world.session(4), 'a', 'EX', { useValue: true })
   world.settle()
   expect(outcomes(waiter)).toEqual([])
-  second.calls = 99
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
   world.settle()
   expect(outcomes(waiter)).toEqual([])
@@ -401,8 +385,7 @@ test('a program that converts its first lock down breaks no invariant', () => {
   world.convert(lock, 'PR')
   world.settle()
   for (const { engine } of world.cluster.processes) engine.checkInvariants()
-  world.halt(3)
-  world.changeView()
+  world.kill(3)
   for (const { state, engine } of world.cluster.processes)
     if (state === 'up') engine.checkInvariants()
 })

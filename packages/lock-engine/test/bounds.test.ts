@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createLockEngine, isLockMessage, type LockMessage } from '../src/index.ts'
 import { nameIndexedBy } from './harness/directory-node.ts'
 import { World } from './harness/world.ts'
-import { Stage } from './races/stage.ts'
+import { Race } from './races/race.ts'
 
 test('a name that keeps moving is asked for a few times at once, then after a pause', () => {
   const engine = createLockEngine({ limits: { lookupsAtOnce: 3, lookupPauseMs: 50 } })
@@ -105,15 +105,15 @@ test.each([
   'a wait for a lock of one’s own with %s that is one of many is found after a while',
   (_what, range) => {
     const name = 'name'
-    const stage = new Stage({ nodes: [1, 2], name, limits: { selfWaitLookMax: 2 } })
+    const race = new Race({ nodes: [1, 2], name, limits: { selfWaitLookMax: 2 } })
     const part = { alone: false, ...(range === undefined ? {} : { range }) }
-    for (let lock = 1; lock <= 4; lock += 1) stage.request(2, lock, 'PR', part)
-    stage.settle()
-    const own = stage.request(1, 1, 'PR', part)
-    const wish = stage.request(1, 2, 'PW', { alone: false })
-    stage.settle()
-    expect([stage.outcome(own), stage.outcome(wish)]).toEqual(['granted', undefined])
-    stage.cluster.pass(5_000)
-    expect(stage.outcome(wish)).toBe('deadlock')
+    for (let lock = 1; lock <= 4; lock += 1) race.request(2, lock, 'PR', part)
+    race.settle()
+    const own = race.request(1, 1, 'PR', part)
+    const wish = race.request(1, 2, 'PW', { alone: false })
+    race.settle()
+    expect([race.outcome(own), race.outcome(wish)]).toEqual(['granted', undefined])
+    race.cluster.pass(5_000)
+    expect(race.outcome(wish)).toBe('deadlock')
   },
 )

@@ -3,7 +3,7 @@ import type { NodeId } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import type { LockMode } from '../src/messages.ts'
 import type { Process } from './harness/cluster.ts'
-import { type Lock, Stage } from './stage/stage.ts'
+import { type Held, World } from './harness/world.ts'
 import {
   type ConvertFlags,
   convertWords,
@@ -17,26 +17,22 @@ import {
 const seeds = Array.from({ length: 12 }, (_, index) => index + 1)
 
 /** Node 3 is the master of `r`, by a lock in NL; the messages arrive in the order of that seed. */
-function stageOf(seed: number): Stage {
-  const stage = new Stage(3, { seed })
-  request(stage, 3, 'NL', {})
-  return stage
+function worldOf(seed: number): World {
+  const world = new World({ nodes: 3, seed, isRefereed: true })
+  request(world, 3, 'NL', {})
+  return world
 }
 
-function request(stage: Stage, node: NodeId, mode: LockMode, flags: RequestFlags): Lock {
-  const lock = ask(stage, node, mode, flags)
-  stage.settle()
+function request(world: World, node: NodeId, mode: LockMode, flags: RequestFlags): Held {
+  const lock = ask(world, node, mode, flags)
+  world.settle()
   return lock
 }
 
-function ask(stage: Stage, node: NodeId, mode: LockMode, flags: RequestFlags): Lock {
-  const seat = stage.open(`session-${stage.seats.length + 1}`, node)
-  const lock = stage.add(seat, {
-    name: `lock-${stage.locks.length + 1}`,
-    path: ['r'],
-    owner: undefined,
-  })
-  stage.call(seat, requestWords(lock, mode, flags))
+function ask(world: World, node: NodeId, mode: LockMode, flags: RequestFlags): Held {
+  const session = world.session(node)
+  const lock = world.newLock(session)
+  world.call(session, requestWords(lock, mode, flags))
   return lock
 }
 
@@ -46,18 +42,18 @@ function different(outcomes: readonly string[]): readonly string[] {
 
 test('of two that adopt the same orphan, one has it', () => {
   const ends = seeds.map((seed) => {
-    const stage = stageOf(seed)
-    const orphan = request(stage, 1, 'EX', { persistent: true })
-    stage.close(orphan.seat)
-    stage.settle()
+    const world = worldOf(seed)
+    const orphan = request(world, 1, 'EX', { persistent: true })
+    world.close(orphan.session)
+    world.settle()
     const adopters = [1, 2].map((node) => {
-      const seat = stage.open(`adopter-${node}`, node)
-      const lock = stage.add(seat, { name: `of-${node}`, path: ['r'], owner: undefined })
+      const session = world.session(node)
+      const lock = world.newLock(session)
       const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-      stage.call(seat, { kind: 'adopt', lock: lock.number, ...asked })
+      world.call(session, { kind: 'adopt', lock: lock.number, ...asked })
       return lock
     })
-    stage.settle()
+    world.settle()
     return adopters.map((lock) => inWords(lock.completions[0])).join(', ')
   })
   const wins = ['granted EX, not-found', 'not-found, granted EX']
@@ -70,46 +66,48 @@ test('an orphan is purged or adopted, and not both', () => {
 })
 
 function playPurge(seed: number): string {
-  const stage = stageOf(seed)
-  const reader = request(stage, 3, 'NL', {})
-  const orphan = request(stage, 1, 'EX', { persistent: true })
-  stage.close(orphan.seat)
-  stage.settle()
-  const purger = stage.open('purger', 1)
-  const adopter = stage.open('adopter', 2)
-  const lock = stage.add(adopter, { name: 'adopted', path: ['r'], owner: undefined })
+  const world = worldOf(seed)
+  const reader = request(world, 3, 'NL', {})
+  const orphan = request(world, 1, 'EX', { persistent: true })
+  world.close(orphan.session)
+  world.settle()
+  const purger = world.session(1)
+  const adopter = world.session(2)
+  const lock = world.newLock(adopter)
   const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-  stage.call(purger, { kind: 'purge' })
-  stage.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
-  stage.settle()
+  world.call(purger, { kind: 'purge' })
+  world.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
+  world.settle()
   // The count may include an orphan that another session has adopted meanwhile.
-  const [count = -1, ...others] = countsOf(stage)
+  const [count = -1, ...others] = countsOf(world)
   expect([[0, 1].includes(count), others]).toEqual([true, []])
-  stage.call(reader.seat, convertWords(reader, 'NL', { useValue: true }))
-  stage.settle()
+  world.call(reader.session, convertWords(reader, 'NL', { useValue: true }))
+  world.settle()
   const isValid = reader.completions.at(-1)?.value?.valid
   return `${inWords(lock.completions[0])}, ${isValid === true ? 'valid' : 'not valid'}`
 }
 
 test('two purges count each orphan once', () => {
   const sums = seeds.map((seed) => {
-    const stage = stageOf(seed)
+    const world = worldOf(seed)
     for (const node of [1, 2, 2]) {
-      const orphan = request(stage, node, 'CR', { persistent: true })
-      stage.close(orphan.seat)
+      const orphan = request(world, node, 'CR', { persistent: true })
+      world.close(orphan.session)
     }
-    stage.settle()
-    for (const node of [1, 2]) stage.call(stage.open(`purger-${node}`, node), { kind: 'purge' })
-    stage.settle()
-    const [first = 0, second = 0] = countsOf(stage)
+    world.settle()
+    for (const node of [1, 2]) world.call(world.session(node), { kind: 'purge' })
+    world.settle()
+    const [first = 0, second = 0] = countsOf(world)
     return first + second
   })
   expect(sums).toEqual(seeds.map(() => 3))
 })
 
 /** How many orphans each purge has counted. */
-function countsOf(stage: Stage): readonly number[] {
-  return stage.takeHeard().flatMap(({ event }) => (event.kind === 'purged' ? [event.count] : []))
+function countsOf(world: World): readonly number[] {
+  return world.sessions
+    .flatMap(({ answers }) => [...answers.values()])
+    .flatMap((event) => (event.kind === 'purged' ? [event.count] : []))
 }
 
 /** These nodes miss the answers of the master before it dies: the adopter's, the old holder's, or both. */
@@ -123,38 +121,38 @@ test.each([
 })
 
 function playAdoption(deaf: readonly NodeId[], seed: number): void {
-  const stage = stageOf(seed)
-  const orphan = request(stage, 1, 'EX', { persistent: true })
-  stage.close(orphan.seat)
-  stage.settle()
-  const adopter = stage.open('adopter', 2)
-  const lock = stage.add(adopter, { name: 'adopted', path: ['r'], owner: undefined })
+  const world = worldOf(seed)
+  const orphan = request(world, 1, 'EX', { persistent: true })
+  world.close(orphan.session)
+  world.settle()
+  const adopter = world.session(2)
+  const lock = world.newLock(adopter)
   const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-  stage.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
-  stage.cluster.settle((from, to) => from.id !== 3 || !deaf.includes(to.id))
-  stage.kill(3)
+  world.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
+  world.cluster.settle((from, to) => from.id !== 3 || !deaf.includes(to.id))
+  world.kill(3)
   expect(inWords(lock.completions[0])).toBe('granted EX')
-  const third = request(stage, 1, 'CR', { noQueue: true })
+  const third = request(world, 1, 'CR', { noQueue: true })
   expect(inWords(third.completions[0])).toBe('denied')
-  stage.call(adopter, { kind: 'unlock', lock: lock.number })
-  stage.settle()
-  const fourth = request(stage, 1, 'EX', { noQueue: true })
+  world.call(adopter, { kind: 'unlock', lock: lock.number })
+  world.settle()
+  const fourth = request(world, 1, 'EX', { noQueue: true })
   expect(inWords(fourth.completions[0])).toBe('granted EX')
 }
 
 test('a wait that ends in time or not has one end', () => {
   const ends = seeds.map((seed) => {
-    const stage = stageOf(seed)
-    const holder = request(stage, 1, 'EX', {})
-    const waiter = request(stage, 2, 'EX', { timeoutMs: 100 })
+    const world = worldOf(seed)
+    const holder = request(world, 1, 'EX', {})
+    const waiter = request(world, 2, 'EX', { timeoutMs: 100 })
     // The holder gives way in the last moment; its word and the tick may come in either order.
-    stage.call(holder.seat, { kind: 'unlock', lock: holder.number })
-    if (seed % 2 === 0) stage.settle()
-    stage.cluster.now += 100
-    for (const process of stage.cluster.processes) stage.cluster.give(process, { kind: 'tick' })
-    stage.settle()
-    stage.pass(1_000)
-    const third = request(stage, 1, 'EX', {})
+    world.call(holder.session, { kind: 'unlock', lock: holder.number })
+    if (seed % 2 === 0) world.settle()
+    world.cluster.now += 100
+    for (const process of world.cluster.processes) world.cluster.give(process, { kind: 'tick' })
+    world.settle()
+    world.pass(1_000)
+    const third = request(world, 1, 'EX', {})
     const isFree = inWords(third.completions[0]) === 'granted EX'
     return `${waiter.completions.map(inWords).join()}, ${isFree ? 'free' : 'taken'}`
   })
@@ -163,14 +161,14 @@ test('a wait that ends in time or not has one end', () => {
 
 test('a conversion and its cancel have one end between them', () => {
   const ends = seeds.map((seed) => {
-    const stage = stageOf(seed)
-    const beside = request(stage, 1, 'PR', {})
-    const lock = request(stage, 2, 'PR', {})
-    stage.call(lock.seat, convertWords(lock, 'EX', {}))
-    stage.settle()
-    stage.call(beside.seat, { kind: 'unlock', lock: beside.number })
-    stage.call(lock.seat, { kind: 'cancel', lock: lock.number })
-    stage.settle()
+    const world = worldOf(seed)
+    const beside = request(world, 1, 'PR', {})
+    const lock = request(world, 2, 'PR', {})
+    world.call(lock.session, convertWords(lock, 'EX', {}))
+    world.settle()
+    world.call(beside.session, { kind: 'unlock', lock: beside.number })
+    world.call(lock.session, { kind: 'cancel', lock: lock.number })
+    world.settle()
     return lock.completions.slice(1).map(inWords).join(', ')
   })
   const wins = ['cancelled PR, cancelled PR', 'granted EX, nothing-to-cancel EX']
@@ -179,31 +177,29 @@ test('a conversion and its cancel have one end between them', () => {
 
 test('a subtree goes as a whole, whatever is under way in it', () => {
   const ends = seeds.map((seed) => {
-    const stage = stageOf(seed)
-    const parent = request(stage, 2, 'PR', {})
-    const { seat } = parent
-    const below = { path: ['r', 'k'], owner: undefined }
-    const [first, second] = ['first', 'second'].map((name) => stage.add(seat, { name, ...below }))
+    const world = worldOf(seed)
+    const parent = request(world, 2, 'PR', {})
+    const { session } = parent
+    const [first, second] = [world.newLock(session), world.newLock(session)]
     const child = { parent: parent.number }
-    if (first === undefined || second === undefined) throw new Error('two locks were added')
-    stage.call(seat, requestWords(first, 'PR', child))
-    if (seed % 3 !== 0) stage.settle()
-    stage.call(seat, { kind: 'unlock', lock: first.number })
-    stage.call(seat, requestWords(second, 'PR', child))
-    if (seed % 3 === 1) stage.settle()
-    stage.call(seat, { kind: 'unlock', lock: parent.number, subtree: 'with' })
-    stage.settle()
+    world.call(session, requestWords(first, 'PR', child))
+    if (seed % 3 !== 0) world.settle()
+    world.call(session, { kind: 'unlock', lock: first.number })
+    world.call(session, requestWords(second, 'PR', child))
+    if (seed % 3 === 1) world.settle()
+    world.call(session, { kind: 'unlock', lock: parent.number, subtree: 'with' })
+    world.settle()
     const { outcome, also = [] } = parent.completions.at(-1) ?? {}
     expect([outcome, also.includes(second.number)]).toEqual(['unlocked', true])
-    expect(seat.ends.size).toBe(seat.calls)
+    expect(session.completions.size).toBe(session.calls)
 
-    const other = stage.open('other', 1)
-    const top = stage.add(other, { name: 'top', path: ['r'], owner: undefined })
-    const low = stage.add(other, { name: 'low', ...below })
-    stage.call(other, requestWords(top, 'EX', {}))
-    stage.settle()
-    stage.call(other, requestWords(low, 'EX', { parent: top.number }))
-    stage.settle()
+    const other = world.session(1)
+    const top = world.newLock(other)
+    const low = world.newLock(other)
+    world.call(other, requestWords(top, 'EX', {}))
+    world.settle()
+    world.call(other, requestWords(low, 'EX', { parent: top.number }))
+    world.settle()
     return [top, low].map((lock) => inWords(lock.completions[0])).join(', ')
   })
   expect(different(ends)).toEqual(['granted EX, granted EX'])
@@ -240,27 +236,27 @@ test.each(unheard)('$what, decided by a master that dies with its answer', (row)
 })
 
 function playUnheard({ first, way, third, converting }: Unheard, seed: number): void {
-  const stage = stageOf(seed)
-  const lock = request(stage, 2, ...first)
-  const beside = converting && request(stage, 1, converting[0], {})
-  if (beside && converting) stage.call(beside.seat, convertWords(beside, converting[1], {}))
-  stage.settle()
+  const world = worldOf(seed)
+  const lock = request(world, 2, ...first)
+  const beside = converting && request(world, 1, converting[0], {})
+  if (beside && converting) world.call(beside.session, convertWords(beside, converting[1], {}))
+  world.settle()
 
   const isHeard = (from: Process, to: Process): boolean => from.id !== 3 || to.id !== 2
-  const call = stage.call(lock.seat, convertWords(lock, ...way))
-  stage.cluster.settle(isHeard)
-  const other = beside ?? (third && ask(stage, 1, ...third))
-  stage.cluster.settle(isHeard)
+  const call = world.call(lock.session, convertWords(lock, ...way))
+  world.cluster.settle(isHeard)
+  const other = beside ?? (third && ask(world, 1, ...third))
+  world.cluster.settle(isHeard)
   const granted = `granted ${third?.[0] ?? converting?.[1]}`
   expect(inWords(other?.completions.at(-1))).toBe(granted)
-  expect(lock.seat.ends.get(call)).toBeUndefined()
+  expect(lock.session.completions.get(call)).toBeUndefined()
 
   // The takeover checks that what both hold may be held at once.
-  stage.kill(3)
+  world.kill(3)
   expect(inWords(other?.completions.at(-1))).toBe(granted)
-  expect(inWords(lock.seat.ends.get(call))).toBe(third ? `granted ${way[0]}` : 'pending')
-  if (other) stage.call(other.seat, { kind: 'unlock', lock: other.number })
-  stage.settle()
+  expect(inWords(lock.session.completions.get(call))).toBe(third ? `granted ${way[0]}` : 'pending')
+  if (other) world.call(other.session, { kind: 'unlock', lock: other.number })
+  world.settle()
   expect(inWords(lock.completions.at(-1))).toBe(`granted ${way[0]}`)
   expect(lock.completions.at(-1)?.demoted ?? false).toBe(converting !== undefined)
 }

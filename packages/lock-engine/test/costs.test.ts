@@ -12,7 +12,7 @@ import {
 import type { LockMode } from '../src/lock-mode.ts'
 import { keyOf } from '../src/resource-key.ts'
 import { visitsOf } from './harness/visits.ts'
-import { nameIndexedBy, Stage } from './races/stage.ts'
+import { nameIndexedBy, Race } from './races/race.ts'
 
 /** A node without others, and three sessions on it. */
 class Alone {
@@ -152,15 +152,15 @@ describe('a lock whose master has given the name up', () => {
   /** Looks at locks until all requests of node 2 are on their way again. */
   function visitsToAskAgain(locks: number): number {
     const name = nameIndexedBy([[1, 2], 1])
-    const stage = new Stage({ nodes: [1, 2], name })
+    const race = new Race({ nodes: [1, 2], name })
     // Node 2 learns the master.
-    stage.request(1, 1, 'NL')
-    stage.settle()
-    stage.request(2, 1, 'NL')
-    stage.settle()
-    stage.unlock(2, 1)
-    stage.settle()
-    const { engine } = stage.node(2)
+    race.request(1, 1, 'NL')
+    race.settle()
+    race.request(2, 1, 'NL')
+    race.settle()
+    race.unlock(2, 1)
+    race.settle()
+    const { engine } = race.node(2)
     const resource = { space: 's', name }
     const plain = { mode: 'NL', noQueue: false, useValue: false, notify: false } as const
     for (let lock = 1; lock <= locks; lock += 1) {

@@ -51,7 +51,6 @@ describe.each([
     expect(holders).toMatchObject([{ owner: 'job 7', session: String(heir.number) }])
     expect([former.closed, lastOutcome(waiter)]).toEqual([true, undefined])
     const unlock = { kind: 'unlock', call: 99, lock: lock.number } as const
-    heir.calls = 99
     world.call(heir, unlock)
     world.settle()
     expect(lastOutcome(waiter)).toBe('granted')
@@ -119,7 +118,6 @@ test.each([1, 2])('a tree keeps its shape on node %i, also when each step takes 
   world.continue(heir, former, TICKET)
   world.cluster.pass(10)
   expect(inherited(heir)).toEqual(['1 CR', '2 EX'])
-  heir.calls = 9
   world.call(heir, { kind: 'unlock', call: 9, lock: 1 })
   world.cluster.pass(10)
   expect(heir.completions.get(9)).toMatchObject({ outcome: 'refused', code: 'children' })
@@ -139,12 +137,10 @@ test('a change of view at any moment loses no lock and lets nobody else in', () 
     const call = world.continue(heir, former, TICKET)
     for (let step = 0; step < steps; step += 1) world.cluster.deliverOne()
     // The master may be the one that dies.
-    world.halt(4)
-    world.changeView()
+    world.kill(4)
     expect([steps, ...inherited(heir)]).toEqual([steps, '1 EX'])
     expect(heir.answers.get(call)).toMatchObject({ isKnown: true })
     expect(lastOutcome(waiter)).toBeUndefined()
-    heir.calls = 9
     world.call(heir, { kind: 'unlock', call: 9, lock: 1 })
     world.settle()
     expect([steps, lastOutcome(waiter)]).toEqual([steps, 'granted'])
@@ -165,8 +161,7 @@ test('the locks of a node that dies meanwhile are lost, or the heir has them: ne
     world.settle()
     const call = world.continue(heir, former, TICKET)
     for (let step = 0; step < steps; step += 1) world.cluster.deliverOne()
-    world.halt(1)
-    world.changeView()
+    world.kill(1)
     expect(heir.answers.get(call)).toMatchObject({ kind: 'continued' })
     const next = world.request(world.session(3), 'a', 'EX', { noQueue: true })
     world.settle()
@@ -193,7 +188,6 @@ test('a program whose new session breaks as well continues both, with the tree a
     world.continue(third, first, TICKET)
     world.settle()
     expect([steps, ...inherited(third)]).toEqual([steps, '1 EX', '2 PR'])
-    third.calls = 9
     world.call(third, { kind: 'unlock', call: 9, lock: 1 })
     world.settle()
     expect([steps, third.completions.get(9)?.code]).toEqual([steps, 'children'])

@@ -166,7 +166,7 @@ describe('a query over the cluster', () => {
   test('and a purge two for each other node', () => {
     const world = new Watched(3)
     const session = world.session(1)
-    const purge = (): void => world.call(session, { kind: 'purge', call: 1 })
+    const purge = (): number => world.call(session, { kind: 'purge', call: 1 })
     expect(kindsOf(world, purge).toSorted()).toEqual([
       'purge-ask',
       'purge-ask',

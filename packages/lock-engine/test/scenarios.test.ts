@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { linesOf, play } from './stage/play.ts'
-import { type Run, runs } from './stage/runs.ts'
-import { playSteps } from './stage/steps.ts'
+import { linesOf, play } from './scripts/play.ts'
+import { type Run, runs } from './scripts/runs.ts'
+import { playSteps } from './scripts/steps.ts'
 
 function read(path: string): readonly (readonly [string, string])[] {
   const folder = new URL(path, import.meta.url)

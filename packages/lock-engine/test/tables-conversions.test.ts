@@ -85,7 +85,7 @@ describe.each([atTheMaster, awayFromIt])('beside a queued conversion, $where', (
     const blocksTheOneAhead = !mayShare(from, 'EX')
     if (neverWaits) expect(inWords(fair)).toBe(`refused ${from}`)
     else expect(inWords(fair)).toBe(blocksTheOneAhead ? `deadlock ${from}` : 'pending')
-    if (fair === undefined) bench.give(lock.seat, { kind: 'cancel', lock: lock.number })
+    if (fair === undefined) bench.give(lock.session, { kind: 'cancel', lock: lock.number })
     const plain = bench.convert(lock, to, noQueueFor(classOf(from, to) === 'down'))
     expect(inWords(plain)).toBe(fits ? `granted ${to}` : `denied ${from}`)
   })

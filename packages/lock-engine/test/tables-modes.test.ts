@@ -1,7 +1,6 @@
 /** The matrix of 36, with what else decides whether two locks conflict, and what follows if they do. */
 import { describe, expect, test } from 'vitest'
 import type { LockMode } from '../src/messages.ts'
-import { writeHeard } from '../src/script/index.ts'
 import { mayShare, modePairs, modes } from './harness/specification.ts'
 import {
   atTheMaster,
@@ -62,31 +61,30 @@ describe.each([atTheMaster, awayFromIt, takenOver])('$where', (place) => {
     const bench = new Bench(place)
     const holder = bench.requestBeside(held, { notify: true })
     bench.takeOver()
-    bench.stage.takeHeard()
     bench.request(asked, { noQueue: true })
     expect(notices(bench)).toEqual([])
     bench.request(asked, { noQueue: true, tellHolders: true })
-    const told = `${holder.name} blocking mode=${asked}`
-    expect(notices(bench)).toEqual(mayShare(held, asked) ? [] : [told])
+    expect(notices(bench)).toEqual(mayShare(held, asked) ? [] : [[holder.session.number, asked]])
   })
 
   test.each(modePairs)('a holder of %s is told of %s that waits', (held, asked) => {
     const bench = new Bench(place)
     const holder = bench.requestBeside(held, { notify: true })
     bench.takeOver()
-    bench.stage.takeHeard()
     const waiter = bench.request(asked)
-    const told = `${holder.name} blocking mode=${asked}`
-    expect(notices(bench)).toEqual(mayShare(held, asked) ? [] : [told])
+    expect(notices(bench)).toEqual(mayShare(held, asked) ? [] : [[holder.session.number, asked]])
     expect(inWords(waiter.completions[0])).toBe(
       mayShare(held, asked) ? `granted ${asked}` : 'pending',
     )
   })
 })
 
-function notices({ stage }: Bench): readonly string[] {
-  const heard = stage.takeHeard().filter(({ event }) => event.kind === 'blocking')
-  return heard.map(writeHeard)
+/** All notices so far, each with the number of its session. */
+function notices({ world }: Bench): readonly (readonly [number, LockMode])[] {
+  const locks = world.sessions.flatMap((session) => [...session.locks.values()])
+  return locks.flatMap(({ session, blocking }) =>
+    blocking.map((mode) => [session.number, mode] as const),
+  )
 }
 
 /** The alternate is no other mode. */
@@ -151,10 +149,10 @@ test('a range is compared in all its 64 bits', () => {
 test('who asks while a master is being replaced is answered by the next one', () => {
   const bench = new Bench(takenOver)
   bench.requestBeside('PR')
-  const seats = modes.map((mode) => ({ mode, seat: bench.open(2) }))
-  const locks = seats.map(({ mode, seat }) => {
-    const lock = bench.add(seat)
-    bench.stage.call(seat, requestWords(lock, mode, { noQueue: true }))
+  const sessions = modes.map((mode) => ({ mode, session: bench.open(2) }))
+  const locks = sessions.map(({ mode, session }) => {
+    const lock = bench.world.newLock(session)
+    bench.world.call(session, requestWords(lock, mode, { noQueue: true }))
     return lock
   })
   bench.takeOver()

@@ -104,7 +104,7 @@ describe.each([atTheMaster, awayFromIt])('$where', (place) => {
     if (to === 'NL') return
     expect(valueInWords(denied)).toBe('untold')
     expect(bench.convert(lock, to, flags)).toBeUndefined()
-    expect(inWords(bench.give(lock.seat, { kind: 'cancel', lock: lock.number }))).toBe(
+    expect(inWords(bench.give(lock.session, { kind: 'cancel', lock: lock.number }))).toBe(
       `cancelled ${from}`,
     )
     expect(inWords(bench.unlock(beside))).toBe('unlocked')

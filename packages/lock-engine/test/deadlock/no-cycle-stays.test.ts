@@ -110,8 +110,7 @@ class Run {
   }
 
   #call(session: Session, call: object): void {
-    session.calls += 1
-    this.world.call(session, { ...call, call: session.calls } as never)
+    this.world.call(session, call as never)
   }
 
   #reports(): readonly EngineLockReport[] {

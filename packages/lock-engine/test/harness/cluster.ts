@@ -34,6 +34,9 @@ export interface Process {
   state: 'up' | 'cut' | 'halted'
 }
 
+/** A direction between two nodes: `1>2`. */
+export type Link = `${NodeId}>${NodeId}`
+
 interface Parcel {
   readonly isForRecovery: boolean
   /** The view that the sender had installed. */
@@ -55,7 +58,7 @@ export interface ClusterOptions {
   /** Gives each transfer record twice. */
   readonly repeatsTransfers?: boolean
   readonly onEvent?: (process: Process, session: number, event: EngineEvent) => void
-  readonly onContinued?: (session: number) => void
+  readonly onContinued?: (process: Process, session: number) => void
   readonly onSend?: (from: Process, to: Process, message: unknown) => void
   readonly onDeliver?: (from: Process, to: Process, parcel: unknown) => void
   readonly onPropose?: (process: Process, notes: readonly string[]) => void
@@ -164,6 +167,14 @@ export class Cluster {
     return true
   }
 
+  /** Delivers the oldest messages of one link. */
+  deliver(link: Link, count = 1): void {
+    for (let number = 0; number < count; number += 1) {
+      const isDelivered = this.deliverOne((from, to) => `${from.id}>${to.id}` === link)
+      if (!isDelivered) throw new Error(`nothing more comes over ${link}`)
+    }
+  }
+
   /** Delivers until nothing is under way that can be delivered. */
   settle(accepts?: (from: Process, to: Process) => boolean): void {
     let steps = 0
@@ -258,7 +269,7 @@ export class Cluster {
         this.#options.onEvent?.(process, output.session, output.event)
         break
       case 'session-continued':
-        this.#options.onContinued?.(output.session)
+        this.#options.onContinued?.(process, output.session)
         break
       case 'session-taken':
         this.give(process, { kind: 'session-closed', session: output.session })

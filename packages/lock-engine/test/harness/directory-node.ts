@@ -1,25 +1,36 @@
+/** Names that hash to a chosen directory node. */
 import type { NodeId } from '@holdfast/primitives'
-import { World } from './world.ts'
+import { directoryNode } from '../../src/rendezvous.ts'
+import { keyOf } from '../../src/resource-key.ts'
 
-/** The directory node of a name among nodes 1 to `nodes`: the first lookup goes there. */
-function directoryNodeOf(name: string, nodes: number): NodeId {
-  let asked: NodeId | undefined
-  const world = new World({
-    nodes,
-    onSend: (_from, to) => {
-      asked ??= to.id
-    },
-  })
-  world.request(world.session(1), name, 'NL')
-  return asked ?? 1
+/** The members of a view, and the member that must be the directory node. */
+export type Indexing = readonly [members: readonly NodeId[], node: NodeId]
+
+/** The names of a lockspace that are indexed like that in each view, from `name-<first>` on. */
+export function* namesIndexed(
+  space: string,
+  views: readonly Indexing[],
+  first = 1,
+): Generator<string, never> {
+  for (let number = first; number < 100_000; number += 1) {
+    const name = `name-${number}`
+    const key = keyOf({ space, name })
+    const isMet = ([members, node]: Indexing): boolean => {
+      const candidates = members.map((id) => ({ id, weight: 1 }))
+      return directoryNode(key, candidates) === node
+    }
+    if (views.every(isMet)) yield name
+  }
+  throw new Error('no name is indexed like that')
 }
 
 /** A name that the given node indexes among nodes 1 to `nodes`, and `later` when the last has gone. */
 export function nameIndexedBy(node: NodeId, nodes: number, later?: NodeId): string {
-  for (let number = 1; number < 1000; number += 1) {
-    const name = `name-${number}`
-    const isLater = later === undefined || directoryNodeOf(name, nodes - 1) === later
-    if (directoryNodeOf(name, nodes) === node && isLater) return name
-  }
-  throw new Error(`node ${node} seems to index no name`)
+  const views: Indexing[] = [[nodesUpTo(nodes), node]]
+  if (later !== undefined) views.push([nodesUpTo(nodes - 1), later])
+  return namesIndexed('test', views).next().value
+}
+
+export function nodesUpTo(last: NodeId): readonly NodeId[] {
+  return Array.from({ length: last }, (_, index) => index + 1)
 }

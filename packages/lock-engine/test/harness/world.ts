@@ -1,4 +1,7 @@
-/** A cluster with sessions: what most tests begin with. */
+/**
+ * The test world: a cluster with its views, sessions and locks. The world throws when a call ends twice, or when a
+ * closed session gets an event. Races, tables of calls and scripts add only their own way to name things.
+ */
 import type { NodeId } from '@holdfast/primitives'
 import type {
   EngineCall,
@@ -9,6 +12,7 @@ import type {
   Outcome,
 } from '../../src/messages.ts'
 import { Cluster, type ClusterOptions, type Process } from './cluster.ts'
+import { Referee } from './referee.ts'
 import { type Candidate, type View, ViewChain } from './view-chain.ts'
 
 export type Completion = Extract<EngineEvent, { kind: 'completion' }>
@@ -19,6 +23,12 @@ export type Answer = Extract<
 >
 type Inherited = Extract<EngineEvent, { kind: 'inherited' }>
 type Query = Extract<EngineCall, { kind: 'query' }>
+
+type Unnumbered<Call> = Call extends unknown
+  ? Omit<Call, 'call'> & { readonly call?: number }
+  : never
+/** A call that may leave its number to the session. */
+export type Words = Unnumbered<EngineCall>
 
 export interface RequestOptions extends Partial<GrantTerms> {
   readonly useValue?: boolean
@@ -64,31 +74,39 @@ export interface WorldOptions extends ClusterOptions {
   readonly nodes?: number
   /** False: no view is installed at first. */
   readonly start?: boolean
+  /** When the cluster was founded, as in the views. Default 0. */
+  readonly founded?: number
+  /** A `Referee` checks every event, and all locks whenever the world has settled. */
+  readonly isRefereed?: boolean
 }
 
 export class World {
   readonly cluster: Cluster
-  readonly chain = new ViewChain()
+  readonly chain: ViewChain
   readonly sessions: Session[] = []
   readonly #current = new Map<NodeId, Process>()
+  readonly #sessionsAt = new Map<Process, Map<number, Session>>()
+  readonly #referee: Referee | undefined
 
-  constructor({ nodes = 1, start = true, ...options }: WorldOptions = {}) {
-    const inner = options.onEvent
+  constructor({ nodes = 1, start = true, founded, isRefereed, ...options }: WorldOptions = {}) {
+    this.chain = new ViewChain(founded)
+    this.#referee = isRefereed ? new Referee() : undefined
     this.cluster = new Cluster({
       ...options,
       onEvent: (process, session, event) => {
         this.#collect(process, session, event)
-        inner?.(process, session, event)
+        options.onEvent?.(process, session, event)
       },
-      onContinued: (number) => {
-        const session = this.sessions[number - 1]
+      onContinued: (process, number) => {
+        const session = this.#sessionsAt.get(process)?.get(number)
         if (session !== undefined) session.closed = true
       },
     })
-    for (let id = 1; id <= nodes; id += 1) this.#current.set(id, this.cluster.boot(id))
+    for (let id = 1; id <= nodes; id += 1) this.boot(id)
     if (start) this.changeView()
   }
 
+  /** The latest start of the node. */
   node(id: NodeId): Process {
     const process = this.#current.get(id)
     if (process === undefined) throw new Error(`there is no node ${id}`)
@@ -99,20 +117,35 @@ export class World {
   boot(id: NodeId): Process {
     const process = this.cluster.boot(id)
     this.#current.set(id, process)
+    this.#sessionsAt.set(process, new Map())
     return process
   }
 
   /** Dead or gone: not in the next view that is proposed. */
   halt(id: NodeId): void {
     this.cluster.halt(this.node(id))
-    this.#current.delete(id)
   }
 
-  propose({ leaving = [], without = [], knowsLastActive = true }: ViewOptions = {}): View {
-    const candidates = [...this.#current.values()]
-      .filter(({ id }) => !without.includes(id))
-      .map(({ id, serial }): Candidate => ({ id, serial, leaving: leaving.includes(id) }))
-    return this.chain.next(candidates, knowsLastActive)
+  /** The node dies, and the view without it becomes active. */
+  kill(id: NodeId): void {
+    this.halt(id)
+    this.changeView()
+  }
+
+  /** The latest start of each node that has not halted. */
+  get running(): readonly Process[] {
+    return [...this.#current.values()].filter(({ state }) => state !== 'halted')
+  }
+
+  propose(options: ViewOptions = {}): View {
+    const { members = this.running.map(({ id }) => id), without = [], leaving = [] } = options
+    const { weights = {}, notes = [], knowsLastActive = true } = options
+    const candidateOf = (id: NodeId): Candidate => {
+      const { serial } = this.node(id)
+      return { id, serial, leaving: leaving.includes(id), weight: weights[id] ?? 1 }
+    }
+    const candidates = members.filter((id) => !without.includes(id)).map(candidateOf)
+    return this.chain.next(candidates, knowsLastActive, notes)
   }
 
   /** The next view, installed and active everywhere, with all that follows from it. */
@@ -134,11 +167,18 @@ export class World {
 
   settle(): void {
     this.cluster.settle()
+    this.#referee?.check(this.cluster.processes)
   }
 
-  session(node: NodeId): Session {
+  pass(ms: number): void {
+    this.cluster.pass(ms)
+    this.#referee?.check(this.cluster.processes)
+  }
+
+  /** Opens a session. By default no two sessions have the same number, whatever their nodes. */
+  session(node: NodeId, number: number = this.sessions.length + 1): Session {
     const session: Session = {
-      number: this.sessions.length + 1,
+      number,
       process: this.node(node),
       completions: new Map(),
       answers: new Map(),
@@ -148,7 +188,8 @@ export class World {
       closed: false,
     }
     this.sessions.push(session)
-    const { process, number } = session
+    const { process } = session
+    this.#sessionsAt.get(process)?.set(number, session)
     this.cluster.give(process, { kind: 'session-opened', session: number, label: `s${number}` })
     return session
   }
@@ -158,17 +199,23 @@ export class World {
     this.cluster.give(session.process, { kind: 'session-closed', session: session.number })
   }
 
+  /** A lock with the next number of the session, before its first call. */
+  newLock(session: Session): Held {
+    const held: Held = { session, number: session.locks.size + 1, completions: [], blocking: [] }
+    session.locks.set(held.number, held)
+    return held
+  }
+
   request(session: Session, name: string, mode: LockMode, options: RequestOptions = {}): Held {
     const { noQueue = false, useValue = false, notify = false, space = 'test' } = options
     const { parent, owner, ...others } = options
-    const number = session.locks.size + 1
-    const held: Held = { session, number, completions: [], blocking: [] }
-    session.locks.set(number, held)
+    const held = this.newLock(session)
+    const { number } = held
     const resource = { space, name }
     const whose = owner === undefined ? { alone: true } : { owner }
     const below = parent === undefined ? {} : { parent: parent.number }
     const asked = { lock: number, resource, mode, noQueue, useValue, notify, ...whose, ...below }
-    this.call(session, { kind: 'request', call: nextCall(session), ...others, ...asked })
+    this.call(session, { kind: 'request', ...others, ...asked })
     return held
   }
 
@@ -176,17 +223,17 @@ export class World {
     const { noQueue = false, queueFair = false, useValue = false } = options
     const { session, number: lock } = held
     const asked = { ...options, lock, mode, noQueue, queueFair, useValue }
-    this.call(session, { kind: 'convert', call: nextCall(session), ...asked })
+    this.call(session, { kind: 'convert', ...asked })
   }
 
   unlock(held: Held, options: UnlockOptions = {}): void {
     const { session, number: lock } = held
-    this.call(session, { kind: 'unlock', call: nextCall(session), lock, ...options })
+    this.call(session, { kind: 'unlock', lock, ...options })
   }
 
   cancel(held: Held): void {
     const { session, number: lock } = held
-    this.call(session, { kind: 'cancel', call: nextCall(session), lock })
+    this.call(session, { kind: 'cancel', lock })
   }
 
   /** Makes a query over the cluster; returns the number of the call. */
@@ -194,9 +241,7 @@ export class World {
     session: Session,
     query: Partial<Pick<Query, 'scope' | 'filter' | 'after' | 'limit'>> = {},
   ): number {
-    const call = nextCall(session)
-    this.call(session, { kind: 'query', call, scope: 'cluster', ...query })
-    return call
+    return this.call(session, { kind: 'query', scope: 'cluster', ...query })
   }
 
   /** The answer to a query, with all that is under way delivered before. */
@@ -216,15 +261,18 @@ export class World {
    * the call.
    */
   continue(heir: Session, former: Session, ticket: string, locks?: readonly number[]): number {
-    const call = nextCall(heir)
     const session = `n${former.process.id}/${former.number}`
     const named = locks === undefined ? {} : { locks }
-    this.call(heir, { kind: 'continue', call, session, ticket, ...named })
-    return call
+    return this.call(heir, { kind: 'continue', session, ticket, ...named })
   }
 
-  call(session: Session, call: EngineCall): void {
+  /** Makes a call and returns its number. Nothing is delivered yet. */
+  call(session: Session, words: Words): number {
+    const call = { ...words, call: words.call ?? session.calls + 1 } as EngineCall
+    session.calls = Math.max(session.calls, call.call)
+    this.#referee?.onCall(session, call)
     this.cluster.call(session.process, session.number, call)
+    return call.call
   }
 
   #start(serial: number): Process {
@@ -232,10 +280,11 @@ export class World {
   }
 
   #collect(process: Process, number: number, event: EngineEvent): void {
-    const session = this.sessions[number - 1]
-    if (session === undefined || session.process !== process || session.closed) {
+    const session = this.#sessionsAt.get(process)?.get(number)
+    if (session === undefined || session.closed) {
       throw new Error(`an event for session ${number}, which is not open on node ${process.id}`)
     }
+    this.#referee?.onEvent(session, event)
     if (event.kind === 'completion') {
       if (session.completions.has(event.call)) throw new Error(`call ${event.call} ended twice`)
       if (event.call > session.calls) throw new Error(`call ${event.call} ended before it was made`)
@@ -251,15 +300,16 @@ export class World {
 }
 
 export interface ViewOptions {
+  /** Default: all nodes that run. */
+  readonly members?: readonly NodeId[]
   readonly leaving?: readonly NodeId[]
   /** Nodes that live and are not taken into the view. */
   readonly without?: readonly NodeId[]
+  /** The weights that are not 1. */
+  readonly weights?: Readonly<Record<NodeId, number>>
+  readonly notes?: readonly string[]
+  /** Whether the proposer knew that the view before was active. Default: yes. */
   readonly knowsLastActive?: boolean
-}
-
-function nextCall(session: Session): number {
-  session.calls += 1
-  return session.calls
 }
 
 /** The outcomes of a lock's calls so far, oldest first, with the mode held after each. */

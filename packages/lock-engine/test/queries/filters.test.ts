@@ -98,7 +98,6 @@ describe('a query over the cluster', () => {
   test('says nothing of the locks by which nodes keep lockspaces open', () => {
     world.call(a, { kind: 'open-space', call: 1, space: 'orders' })
     world.cluster.settle()
-    a.calls = 1
     expect(world.ask(b)).toEqual([])
     const inner = [1, 2, 3].flatMap((node) => world.node(node).engine.locks(10))
     expect(inner.length).toBeGreaterThan(0)
@@ -203,8 +202,7 @@ describe('trees', () => {
     world.settle()
     world.request(b, '1', 'EX', { parent: table })
     world.settle()
-    world.halt(1)
-    world.changeView()
+    world.kill(1)
     const told = world.ask(b, { filter: { session: 'n2/2', details: true } })
     expect(told.map(({ parent, counts }) => [parent, counts?.locksBelow])).toEqual([
       [undefined, 1],

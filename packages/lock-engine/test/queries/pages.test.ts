@@ -331,8 +331,7 @@ describe('a change of view', () => {
     for (const from of [2, 3]) {
       world.cluster.give(world.node(1), { kind: 'received', from, epoch: 1, message })
     }
-    world.halt(3)
-    world.changeView()
+    world.kill(3)
     told.length = 0
     world.cluster.pass(10)
     expect(world.node(1).engine.deadline()).toBeUndefined()

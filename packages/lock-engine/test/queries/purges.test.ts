@@ -21,9 +21,7 @@ beforeEach(() => {
 })
 
 function purge(options: { readonly space?: string; readonly node?: number } = {}): Answer {
-  asker.calls += 1
-  const call = asker.calls
-  world.call(asker, { kind: 'purge', call, ...options })
+  const call = world.call(asker, { kind: 'purge', ...options })
   world.settle()
   const answer = asker.answers.get(call)
   if (answer === undefined) throw new Error('no answer')
@@ -70,11 +68,8 @@ describe('a purge', () => {
   })
 
   test('under way at a change of view is refused, and can be made again', () => {
-    asker.calls += 1
-    const { calls: call } = asker
-    world.call(asker, { kind: 'purge', call })
-    world.halt(3)
-    world.changeView()
+    const call = world.call(asker, { kind: 'purge' })
+    world.kill(3)
     expect(asker.answers.get(call)).toMatchObject({
       kind: 'refused',
       reason: expect.stringContaining('purge again'),
@@ -93,7 +88,6 @@ describe('a purge', () => {
     world.settle()
     const kinds = calls.map((call) => asker.answers.get(call)?.kind)
     expect(kinds).toEqual(['purged', 'purged', 'refused'])
-    asker.calls += calls.length
     expect(purge()).toMatchObject({ kind: 'purged' })
   })
 

@@ -3,68 +3,68 @@
  * learns which mode the lock has.
  */
 import { expect, test } from 'vitest'
-import { nameIndexedBy, Stage } from './stage.ts'
+import { nameIndexedBy, Race } from './race.ts'
 
-function staged(): Stage {
+function prepared(): Race {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 2])
-  const stage = new Stage({ nodes: [1, 2, 3, 4], name })
-  stage.request(1, 1, 'NL')
-  stage.settle()
-  return stage
+  const race = new Race({ nodes: [1, 2, 3, 4], name })
+  race.request(1, 1, 'NL')
+  race.settle()
+  return race
 }
 
 test('queueFair: the conversion was carried out, is asked again, and fails', () => {
-  const stage = staged()
-  stage.request(2, 1, 'PR')
-  stage.request(4, 1, 'CR')
-  stage.settle()
-  const moved = stage.convert(2, 1, 'CW', { queueFair: true })
-  stage.settle('1>2') // Granted in CW by node 1; the answer is lost.
-  const beside = stage.request(3, 1, 'CW')
-  stage.settle('1>2')
-  expect(stage.outcome(beside)).toBe('granted')
-  stage.convert(4, 1, 'EX')
-  stage.settle('1>2')
-  stage.dieMute(1)
-  stage.change({ members: [2, 3, 4] })
+  const race = prepared()
+  race.request(2, 1, 'PR')
+  race.request(4, 1, 'CR')
+  race.settle()
+  const moved = race.convert(2, 1, 'CW', { queueFair: true })
+  race.settle('1>2') // Granted in CW by node 1; the answer is lost.
+  const beside = race.request(3, 1, 'CW')
+  race.settle('1>2')
+  expect(race.outcome(beside)).toBe('granted')
+  race.convert(4, 1, 'EX')
+  race.settle('1>2')
+  race.dieMute(1)
+  race.change({ members: [2, 3, 4] })
   // However the call ends, its session must not believe in PR beside CW.
-  expect(stage.completion(moved)?.mode).not.toBe('PR')
+  expect(race.completion(moved)?.mode).not.toBe('PR')
 })
 
 /** Node 2 asks for EX with PR as its alternate, and is granted PR by node 1; the answer is lost. */
-function alternated(options: object = {}): { stage: Stage; moved: number } {
-  const stage = staged()
-  stage.request(4, 1, 'CR')
-  stage.request(2, 1, 'PW')
-  stage.settle()
-  const moved = stage.convert(2, 1, 'EX', { alternatePR: true, ...options })
-  stage.settle('1>2')
-  const reader = stage.request(3, 1, 'PR')
-  stage.settle('1>2')
-  expect(stage.outcome(reader)).toBe('granted')
-  stage.convert(4, 1, 'PW')
-  stage.settle('1>2')
-  return { stage, moved }
+function alternated(options: object = {}): { race: Race; moved: number } {
+  const race = prepared()
+  race.request(4, 1, 'CR')
+  race.request(2, 1, 'PW')
+  race.settle()
+  const moved = race.convert(2, 1, 'EX', { alternatePR: true, ...options })
+  race.settle('1>2')
+  const reader = race.request(3, 1, 'PR')
+  race.settle('1>2')
+  expect(race.outcome(reader)).toBe('granted')
+  race.convert(4, 1, 'PW')
+  race.settle('1>2')
+  return { race, moved }
 }
 
 test('alternate: the conversion was carried out in PR, is asked again, and loses a conversion deadlock', () => {
-  const { stage, moved } = alternated()
-  stage.dieMute(1)
-  stage.change({ members: [2, 3, 4] })
-  expect(stage.completion(moved)?.mode).not.toBe('PW')
+  const { race, moved } = alternated()
+  race.dieMute(1)
+  race.change({ members: [2, 3, 4] })
+  expect(race.completion(moved)?.mode).not.toBe('PW')
 })
 
 test('alternate, in an orderly move: as when the master dies', () => {
-  const { stage, moved } = alternated()
-  stage.change({ members: [1, 2, 3, 4], leaving: [1] })
-  expect(stage.completion(moved)?.mode).not.toBe('PW')
+  const { race, moved } = alternated()
+  race.change({ members: [1, 2, 3, 4], leaving: [1] })
+  expect(race.completion(moved)?.mode).not.toBe('PW')
 })
 
 test('alternate with noDeadlockWait: it is queued, and then cancelled', () => {
-  const { stage } = alternated({ noDeadlockWait: true })
-  stage.dieMute(1)
-  stage.change({ members: [2, 3, 4] })
-  stage.cancel(2, 1)
-  stage.settle()
-  expect(stage.holders()).not.toContain('2 PW')
+  const { race } = alternated({ noDeadlockWait: true })
+  race.dieMute(1)
+  race.change({ members: [2, 3, 4] })
+  race.cancel(2, 1)
+  race.settle()
+  expect(race.holders()).not.toContain('2 PW')
 })

@@ -2,17 +2,17 @@
 import { expect, test } from 'vitest'
 import { isLockMessage, isTransferRecord } from '../../src/index.ts'
 import { keyBelow, keyOf, nameOf, rootOf } from '../../src/resource-key.ts'
-import { Stage } from './stage.ts'
+import { Race } from './race.ts'
 
 const odd = ['b', 'b\u0000', '\u0000', 'b\u0001c', '\u00ff'.repeat(255)]
 
 test('a name may be made of any bytes', () => {
   for (const name of odd) {
-    const stage = new Stage({ nodes: [1, 2], name })
-    const first = stage.request(1, 1, 'EX')
-    stage.settle()
-    expect(stage.outcome(first)).toBe('granted')
-    expect(stage.holders()).toEqual(['1 EX'])
+    const race = new Race({ nodes: [1, 2], name })
+    const first = race.request(1, 1, 'EX')
+    race.settle()
+    expect(race.outcome(first)).toBe('granted')
+    expect(race.holders()).toEqual(['1 EX'])
   }
 })
 

@@ -10,7 +10,6 @@ test('a name mastered by hash is not proposed to move, wherever the lockspace is
   })
   const user = world.session(2)
   const attributes = { mastering: 'hash' } as const
-  user.calls += 1
   world.call(user, { kind: 'open-space', call: 1, space: 'test', attributes })
   world.settle()
   expect(user.answers.get(1)).toMatchObject({ outcome: 'opened', attributes })

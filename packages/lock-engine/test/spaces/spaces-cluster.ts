@@ -71,9 +71,7 @@ export class SpacesCluster {
 
   call(id: NodeId, toCall: (call: number) => EngineCall): number {
     this.#calls += 1
-    const session = this.#session(id)
-    session.calls = this.#calls
-    this.#world.call(session, toCall(this.#calls))
+    this.#world.call(this.#session(id), toCall(this.#calls))
     return this.#calls
   }
 

@@ -1,9 +1,15 @@
 /** One resource, `r`, for tables of calls, with places for its master and for the calling session. */
 import type { NodeId } from '@holdfast/primitives'
 import type { LockCall, LockMode } from '../../src/messages.ts'
-import { bytesOf, type Completion, textOf } from '../harness/world.ts'
-import type { Words } from '../stage/stage.ts'
-import { type Lock, type Seat, Stage } from '../stage/stage.ts'
+import {
+  bytesOf,
+  type Completion,
+  type Held,
+  type Session,
+  textOf,
+  type Words,
+  World,
+} from '../harness/world.ts'
 
 export interface Place {
   readonly where: string
@@ -31,10 +37,10 @@ export type UnlockFlags = Partial<
 >
 
 export class Bench {
-  readonly stage = new Stage(3)
+  readonly world = new World({ nodes: 3, isRefereed: true })
   readonly place: Place
   /** A lock in NL on `r`: it keeps the value, and reads it. */
-  readonly anchor: Lock
+  readonly anchor: Held
 
   constructor(place: Place = awayFromIt) {
     this.place = place
@@ -42,46 +48,40 @@ export class Bench {
   }
 
   /** A session: each of those that are to conflict needs one of its own. */
-  open(node: NodeId): Seat {
-    return this.stage.open(`session-${this.stage.seats.length + 1}`, node)
+  open(node: NodeId): Session {
+    return this.world.session(node)
   }
 
   /** The node of the anchor dies, if it has nothing else to do. */
   takeOver(): void {
     const { anchor, home, beside } = this.place
-    if (anchor !== home && anchor !== beside) this.stage.kill(anchor)
+    if (anchor !== home && anchor !== beside) this.world.kill(anchor)
   }
 
   /** By a new session at home, and with all that follows from it. */
-  request(mode: LockMode, flags: RequestFlags = {}, seat = this.open(this.place.home)): Lock {
-    const lock = this.add(seat, flags)
-    this.give(seat, requestWords(lock, mode, flags))
+  request(mode: LockMode, flags: RequestFlags = {}, session = this.open(this.place.home)): Held {
+    const lock = this.world.newLock(session)
+    this.give(session, requestWords(lock, mode, flags))
     return lock
   }
 
-  requestBeside(mode: LockMode, flags: RequestFlags = {}): Lock {
+  requestBeside(mode: LockMode, flags: RequestFlags = {}): Held {
     return this.request(mode, flags, this.open(this.place.beside))
   }
 
-  add(seat: Seat, { owner, resource, parent }: RequestFlags = {}): Lock {
-    const above = parent === undefined ? [] : (seat.locks[parent - 1]?.path ?? [])
-    const path = [...above, resource?.name ?? 'r']
-    return this.stage.add(seat, { name: `lock-${this.stage.locks.length + 1}`, path, owner })
+  convert(lock: Held, mode: LockMode, flags: ConvertFlags = {}): Completion | undefined {
+    return this.give(lock.session, convertWords(lock, mode, flags))
   }
 
-  convert(lock: Lock, mode: LockMode, flags: ConvertFlags = {}): Completion | undefined {
-    return this.give(lock.seat, convertWords(lock, mode, flags))
-  }
-
-  unlock({ seat, number }: Lock, flags: UnlockFlags = {}): Completion | undefined {
-    return this.give(seat, { kind: 'unlock', lock: number, ...flags })
+  unlock({ session, number }: Held, flags: UnlockFlags = {}): Completion | undefined {
+    return this.give(session, { kind: 'unlock', lock: number, ...flags })
   }
 
   /** How the call ended, when all messages have been delivered; nothing while it is pending. */
-  give(seat: Seat, words: Words): Completion | undefined {
-    const call = this.stage.call(seat, words)
-    this.stage.settle()
-    return seat.ends.get(call)
+  give(session: Session, words: Words): Completion | undefined {
+    const call = this.world.call(session, words)
+    this.world.settle()
+    return session.completions.get(call)
   }
 
   /** A value of its resource, in words, as its anchor reads it. */
@@ -95,12 +95,12 @@ export class Bench {
   }
 }
 
-export function requestWords(lock: Lock, mode: LockMode, flags: RequestFlags): Words {
+export function requestWords(lock: Held, mode: LockMode, flags: RequestFlags): Words {
   const asked = { resource, noQueue: false, useValue: false, notify: false, ...flags }
   return { kind: 'request', lock: lock.number, mode, ...asked }
 }
 
-export function convertWords(lock: Lock, mode: LockMode, flags: ConvertFlags): Words {
+export function convertWords(lock: Held, mode: LockMode, flags: ConvertFlags): Words {
   const asked = { noQueue: false, queueFair: false, useValue: false, ...flags }
   return { kind: 'convert', lock: lock.number, mode, ...asked }
 }

@@ -8,17 +8,11 @@
  *   #! in virtual time      not for a machine that is busy, which may be too late for what the scenario tells
  */
 import { invariant } from '@holdfast/primitives'
-import {
-  anyNames,
-  engineCommands,
-  meaningOf,
-  parseLine,
-  type Step,
-} from '../../src/script/index.ts'
+import { namesIndexed, nodesUpTo } from '../harness/directory-node.ts'
+import type { Session, Words, World } from '../harness/world.ts'
+import { Cast, type Heard, type Line } from './cast.ts'
 import { groupTold, held, type Turn } from './held.ts'
-import { namesIndexedBy } from './names.ts'
 import type { Run } from './runs.ts'
-import { type Heard, type Lock, type Seat, Stage, type Words } from './stage.ts'
 
 /** Gives the scenario back with what was heard in this run. */
 export function play(scenario: string, run: Run): string {
@@ -55,10 +49,12 @@ function isRecovery(text: string): boolean {
 
 class Player {
   readonly #run: Run
-  readonly #stage: Stage
-  readonly #anchors: Seat | undefined
+  readonly #cast: Cast
+  readonly #world: World
+  readonly #anchors: Session | undefined
   /** The names of the resources in this run. */
   readonly #names = new Map<string, string>()
+  readonly #freeNames: Iterator<string, never>
   /** Sessions whose nodes die. */
   readonly #doomed: readonly string[]
   /** The command whose messages are under way when the recovery comes. */
@@ -68,25 +64,25 @@ class Player {
     this.#run = run
     this.#doomed = [...scenario.matchAll(/^#! kill (\w+)$/gm)].map(([, name = '']) => name)
     this.#hurried = /^(.*)\n#! recovery under way$/m.exec(scenario)?.[1]
-    this.#stage = new Stage(this.#nodes, { seed: run.name })
-    if (run.anchor !== undefined) this.#anchors = this.#stage.open('anchors', run.anchor)
-  }
-
-  get #nodes(): number {
-    return this.#run.nodes + this.#doomed.length
+    const nodes = run.nodes + this.#doomed.length
+    this.#freeNames = namesIndexed('test', [[nodesUpTo(nodes), run.directory]])
+    this.#cast = new Cast({ nodes, seed: run.name })
+    this.#world = this.#cast.world
+    if (run.anchor !== undefined) this.#anchors = this.#cast.open('anchors', run.anchor)
   }
 
   /** Returns the lines below the command, as they are in this run. */
   play({ text, told }: Turn): readonly string[] {
     try {
-      if (text.startsWith(KILL)) this.#stage.kill(this.#seat(text.slice(KILL.length)).process.id)
+      if (text.startsWith(KILL))
+        this.#world.kill(this.#cast.session(text.slice(KILL.length)).process.id)
       else if (isRecovery(text)) this.#recover()
       else this.#carryOut(text)
       if (text === this.#hurried) return []
-      this.#stage.settle()
-      if (this.#run.pauseMs !== undefined) this.#stage.pass(this.#run.pauseMs)
+      this.#world.settle()
+      if (this.#run.pauseMs !== undefined) this.#world.pass(this.#run.pauseMs)
       const more = (): readonly Heard[] => {
-        this.#stage.pass(STEP_MS)
+        this.#world.pass(STEP_MS)
         return this.#takeHeard(isRecovery(text))
       }
       return held(told, this.#takeHeard(isRecovery(text)), more)
@@ -97,96 +93,83 @@ class Player {
 
   /** When all have gone and enough time has passed, nothing is left anywhere. */
   end(): void {
-    const node = this.#stage.seats.find(({ process }) => process.state === 'up')?.process.id
-    const purger = this.#stage.open('purger', node ?? 1)
-    for (const seat of this.#stage.seats)
-      if (seat.isOpen && seat !== purger) this.#stage.close(seat)
-    this.#stage.settle()
-    this.#stage.call(purger, { kind: 'purge' })
-    this.#stage.pass(60_000)
-    for (const { engine, id, state } of this.#stage.cluster.processes) {
+    const { sessions } = this.#world
+    const node = sessions.find(({ process }) => process.state === 'up')?.process.id
+    const purger = this.#cast.open('purger', node ?? 1)
+    for (const one of sessions) if (!one.closed && one !== purger) this.#world.close(one)
+    this.#world.settle()
+    this.#world.call(purger, { kind: 'purge' })
+    this.#world.pass(60_000)
+    for (const { engine, id, state } of this.#world.cluster.processes) {
       invariant(state !== 'up' || engine.idle, `node ${id} keeps something: ${engine.describe()}`)
     }
   }
 
   #recover(): void {
     const { dies, leaves } = this.#run
-    if (dies !== undefined) this.#stage.kill(dies)
-    if (leaves !== undefined) this.#stage.leave(leaves)
+    if (dies !== undefined) this.#world.kill(dies)
+    if (leaves !== undefined) this.#world.changeView({ leaving: [leaves] })
   }
 
   #carryOut(text: string): void {
-    const line = parseLine(text, engineCommands)
-    invariant(line !== undefined, 'there is a command')
-    const { command, given, session } = line
-    const label = given.get('lock')?.value ?? ''
-    const seat = session === undefined ? this.#ownerOf(label) : this.#seat(session.value)
-    const names = seat === undefined ? anyNames : this.#stage.names(seat)
-    const step = meaningOf(command, given, names) as Step | Words
+    const line = this.#cast.read(text)
+    const { step } = line
     if (step.kind === 'session') for (const name of step.sessions) this.#open(name)
-    else if (step.kind === 'sleep') this.#stage.pass(step.forMs)
-    else if (seat === undefined) throw new Error('whose call is it?')
-    else if (step.kind === 'close') this.#stage.close(seat)
-    else if (step.kind === 'request' || step.kind === 'adopt') this.#ask(seat, label, step)
-    else this.#stage.call(seat, step as Words)
+    else if (step.kind === 'sleep') this.#world.pass(step.forMs)
+    else if (step.kind === 'request' || step.kind === 'adopt') this.#ask(line, step)
+    else this.#cast.perform(line)
   }
 
   /** On a node of its own if that is to die, else on the next one. */
   #open(name: string): void {
     const { homes, nodes } = this.#run
     const grave = this.#doomed.indexOf(name)
-    const atHome = this.#stage.seats.filter(({ process }) => homes.includes(process.id)).length
-    this.#stage.open(name, grave < 0 ? (homes[atHome % homes.length] ?? 1) : nodes + 1 + grave)
+    const atHome = this.#world.sessions.filter(({ process }) => homes.includes(process.id)).length
+    this.#cast.open(name, grave < 0 ? (homes[atHome % homes.length] ?? 1) : nodes + 1 + grave)
   }
 
-  #ask(seat: Seat, label: string, words: Extract<Words, { kind: 'request' | 'adopt' }>): void {
+  #ask(line: Line, words: Extract<Words, { kind: 'request' | 'adopt' }>): void {
     const { space, name } = words.resource
     const isNew = !this.#names.has(name)
     const resource = { space, name: this.#actual(name) }
     const isRoot = words.parent === undefined && space === 'test'
     const isAnchored = isNew && isRoot && words.kind === 'request'
     const anchor = isAnchored ? this.#anchor(resource.name) : undefined
-    this.#stage.say(seat, label, { ...words, resource })
+    this.#cast.perform({ ...line, step: { ...words, resource } })
     if (anchor === undefined) return
-    this.#stage.settle()
-    this.#stage.call(anchor.seat, { kind: 'unlock', lock: anchor.number })
+    this.#world.settle()
+    this.#world.call(this.#anchors as Session, { kind: 'unlock', lock: anchor })
   }
 
   /** The first lock on a resource, on the node that is to be its master. It goes when it has done that. */
-  #anchor(name: string): Lock | undefined {
-    const seat = this.#anchors
-    if (seat?.isOpen !== true) return undefined
-    const lock = this.#stage.add(seat, { name: 'anchor', path: ['test', name], owner: undefined })
+  #anchor(name: string): number | undefined {
+    const session = this.#anchors
+    if (session?.process.state !== 'up') return undefined
+    const { number: lock } = this.#world.newLock(session)
     const asked = { noQueue: false, useValue: false, notify: false, mode: 'NL' } as const
-    const resource = { space: 'test', name }
-    this.#stage.call(seat, { kind: 'request', lock: lock.number, resource, ...asked })
-    this.#stage.settle()
+    this.#world.call(session, {
+      kind: 'request',
+      lock,
+      resource: { space: 'test', name },
+      ...asked,
+    })
+    this.#world.settle()
     return lock
   }
 
   /** A new master does not know earlier notices, and may repeat them. */
   #takeHeard(isRecovered: boolean): readonly Heard[] {
-    return this.#stage
+    return this.#cast
       .takeHeard()
-      .filter(({ seat, isRepeated }) => seat !== this.#anchors && !(isRecovered && isRepeated))
+      .filter(
+        ({ session, isRepeated }) => session !== this.#anchors && !(isRecovered && isRepeated),
+      )
   }
 
   /** Each resource of the text stands for a name with a certain directory node. */
   #actual(resource: string): string {
-    const free = namesIndexedBy(this.#run.directory, this.#nodes)[this.#names.size]
-    const name = this.#names.get(resource) ?? free
-    invariant(name !== undefined, 'too many resources in one scenario')
+    const name = this.#names.get(resource) ?? this.#freeNames.next().value
     this.#names.set(resource, name)
     return name
-  }
-
-  #seat(name: string): Seat {
-    const seat = this.#stage.seats.findLast((one) => one.name === name)
-    invariant(seat !== undefined, `there is no session ${name}`)
-    return seat
-  }
-
-  #ownerOf(lock: string): Seat | undefined {
-    return this.#stage.locks.findLast(({ name }) => name === lock)?.seat
   }
 }

@@ -16,18 +16,12 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives'
-import {
-  anyNames,
-  engineCommands,
-  meaningOf,
-  parseLine,
-  type Step,
-} from '../../src/script/index.ts'
-import type { Process } from '../harness/cluster.ts'
+import type { Link } from '../harness/cluster.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import type { View } from '../harness/view-chain.ts'
+import type { World } from '../harness/world.ts'
+import { Cast } from './cast.ts'
 import { groupTold, held } from './held.ts'
-import { Stage, type Words } from './stage.ts'
 
 /** Gives the scenario back with what was heard. */
 export function playSteps(scenario: string): string {
@@ -36,59 +30,51 @@ export function playSteps(scenario: string): string {
   return groupTold(lines)
     .flatMap(({ text, told }) => {
       player.play(text)
-      return [text, ...held(told, player.stage.takeHeard())]
+      return [text, ...held(told, player.cast.takeHeard())]
     })
     .join('\n')
 }
 
 class StepPlayer {
-  stage = new Stage(1)
+  cast = new Cast({})
   #nodes = 1
   #view: View | undefined
   readonly #names = new Map<string, string>()
+
+  get #world(): World {
+    return this.cast.world
+  }
 
   play(text: string): void {
     try {
       if (text.startsWith('#! ')) this.#direct(text.slice(3).split(' '))
       else this.#carryOut(text)
-      for (const { engine, state } of this.stage.cluster.processes) {
-        if (state !== 'halted') engine.checkInvariants()
-      }
+      for (const { engine } of this.#world.running) engine.checkInvariants()
     } catch (error) {
       throw new Error(`${text}: ${(error as Error).message}`, { cause: error })
     }
   }
 
   #carryOut(text: string): void {
-    const line = parseLine(text, engineCommands)
-    invariant(line !== undefined, 'there is a command')
-    const { command, given, session } = line
-    const label = given.get('lock')?.value ?? ''
-    const seat =
-      session === undefined
-        ? this.stage.locks.findLast(({ name }) => name === label)?.seat
-        : this.stage.seats.findLast(({ name }) => name === session.value)
-    const names = seat === undefined ? anyNames : this.stage.names(seat)
-    const step = meaningOf(command, given, names) as Step | Words
+    const line = this.cast.read(text)
+    const { step } = line
     if (step.kind === 'session') {
-      for (const name of step.sessions) this.stage.open(name, Number(step.node?.slice(1)))
-    } else if (seat === undefined) throw new Error('whose call is it?')
-    else if (step.kind === 'close') this.stage.close(seat)
-    else if (step.kind !== 'request') this.stage.say(seat, label, step as Words)
+      for (const name of step.sessions) this.cast.open(name, Number(step.node?.slice(1)))
+    } else if (step.kind !== 'request') this.cast.perform(line)
     else {
       const { space, name } = step.resource
       const resource = { space, name: this.#names.get(name) ?? name }
-      this.stage.say(seat, label, { ...step, resource })
+      this.cast.perform({ ...line, step: { ...step, resource } })
     }
   }
 
   #direct([verb = '', ...words]: readonly string[]): void {
-    const { cluster } = this.stage
+    const { cluster } = this.#world
     const [first = '', second = '', third] = words
     switch (verb) {
       case 'nodes':
         this.#nodes = Number(first)
-        this.stage = new Stage(this.#nodes)
+        this.cast = new Cast({ nodes: this.#nodes })
         break
       case 'index':
         this.#names.set(
@@ -104,7 +90,7 @@ class StepPlayer {
         cluster.settle()
         break
       case 'deliver':
-        this.#deliver(first)
+        cluster.deliver(first as Link)
         break
       case 'under-way':
         this.#expectUnderWay(first, second)
@@ -116,13 +102,13 @@ class StepPlayer {
         this.#tick(Number(first))
         break
       case 'boot':
-        cluster.boot(Number(first))
+        this.#world.boot(Number(first))
         break
       case 'cut':
-        cluster.cut(this.#process(Number(first)))
+        cluster.cut(this.#world.node(Number(first)))
         break
       case 'halt':
-        this.stage.halt(this.#process(Number(first)))
+        this.#world.halt(Number(first))
         break
       default:
         this.#changeView(verb, words)
@@ -130,13 +116,13 @@ class StepPlayer {
   }
 
   #changeView(verb: string, words: readonly string[]): void {
-    const { cluster } = this.stage
+    const { cluster } = this.#world
     const isWhole = verb === 'change'
     if (isWhole || verb === 'view') this.#view = this.#propose(words)
     const members = cluster.processes.filter(({ serial }) =>
       this.#view?.members.some((member) => member.serial === serial),
     )
-    const isMeant = ({ id }: Process): boolean =>
+    const isMeant = ({ id }: { readonly id: NodeId }): boolean =>
       isWhole || words.length === 0 || words.includes(String(id))
     if (isWhole || verb === 'install') {
       for (const one of members.filter(isMeant)) cluster.install(one, this.#view as View)
@@ -148,33 +134,25 @@ class StepPlayer {
   }
 
   #propose(words: readonly string[]): View {
-    const has = (word: string, id: NodeId): boolean => words.includes(`${word}=${id}`)
-    const candidates = this.stage.cluster.processes
-      .filter(({ state, id }) => state !== 'halted' && !has('without', id))
-      .map(({ id, serial }) => ({ id, serial, leaving: has('leaving', id) }))
-    return this.stage.chain.next(candidates, !words.includes('unsettled'))
-  }
-
-  #process(node: NodeId): Process {
-    const process = this.stage.cluster.processes.findLast(({ id }) => id === node)
-    invariant(process !== undefined, `there is no node ${node}`)
-    return process
-  }
-
-  #deliver(pair: string): void {
-    const was = this.stage.cluster.deliverOne((from, to) => `${from.id}>${to.id}` === pair)
-    invariant(was, `nothing can be delivered from ${pair}`)
+    const named = (word: string): readonly NodeId[] =>
+      this.#world.running.map(({ id }) => id).filter((id) => words.includes(`${word}=${id}`))
+    const knowsLastActive = !words.includes('unsettled')
+    return this.#world.propose({
+      without: named('without'),
+      leaving: named('leaving'),
+      knowsLastActive,
+    })
   }
 
   #expectUnderWay(pair: string, kinds: string): void {
     const [from = 0, to = 0] = pair.split('>').map(Number)
-    const messages = this.stage.cluster.underWay(from, to) as readonly { readonly kind: string }[]
+    const messages = this.#world.cluster.underWay(from, to) as readonly { readonly kind: string }[]
     const found = messages.map(({ kind }) => kind).join() || 'nothing'
     invariant(found === kinds, `${found} is under way`)
   }
 
   #tick(ms: number): void {
-    const { cluster } = this.stage
+    const { cluster } = this.#world
     cluster.now += ms
     for (const process of cluster.processes) {
       const at = process.state === 'halted' ? undefined : process.engine.deadline()

@@ -14,7 +14,7 @@ import {
   writeHeard,
   writeSubject,
 } from '../../src/script/index.ts'
-import type { Heard } from './stage.ts'
+import type { Heard } from './cast.ts'
 
 /** A command, and the lines below it. */
 export interface Turn {

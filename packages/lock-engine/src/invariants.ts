@@ -6,6 +6,7 @@ import { isFriend } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
 import type { MasterCopy, Resource } from './master/resource.ts'
+import { isGhost, isOrphan } from './master/survival.ts'
 import { overlaps } from './ranges/range.ts'
 import { keyAbove, type ResourceKey } from './resource-key.ts'
 
@@ -16,7 +17,8 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
     checkQueues(resource)
     if (resource.tree.state === 'open') checkGrants(resource, masters.passes.has(resource))
     copies +=
-      [...resource.copies()].filter((copy) => !copy.ghost).length + (resource.unlocking?.size ?? 0)
+      [...resource.copies()].filter((copy) => !isGhost(copy)).length +
+      (resource.unlocking?.size ?? 0)
   }
   invariant(copies === masters.copies.size, 'every master copy is found by its holder')
   checkBelow(masters)
@@ -79,10 +81,10 @@ function checkGrants(resource: Resource, isChanged: boolean): void {
  */
 function firstFormer(copy: MasterCopy, all: readonly MasterCopy[]): MasterCopy {
   if (copy.twin !== undefined && isBackup(copy)) return firstFormer(copy.twin, all)
-  const from = copy.adopted?.from
+  const from = copy.survival?.adopted?.from
   const former =
     from && all.find(({ holder, lock }) => holder === from.holder && lock === from.lock)
-  return former === undefined || former.orphan ? copy : firstFormer(former, all)
+  return former === undefined || isOrphan(former) ? copy : firstFormer(former, all)
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {

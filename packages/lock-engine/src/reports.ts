@@ -104,10 +104,11 @@ function reportOf(copy: MasterCopy): EngineLockReport {
 
 export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] {
   const full = [...holders.locks].map((lock): HeldReport => {
-    const { key, session, sessionLock, pending, token, unlock, owner, orphan } = lock
+    const { key, session, sessionLock, pending, token, unlock, owner, survival } = lock
     // Nobody relies on a lock whose session has ended, or goes on as another one.
     const program = holders.registry.sessions.get(session)
-    const isOrphan = orphan !== undefined || program === undefined || program.isContinued === true
+    const isOrphan =
+      survival?.orphan !== undefined || program === undefined || program.isContinued === true
     const marks = { orphan: isOrphan, unlocking: unlock !== undefined }
     const relied = has(lock.traits, flag.backup) ? {} : reliable(lock)
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }

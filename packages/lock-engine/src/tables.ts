@@ -47,6 +47,13 @@ interface TableOptions {
   readonly loneLocks?: boolean
 }
 
+/** The parts that work from the installation of a view until its trees are open. */
+interface TakeoverParts {
+  readonly current: CurrentTakeovers
+  readonly master: MasterTakeover
+  readonly holder: HolderTakeover
+}
+
 /** Puts the tables of one engine together, and gives them their services. */
 export class Tables implements Master, LockTables {
   readonly limits: EngineLimits
@@ -56,9 +63,7 @@ export class Tables implements Master, LockTables {
   readonly masters: MasterTable
   readonly directory: Directory
   readonly holders: HolderTable
-  readonly masterTakeover: MasterTakeover
   readonly times: LockTimes = createLockTimes()
-  readonly holderTakeover: HolderTakeover
   readonly lone: LoneLocks
   readonly search: DeadlockSearch
   readonly spaces: Spaces
@@ -66,7 +71,7 @@ export class Tables implements Master, LockTables {
   readonly locks: LocksHere
   readonly queries: Queries
   readonly handovers: Handovers
-  readonly takeovers: CurrentTakeovers = new CurrentTakeovers()
+  readonly takeover: TakeoverParts
   readonly proposals: Proposals = new Proposals((notes) =>
     this.#outputs.push({ kind: 'propose', notes }),
   )
@@ -91,8 +96,11 @@ export class Tables implements Master, LockTables {
       (key) => this.masters.masteryOf(key),
       (lock) => this.handovers.onAnswered(lock),
     )
-    this.masterTakeover = new MasterTakeover(this, this.masters)
-    this.holderTakeover = new HolderTakeover(this, this.holders)
+    this.takeover = {
+      current: new CurrentTakeovers(),
+      master: new MasterTakeover(this, this.masters),
+      holder: new HolderTakeover(this, this.holders),
+    }
     this.lone = new LoneLocks(this, this, loneLocks)
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, {
@@ -139,11 +147,11 @@ export class Tables implements Master, LockTables {
   }
 
   isSuperseded(takenOver: Epoch): boolean {
-    return this.takeovers.isSuperseded(takenOver)
+    return this.takeover.current.isSuperseded(takenOver)
   }
 
   get isOpen(): boolean {
-    return this.takeovers.isOpen
+    return this.takeover.current.isOpen
   }
 
   attributesOf(key: ResourceKey): SpaceAttributes {
@@ -151,7 +159,7 @@ export class Tables implements Master, LockTables {
   }
 
   get movedTrees(): MovedTrees {
-    return this.masterTakeover.movedTrees
+    return this.takeover.master.movedTrees
   }
 
   // --- what the master reports --------------------------------------------------------------------------

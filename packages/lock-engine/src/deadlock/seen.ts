@@ -2,6 +2,7 @@
 import { flag, has } from '../flags.ts'
 import { deadlockMsDefault } from '../limits.ts'
 import type { MasterCopy } from '../master/resource.ts'
+import { isGhost } from '../master/survival.ts'
 import type { Blocker, Party } from './graph.ts'
 
 export function partyOf({ owner, holder, session, sessionLock, traits }: MasterCopy): Party {
@@ -17,8 +18,8 @@ export function isWaitSeen({ placed, wanted, resource }: MasterCopy): boolean {
 }
 
 /** True when the lock counts as a blocker. A ghost does not, because it will go by itself. */
-export function isBlockSeen({ traits, ghost }: MasterCopy): boolean {
-  return !(ghost || has(traits, flag.noDeadlockBlock))
+export function isBlockSeen(copy: MasterCopy): boolean {
+  return !(isGhost(copy) || has(copy.traits, flag.noDeadlockBlock))
 }
 
 export function blockerOf(copy: MasterCopy, held: boolean): Blocker {

@@ -7,7 +7,7 @@ import { canWrite, isCompatible } from '../lock-mode.ts'
 import type { Services } from '../services.ts'
 import { valueMove } from '../value-block.ts'
 import { type Details, endCancel, endCancelInVain, endPending, endUnlock } from './completions.ts'
-import { type HeldLock, noValue, type Pending, seenValue } from './lock.ts'
+import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
 
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
 type Denied = Extract<MasterMessage, { readonly kind: 'denied' }>
@@ -48,7 +48,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   lock.token = canWrite(granted.mode) ? granted.token : undefined
   takeTerms(lock, pending)
   if (granted.adopted !== undefined) {
-    lock.adopted = granted.adopted.from
+    noteAdopted(lock, granted.adopted.from)
     lock.priority = granted.adopted.priority ?? priorityDefault
   }
   const useValue = has(pending.flags, flag.useValue)

@@ -28,7 +28,7 @@ import {
   onUnlocked,
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
-import { type HeldLock, type KnownResource, newUnlock } from './lock.ts'
+import { type HeldLock, type KnownResource, newUnlock, noteAdopted } from './lock.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { internalSession, SessionCalls } from './session-calls.ts'
@@ -249,7 +249,7 @@ export class HolderTable {
   }
 
   #useBackup(lock: HeldLock): void {
-    lock.adopted = lock.beside
+    noteAdopted(lock, lock.beside)
     this.#sayTook(lock)
   }
 
@@ -265,7 +265,7 @@ export class HolderTable {
   #onAdopted(lock: HeldLock): void {
     // A faulty master could send this for a lock whose session is still there.
     const isContinued = this.registry.sessions.get(lock.session)?.isContinued === true
-    if (lock.orphan === undefined && !isContinued) this.registry.adoptedEarly.add(lock)
+    if (lock.survival?.orphan === undefined && !isContinued) this.registry.adoptedEarly.add(lock)
     else this.letGo(lock)
   }
 

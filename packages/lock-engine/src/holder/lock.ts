@@ -116,12 +116,16 @@ interface Grant {
   range: LockRange | undefined
   token: bigint | undefined
   value: KnownValue
-  /** The session has ended and the lock stays; `sent`: the master knows. */
-  orphan: { sent: boolean } | undefined
-  /** The orphan that the lock has adopted, while its former holder may still know of it. */
-  adopted: LockId | undefined
   /** The lock of which this one is a backup, while this node may think that it exists. */
   beside: LockId | undefined
+}
+
+/** The part of a lock that exists only after its session has ended, or while it replaces an adopted lock. */
+interface Survival {
+  /** The session has ended and the lock stays; `sent`: the master knows. */
+  orphan: 'unsent' | 'sent' | undefined
+  /** The orphan that the lock has adopted, while its former holder may still know of it. */
+  readonly adopted: LockId | undefined
 }
 
 /** Calls on the lock that have not ended. */
@@ -148,8 +152,11 @@ interface Sent {
   asks: number
 }
 
-/** A lock of one of this node's sessions. One flat object, like the copy at its master. */
-export interface HeldLock extends Identity, Grant, Calls, Sent {}
+/** A lock of one of this node's sessions. An ordinary one is one flat object, like the copy at its master. */
+export interface HeldLock extends Identity, Grant, Calls, Sent {
+  /** Absent for an ordinary lock. */
+  survival: Survival | undefined
+}
 
 /** A tree of resources on which this node has locks. */
 export interface KnownResource {
@@ -169,6 +176,11 @@ export interface KnownResource {
 export function seenValue({ value }: HeldLock): ValueBlock {
   const { block = emptyValue, valid, sequence } = value
   return { bytes: ownBytes(block.bytes), valid, sequence }
+}
+
+export function noteAdopted(lock: HeldLock, adopted: LockId | undefined): void {
+  const orphan = lock.survival?.orphan
+  lock.survival = orphan === undefined && adopted === undefined ? undefined : { orphan, adopted }
 }
 
 /** An unlock that is not sent yet. */

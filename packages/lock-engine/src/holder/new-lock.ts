@@ -48,8 +48,7 @@ export function newLock(given: NewLock): HeldLock {
     asks: 0,
     cancel: undefined,
     unlock: undefined,
-    orphan: undefined,
-    adopted: undefined,
+    survival: undefined,
     beside: undefined,
     value: noValue,
   }

@@ -94,7 +94,7 @@ function countAttempt(lock: HeldLock): void {
  * call.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
-  const { sentTo, sentFor, cancel, orphan, unlock, number, asks: ask, resource } = lock
+  const { sentTo, sentFor, cancel, survival, unlock, number, asks: ask, resource } = lock
   if (sentTo === undefined || resource.lookup === lock) return
   // After a change of view this node may know only that `sentTo` has the lock, but not its takeover.
   const takenOver = resource.mastery?.takenOver ?? sentFor
@@ -104,8 +104,8 @@ export function sendFollowUps(engine: Services, lock: HeldLock): void {
     cancel.ask = ask
     send({ kind: 'cancel', lock: number, takenOver, ask })
   }
-  if (orphan !== undefined && !orphan.sent) {
-    orphan.sent = true
+  if (survival?.orphan === 'unsent') {
+    survival.orphan = 'sent'
     send({ kind: 'orphan', lock: number, takenOver, ask })
   }
   if (unlock !== undefined && !unlock.sent) {

@@ -16,19 +16,8 @@ export function isLikeLone(held: HeldLock): boolean {
 }
 
 function hasMore(held: HeldLock): boolean {
-  const { parent, below, owner, range, pending, cancel, unlock, orphan, adopted, value } = held
-  const others = [
-    parent,
-    below,
-    owner,
-    range,
-    pending,
-    cancel,
-    unlock,
-    orphan,
-    adopted,
-    value.block,
-  ]
+  const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
+  const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
   return others.some((each) => each !== undefined)
 }
 

@@ -5,6 +5,7 @@ import type { Services } from '../services.ts'
 import { pairUp } from './backups.ts'
 import type { CopyIndex } from './copy-index.ts'
 import type { MasterCopy, Resource } from './resource.ts'
+import { isGhost, noteSurvival } from './survival.ts'
 
 /** A message of an adopter that waits until the former holder has let go of the orphan. */
 export interface WaitingMessage {
@@ -51,7 +52,7 @@ export class Adoptions {
   }
 
   begin(adopter: MasterCopy): void {
-    const orphan = this.#find(adopter.resource, adopter.adopted?.from)
+    const orphan = this.#find(adopter.resource, adopter.survival?.adopted?.from)
     if (orphan !== undefined) this.#add(orphan, adopter)
   }
 
@@ -59,7 +60,7 @@ export class Adoptions {
   use(backup: MasterCopy, first: MasterCopy): void {
     const { holder, lock, owner, priority } = first
     const kept = owner === undefined ? { priority } : { owner, priority }
-    backup.adopted = { from: { holder, lock }, ...kept }
+    noteSurvival(backup, { adopted: { from: { holder, lock }, ...kept } })
     // The new holder of a backup has adopted that one already. From now on its messages wait for the first lock.
     const earlier = this.#orphans.get(backup)
     const waiting = earlier && this.#byOrphan.get(earlier)?.messages
@@ -69,12 +70,12 @@ export class Adoptions {
   }
 
   #add(orphan: MasterCopy, adopter?: MasterCopy): void {
-    orphan.orphan = false
+    noteSurvival(orphan, { orphan: false })
     this.#byOrphan.set(orphan, { adopter, messages: [] })
     if (adopter === undefined) return
     this.#orphans.set(adopter, orphan)
     // If the adopter's lock has become an orphan, its holder sends `orphan` again, and that message waits, too.
-    adopter.orphan = false
+    noteSurvival(adopter, { orphan: false })
   }
 
   #find(resource: Resource, id: LockId | undefined): MasterCopy | undefined {
@@ -88,8 +89,8 @@ export class Adoptions {
     if (orphan !== undefined) this.#notifyFormer(orphan)
   }
 
-  #notifyFormer({ holder, lock, ghost }: MasterCopy): void {
-    if (!ghost) this.#engine.send(holder, { kind: 'adopted', lock })
+  #notifyFormer(orphan: MasterCopy): void {
+    if (!isGhost(orphan)) this.#engine.send(orphan.holder, { kind: 'adopted', lock: orphan.lock })
   }
 
   /** Returns true, and keeps the message, when it has to wait. */
@@ -109,8 +110,8 @@ export class Adoptions {
     if (adopter === undefined) return []
     this.#orphans.delete(adopter)
     const { owner, priority } = adopter
-    adopter.adopted = owner === undefined ? { priority } : { owner, priority }
-    return adopter.ghost ? [] : messages
+    noteSurvival(adopter, { adopted: owner === undefined ? { priority } : { owner, priority } })
+    return isGhost(adopter) ? [] : messages
   }
 
   /** The former holder is lost. The messages of the adopter are handled after the next passes. */
@@ -141,9 +142,9 @@ export class Adoptions {
     for (const adopter of resource.allCopies()) {
       const first = this.#find(resource, adopter.rebuilt?.beside)
       if (first !== undefined) pairUp(first, adopter)
-      const orphan = this.#find(resource, adopter.adopted?.from)
-      if (orphan === undefined) adopter.adopted = undefined
-      else this.#letGo(orphan, adopter)
+      const orphan = this.#find(resource, adopter.survival?.adopted?.from)
+      if (orphan !== undefined) this.#letGo(orphan, adopter)
+      else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
     }
     for (const id of adopted) {
       const orphan = this.#find(resource, id)

@@ -9,6 +9,7 @@
 import { flag, has } from '../flags.ts'
 import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
+import { isGhost } from './survival.ts'
 
 /** True for a backup that nobody uses, beside the lock itself. Lists leave it out. */
 export function isBackup({ twin, traits }: MasterCopy): boolean {
@@ -53,6 +54,6 @@ export function part(copy: MasterCopy): MasterCopy | undefined {
  */
 export function isHeldTwice({ twin, granted, range }: MasterCopy): boolean {
   return (
-    twin?.placed === true && !twin.ghost && twin.granted === granted && isSame(twin.range, range)
+    twin?.placed === true && !isGhost(twin) && twin.granted === granted && isSame(twin.range, range)
   )
 }

@@ -1,13 +1,14 @@
 /**
- * The fields of a lock at its master. A node may have millions of these locks, so each is one flat object.
- * The interfaces say which fields belong together, and when they mean something.
+ * The fields of a lock at its master. A node may have millions of these locks, so an ordinary one is one flat
+ * object. The interfaces say when each field means something. Rare facts are in two parts that are usually absent.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../lock-id.ts'
-import type { Adopted, Terms } from '../lock-messages.ts'
+import type { Terms } from '../lock-messages.ts'
 import type { LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { RebuiltLock } from '../takeover/rebuilt.ts'
+import type { Survivor } from './survival.ts'
 
 /** From the first message about the lock to its end. */
 interface Identity extends LockId {
@@ -53,16 +54,10 @@ interface Place {
   version: number
 }
 
-/** After the session has ended, the node was lost, or the master has changed. */
-interface Survivor {
-  /** The session has ended, and the lock stays. */
-  orphan: boolean
-  /** The holder's node is lost. The lock blocks others until the view is active. */
-  ghost: boolean
-  /** The orphan that this lock has adopted. */
-  adopted: Adopted | undefined
+/** After the master has changed. */
+interface TakenOver {
   /** Facts that the master needs only because it took the resource over. */
   rebuilt: RebuiltLock | undefined
 }
 
-export interface CopyFields extends Identity, Grant, QueuedCall, Place, Survivor {}
+export interface CopyFields extends Identity, Grant, QueuedCall, Place, TakenOver, Survivor {}

@@ -124,7 +124,7 @@ export function grantedMessage(
   withValue: boolean,
   alternate: boolean,
 ): MasterMessage {
-  const { lock, ask, granted: mode = 'NL', range, token, demoted, adopted, resource } = copy
+  const { lock, ask, granted: mode = 'NL', range, token, demoted, survival, resource } = copy
   const { bytes, valid, sequence } = resource.value
   const { takenOver } = resource.tree
   const message: Draft<MasterMessage> = {
@@ -141,7 +141,7 @@ export function grantedMessage(
   if (withValue) message.value = bytes
   if (demoted) message.demoted = true
   if (alternate) message.alternate = true
-  if (adopted !== undefined) message.adopted = adopted
+  if (survival?.adopted !== undefined) message.adopted = survival.adopted
   return message
 }
 

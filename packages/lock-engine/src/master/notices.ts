@@ -3,6 +3,7 @@ import type { LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { CopyFields } from './copy-fields.ts'
 import { Listeners } from './listeners.ts'
+import { isGhost } from './survival.ts'
 
 /** A mode that some call wants, or wanted. */
 export interface Want<Item> {
@@ -98,6 +99,7 @@ function isParticular({ range, wanted, owner }: CopyFields): boolean {
 }
 
 /** NL conflicts with nothing. */
-function isListening({ queue, granted, traits, ghost }: CopyFields): boolean {
-  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !ghost
+function isListening(copy: CopyFields): boolean {
+  const { queue, granted, traits } = copy
+  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !isGhost(copy)
 }

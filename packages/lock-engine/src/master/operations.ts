@@ -37,6 +37,7 @@ import { newCopy } from './new-copy.ts'
 import { anybody } from './orphans.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
+import { isGhost, noteSurvival } from './survival.ts'
 
 type Convert = Extract<HolderMessage, { readonly kind: 'convert' }>
 type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
@@ -294,7 +295,7 @@ function withdraw(master: Master, copy: MasterCopy): boolean {
 
 /** The session has ended and the lock stays. Its queued call ends, and nobody is notified of what it blocks. */
 export function orphan(master: Master, copy: MasterCopy): void {
-  copy.orphan = true
+  noteSurvival(copy, { orphan: true })
   copy.traits &= ~flag.notify
   if (copy.wanted === undefined) copy.resource.noteOrphan(copy)
   else withdraw(master, copy)
@@ -332,7 +333,7 @@ export function inherit(
   copy: MasterCopy,
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
-  const isThere = held?.resource === copy.resource && held.wanted === undefined && !held.ghost
+  const isThere = held?.resource === copy.resource && held.wanted === undefined && !isGhost(held)
   const hasBackup = has(copy.traits, flag.backup) && held?.twin !== undefined
   if (held?.granted === undefined || !isThere || hasBackup || isOvertaken(held)) {
     deny(master, copy, { why: 'no-orphan' })
@@ -346,8 +347,8 @@ function take(master: Master, asked: MasterCopy, former: MasterCopy, mode: LockM
   const { resource, holder, lock, owner, priority, range } = former
   const kept = owner === undefined ? { priority } : { owner, priority }
   const isForBackup = has(asked.traits, flag.backup)
-  const adopted = isForBackup ? undefined : { from: { holder, lock }, ...kept }
-  const copy: MasterCopy = { ...asked, owner, priority, adopted }
+  const copy: MasterCopy = { ...asked, owner, priority }
+  if (!isForBackup) noteSurvival(copy, { adopted: { from: { holder, lock }, ...kept } })
   if (isForBackup) pairUp(former, copy)
   else pairAgain(former, copy)
   settleGranted(master, copy, mode, range)

@@ -1,13 +1,12 @@
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
+import { isGhost, isOrphan, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
-export interface Adoptable {
+export interface Adoptable extends Survivor {
   readonly owner: string | undefined
   readonly serial: number
   readonly granted: LockMode | undefined
-  readonly orphan: boolean
-  readonly ghost: boolean
   readonly placed: boolean
 }
 
@@ -51,7 +50,7 @@ export class Orphans<Item extends Adoptable> {
 
 function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   return new Schedule(
-    ({ orphan, ghost, placed, granted }) => orphan && !ghost && placed && granted === mode,
+    (item) => isOrphan(item) && !isGhost(item) && item.placed && item.granted === mode,
   )
 }
 

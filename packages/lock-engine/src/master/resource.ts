@@ -12,6 +12,7 @@ import { Claims } from './claims.ts'
 import type { CopyFields } from './copy-fields.ts'
 import { Notices } from './notices.ts'
 import { Orphans } from './orphans.ts'
+import { isOrphan } from './survival.ts'
 
 /** A lock as its master keeps it. `Queue` links the copies through themselves. */
 export interface MasterCopy extends CopyFields {
@@ -157,7 +158,7 @@ export class Resource {
       if (has(wanted.flags, flag.anyOrder)) this.#looseOf(copy)?.add(wanted.range, copy)
     }
     this.notices.added(copy)
-    if (copy.orphan) this.noteOrphan(copy)
+    if (isOrphan(copy)) this.noteOrphan(copy)
   }
 
   /** Takes a copy out of its queue. Does nothing for a copy in no queue. */

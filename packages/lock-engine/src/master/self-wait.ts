@@ -3,6 +3,7 @@ import type { Terms } from '../lock-messages.ts'
 import { showKey } from '../resource-key.ts'
 import { isBlocking } from './grant-test.ts'
 import type { MasterCopy } from './resource.ts'
+import { isOrphan } from './survival.ts'
 
 /**
  * Describes a lock of the same session that blocks the call, because then the session waits for itself. Calls
@@ -41,7 +42,7 @@ function findOwn(waiter: MasterCopy, lookMax: number): MasterCopy | undefined {
 
 function isOwn(holder: MasterCopy, waiter: MasterCopy): boolean {
   const isSame = holder.holder === waiter.holder && holder.session === waiter.session
-  if (!isSame || !isOfSession(holder) || holder.orphan) return false
+  if (!isSame || !isOfSession(holder) || isOrphan(holder)) return false
   return !has(holder.traits, flag.noDeadlockBlock) && isBlocking(holder, waiter)
 }
 

@@ -8,6 +8,7 @@ import { isBackup } from '../master/backups.ts'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
+import { isOrphan } from '../master/survival.ts'
 import {
   type LockFacts,
   namesMax,
@@ -17,11 +18,11 @@ import {
 } from './query-messages.ts'
 
 export function factsOf(copy: MasterCopy): LockFacts {
-  const { queue, granted, wanted, token, range, owner, priority, traits, orphan, parent } = copy
+  const { queue, granted, wanted, token, range, owner, priority, traits, parent } = copy
   const marks = {
     persistent: has(traits, flag.persistent) || undefined,
     kept: has(traits, flag.keep) || undefined,
-    orphan: orphan || undefined,
+    orphan: isOrphan(copy) || undefined,
   }
   const wants = { wanted: wanted?.mode, wantedRange: wanted?.range }
   return defined<LockFacts>({

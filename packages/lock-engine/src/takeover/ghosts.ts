@@ -7,6 +7,7 @@ import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
 import { isHeldTwice, part } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { noteSurvival } from '../master/survival.ts'
 import { invalidated } from '../value-block.ts'
 
 /**
@@ -15,7 +16,7 @@ import { invalidated } from '../value-block.ts'
  */
 export function becomeGhost(copy: MasterCopy): boolean {
   copy.resource.remove(copy)
-  copy.ghost = true
+  noteSurvival(copy, { ghost: true })
   if (copy.resource.unlocking?.delete(copy) === true) return copy.granted !== undefined
   copy.wanted = undefined
   if (copy.granted === undefined) return false

@@ -36,10 +36,11 @@ export function entryOf(resource: KnownResource, change: ViewChange): readonly T
 export function finalWritesOf(resource: KnownResource, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
   for (const lock of resource.unsent) {
-    const { number, key, adopted } = lock
+    const { number, key } = lock
     const unlock = finalWriteOf(lock)
     if (unlock === undefined) continue
     const takenOver = change.view.epoch
+    const adopted = lock.survival?.adopted
     const orphan = adopted && { adopted }
     const record = { kind: 'final-write', key, takenOver, lock: number, unlock, ...orphan } as const
     transfers.push({ to: change.goal(resource.key), record })
@@ -70,7 +71,7 @@ export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
  */
 function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
   const { number, key, granted, pending, resource, priority, value } = lock
-  const { session, sessionLock, owner, parent, range, token, adopted, beside } = lock
+  const { session, sessionLock, owner, parent, range, token, survival, beside } = lock
   const queued = pending?.order === undefined ? undefined : queuedRecord(pending, now)
   if (granted === undefined && queued === undefined) return undefined
   return defined<LockRecord>({
@@ -92,8 +93,8 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     conversion: conversionInFlight(lock),
     demoted: lock.demoted || undefined,
     unlock: unlockInFlight(lock),
-    orphan: lock.orphan && true,
-    adopted,
+    orphan: survival?.orphan && true,
+    adopted: survival?.adopted,
     beside,
     known: value.sequence,
     value: value.block,
@@ -126,12 +127,12 @@ function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight |
 }
 
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
-  const { granted, unlock, adopted, value } = lock
+  const { granted, unlock, survival, value } = lock
   if (unlock === undefined) return undefined
   const isWriter = canWriteValue(granted)
   const writes = isWriter && (unlock.invalidate || unlock.value !== undefined)
   if (!value.isUnconfirmed || writes) {
-    return isWriter || adopted !== undefined ? unlockInFlight(lock) : undefined
+    return isWriter || survival?.adopted !== undefined ? unlockInFlight(lock) : undefined
   }
   // If the message with the earlier write was lost, the master still has the lock in PW or EX.
   const { valid, block } = value

@@ -20,8 +20,9 @@ import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
 /** The name of the lock that this one has adopted. That one must not write the value any more. */
-function formerName({ adopted }: MasterCopy): string | undefined {
-  return adopted?.from && lockKey(adopted.from)
+function formerName({ survival }: MasterCopy): string | undefined {
+  const from = survival?.adopted?.from
+  return from && lockKey(from)
 }
 
 export class MasterTakeover {

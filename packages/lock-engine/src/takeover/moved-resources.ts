@@ -1,4 +1,4 @@
-import type { HeldLock, KnownResource } from '../holder/lock.ts'
+import { type HeldLock, type KnownResource, noteAdopted } from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -34,7 +34,8 @@ export function moveResource(resource: KnownResource, change: ViewChange): boole
 /** Another process may get the id of a lost node. */
 function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
   if (lock.beside !== undefined && lost.has(lock.beside.holder)) lock.beside = undefined
-  if (lock.adopted !== undefined && lost.has(lock.adopted.holder)) lock.adopted = undefined
+  const adopted = lock.survival?.adopted
+  if (adopted !== undefined && lost.has(adopted.holder)) noteAdopted(lock, undefined)
 }
 
 /**
@@ -89,8 +90,8 @@ function unsend(lock: HeldLock): void {
 }
 
 /** Messages that follow the pending call are sent again. */
-function forgetSending({ cancel, orphan, unlock }: HeldLock): void {
-  if (orphan !== undefined) orphan.sent = false
+function forgetSending({ cancel, survival, unlock }: HeldLock): void {
+  if (survival?.orphan === 'sent') survival.orphan = 'unsent'
   if (cancel !== undefined) cancel.sent = false
   if (unlock !== undefined) unlock.sent = false
 }

@@ -5,6 +5,7 @@ import { canWriteValue } from '../lock-mode.ts'
 import { pass } from '../master/granting.ts'
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { noteSurvival } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { Master } from '../services.ts'
 import { invalidated, written } from '../value-block.ts'
@@ -38,8 +39,8 @@ export function acceptLock(
   copy.token = record.token
   copy.order = queued?.order ?? 0
   copy.demoted = record.demoted === true
-  copy.orphan = record.orphan === true
-  copy.adopted = record.adopted && { from: record.adopted }
+  if (record.orphan === true) noteSurvival(copy, { orphan: true })
+  if (record.adopted !== undefined) noteSurvival(copy, { adopted: { from: record.adopted } })
   copy.rebuilt = { conversion, write: 'due', value, known, unlock, beside: record.beside }
   if (resource.rebuilt !== undefined) {
     resource.rebuilt.known = Math.max(resource.rebuilt.known, known)

@@ -44,12 +44,12 @@ export class TakeoverSteps {
     const change = changeTo(view, before === noView ? undefined : before)
     tables.holders.pause()
     yield* tables.lone.install(change)
-    tables.takeovers.install(change)
+    tables.takeover.current.install(change)
     tables.setView(view)
     tables.activity.install(view, tables.now)
-    const values = yield* tables.masterTakeover.install(change)
+    const values = yield* tables.takeover.master.install(change)
     yield* tables.directory.install(change)
-    const locks = yield* tables.holderTakeover.install(change)
+    const locks = yield* tables.takeover.holder.install(change)
     tables.search.install(view)
     tables.queries.install()
     tables.spaces.onInstalled({
@@ -79,10 +79,10 @@ export class TakeoverSteps {
   }
 
   *resume(): Job {
-    const { handovers, masterTakeover, holderTakeover } = this.#tables
+    const { handovers, takeover } = this.#tables
     handovers.install(this.#lost)
-    yield* masterTakeover.resume()
-    yield* holderTakeover.resume()
+    yield* takeover.master.resume()
+    yield* takeover.holder.resume()
     yield* this.#settle()
   }
 
@@ -91,7 +91,7 @@ export class TakeoverSteps {
    * After a superseded takeover the sender reports again.
    */
   accept(from: NodeId, record: unknown): void {
-    const { view, directory, takeovers, masterTakeover } = this.#tables
+    const { view, directory, takeover } = this.#tables
     if (!isTransferRecord(record)) {
       this.#tables.observe({ kind: 'rejected', from, reason: 'not a transfer record' })
       return
@@ -102,22 +102,22 @@ export class TakeoverSteps {
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).
       directory.index(key, record)
-    } else if (takeovers.isAwaited(key, takenOver)) {
-      const root = masterTakeover.accept(from, record)
+    } else if (takeover.current.isAwaited(key, takenOver)) {
+      const root = takeover.master.accept(from, record)
       if (root !== undefined) directory.index(root, { master: view.self, takenOver })
     }
   }
 
   *activate(): Job {
-    yield* this.#tables.masterTakeover.activate()
+    yield* this.#tables.takeover.master.activate()
     this.#tables.spaces.onActivated()
     yield* this.#settle()
   }
 
   *open(): Job {
-    const { takeovers, masterTakeover, directory, holders, spaces } = this.#tables
-    takeovers.open()
-    yield* masterTakeover.open()
+    const { takeover, directory, holders, spaces } = this.#tables
+    takeover.current.open()
+    yield* takeover.master.open()
     yield* directory.open()
     holders.open()
     spaces.onOpened()

@@ -80,7 +80,7 @@ function checkGrants(resource: Resource, isChanged: boolean): void {
  * their former holders have let go. So are a lock and its backup.
  */
 function firstFormer(copy: MasterCopy, all: readonly MasterCopy[]): MasterCopy {
-  if (copy.twin !== undefined && isBackup(copy)) return firstFormer(copy.twin, all)
+  if (copy.partner !== undefined && isBackup(copy)) return firstFormer(copy.partner, all)
   const from = copy.survival?.adopted?.from
   const former =
     from && all.find(({ holder, lock }) => holder === from.holder && lock === from.lock)

@@ -24,7 +24,7 @@ export function namesOf(view: View): ReadonlySet<string> {
 }
 
 /**
- * True when the cluster of `other` has known more nodes. A twin cluster is founded by some of the first
+ * True when the cluster of `other` has known more nodes. A namesake is founded by some of the first
  * voters, and the older cluster has known these and more. So the lost first node of a grown cluster never
  * ends that cluster. Between equals the cluster id decides.
  */

@@ -22,7 +22,7 @@ export interface DurableRecord {
   readonly accepted?: AcceptedView
   /** The newest decided view. */
   readonly view?: View
-  /** The highest `founded + epoch` of the clusters that this node has given up for a twin, until the twin admits it. */
+  /** The highest `founded + epoch` of the clusters that this node has given up for a namesake, until that one admits it. */
   readonly formerEra?: number
 }
 

@@ -17,11 +17,11 @@ export function eraNow({ options: { founded }, now, life }: State): number {
 /**
  * The `founded` of the next view. It leaps when stores may have seen higher tokens than this cluster knows of:
  *
- * - A node of a younger twin joins.
+ * - A node of a younger namesake joins.
  * - No member stays. All nodes were down, so all disks may be from a backup.
  */
 export function foundedAfter(state: State, { founded, epoch }: View, staying: number): number {
-  const ofTwins = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
-  const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofTwins)
+  const ofNamesakes = [...state.pending.joins.values()].map(({ formerEra }) => formerEra)
+  const seen = Math.max(staying === 0 ? eraNow(state) : 0, ...ofNamesakes)
   return Math.min(FOUNDED_MAX, Math.max(founded, seen - epoch))
 }

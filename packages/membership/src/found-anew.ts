@@ -1,7 +1,7 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { longestPromiseMs, worstRho } from './agreed-timing.ts'
 import { type DurableRecord, loadRecord } from './durable-record.ts'
-import { successorOf } from './heirs.ts'
+import { successorOf } from './substitutes.ts'
 import { ORDERED_PROMISE_MAX } from './timing.ts'
 import type { View } from './view.ts'
 

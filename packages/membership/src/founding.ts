@@ -1,9 +1,9 @@
 import type { NodeName } from '@holdfast/primitives'
 import { eraNow } from './era.ts'
-import { successorOf } from './heirs.ts'
 import { REPLACED_MAX } from './limits.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import type { Reply, State } from './state.ts'
+import { successorOf } from './substitutes.ts'
 import {
   byNode,
   isMember,
@@ -38,11 +38,12 @@ export function firstView(state: State, promises: readonly Reply[]): View {
     ({ node, storageId }) => latest.get(node)?.storageId === storageId,
   )
   if (before !== undefined && isWhole === true) return before
-  const fresh = view === undefined ? foundingView(state, latest) : heirsView(state, view, latest)
+  const fresh =
+    view === undefined ? foundingView(state, latest) : substitutesView(state, view, latest)
   return before === undefined ? fresh : inPlaceOf(before, fresh)
 }
 
-function heirsView(state: State, view: View, latest: ReadonlyMap<NodeName, Reply>): View {
+function substitutesView(state: State, view: View, latest: ReadonlyMap<NodeName, Reply>): View {
   const voters = view.voters.map((voter) => {
     const { storageId, address } = latest.get(voter.node) ?? voter
     return { ...voter, storageId, address }

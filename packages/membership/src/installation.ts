@@ -11,7 +11,7 @@ import { isMember, isSameElectorate, memberOf, processKey, type View } from './v
 /**
  * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
  * a fact, so voters and joining nodes learn views by this function, too. Views of another cluster do not
- * come here: see `receive.ts` and `twin-clusters.ts`.
+ * come here: see `receive.ts` and `namesakes.ts`.
  */
 export function learn(state: State, view: View): void {
   const before = state.memory.view

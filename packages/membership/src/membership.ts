@@ -14,6 +14,7 @@ import { watchDisk } from './disk-watch.ts'
 import { askFenceAgain, onFenceFailed } from './fencing.ts'
 import { sendHeartbeats } from './heartbeat.ts'
 import type { MembershipInput } from './inputs.ts'
+import { finishMove } from './namesakes.ts'
 import { onProposeNotes, sendNotes } from './notes.ts'
 import type { MembershipOptions } from './options.ts'
 import { onOrder, sendOrders } from './orders/own-orders.ts'
@@ -29,7 +30,6 @@ import { epochOf, halt, isSelfMember, isWitness, type State, type TimerName } fr
 import { type MembershipStatus, statusOf } from './status.ts'
 import { handOnLead } from './succession.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from './timing.ts'
-import { finishMove } from './twin-clusters.ts'
 import type { View } from './view.ts'
 
 /**

@@ -85,7 +85,7 @@ export type MessageBody =
     }
   | { readonly kind: 'propose'; readonly ballot: Ballot; readonly view: View }
   | { readonly kind: 'accepted'; readonly ballot: Ballot; readonly outstanding: Outstanding }
-  /** The voter has promised a higher ballot. */
+  /** The ballot is preempted: the voter has promised a higher one. The kind keeps the name that released nodes send. */
   | { readonly kind: 'overtaken'; readonly promised: Ballot }
   /** A decided view. For voters it is also a `prepare` with the same ballot for the next epoch. */
   | { readonly kind: 'commit'; readonly ballot: Ballot; readonly view: View }

@@ -5,12 +5,13 @@ import { MESSAGE_KINDS, parseMessage } from './check-message.ts'
 import { onLeaveRequest } from './departure.ts'
 import { onHeartbeat, onSupport } from './heartbeat.ts'
 import type { MembershipMessage, MessageOf } from './messages.ts'
+import { onNamesake } from './namesakes.ts'
 import { onNotes } from './notes.ts'
 import { onOrders } from './orders/own-orders.ts'
 import { onCommit, onPrepare, onPropose } from './paxos/acceptor.ts'
 import {
   onNominate,
-  onOvertaken,
+  onPreempted,
   onPreVote,
   onPreVoteGranted,
   onPromise,
@@ -21,7 +22,6 @@ import { noteDisk } from './roll-call.ts'
 import { judgePeers } from './self-watch.ts'
 import { catchUp, onActivate, onView, sendView } from './spread.ts'
 import { isVoterMessage, learnAddress, mayTell, type State } from './state.ts'
-import { onTwin } from './twin-clusters.ts'
 import { isMember, type ProcessId } from './view.ts'
 
 /** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
@@ -40,9 +40,9 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
     reject(state, from, fault)
     return
   }
-  if (isOfTwin(state, message)) {
+  if (isOfNamesake(state, message)) {
     reject(state, from, 'of another cluster with the same name')
-    if (message.kind === 'view' || message.kind === 'commit') onTwin(state, from, message)
+    if (message.kind === 'view' || message.kind === 'commit') onNamesake(state, from, message)
     else sendView(state, from.node)
     return
   }
@@ -87,7 +87,7 @@ function faultOf(state: State, from: ProcessId, message: MembershipMessage): str
   return undefined
 }
 
-function isOfTwin(state: State, { clusterId }: MembershipMessage): boolean {
+function isOfNamesake(state: State, { clusterId }: MembershipMessage): boolean {
   const own = state.memory.view?.clusterId
   return own !== undefined && clusterId !== undefined && clusterId !== own
 }
@@ -177,7 +177,7 @@ function decideWith(state: State, from: ProcessId, message: MessageOf<DecidingKi
       onAccepted(state, from, message)
       break
     case 'overtaken':
-      onOvertaken(state, message)
+      onPreempted(state, message)
       break
     case 'commit':
       onCommit(state, from, message)

@@ -4,7 +4,6 @@ import { namesOf } from './cluster-order.ts'
 import { type LoadedRecord, loadRecord } from './durable-record.ts'
 import { createFailureDetector } from './failure-detector.ts'
 import { isFounder } from './founding.ts'
-import { newStorageId } from './heirs.ts'
 import { startFullWait, watchView } from './installation.ts'
 import { restartElectionTimer } from './leader-contact.ts'
 import { createLeaseHolder } from './lease/holder.ts'
@@ -22,6 +21,7 @@ import {
   timingOf,
   weightOf,
 } from './state.ts'
+import { newStorageId } from './substitutes.ts'
 import { checkTiming, type MembershipTiming } from './timing.ts'
 import type { View } from './view.ts'
 

@@ -10,7 +10,6 @@ import {
 import type { Ballot } from './ballot.ts'
 import type { DurableRecord } from './durable-record.ts'
 import type { FailureDetector } from './failure-detector.ts'
-import type { Voice } from './heirs.ts'
 import type { LeaseHolder } from './lease/holder.ts'
 import type { Supporter } from './lease/supporter.ts'
 import { ADDRESS_BOOK_MAX, VOTERS_DEFAULT } from './limits.ts'
@@ -35,6 +34,7 @@ import type {
   Pending,
   Waits,
 } from './state-parts.ts'
+import type { Voice } from './substitutes.ts'
 import { type MembershipTiming, TIMING_DEFAULT, timingText } from './timing.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from './view.ts'
 

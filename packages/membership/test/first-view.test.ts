@@ -78,7 +78,7 @@ describe('a first voter that has accepted a first view', () => {
   })
 })
 
-/** The heir asks, and proposes with the help of all others; returns how to speak for both of them. */
+/** The substitute asks, and proposes with the help of all others; returns how to speak for both of them. */
 function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
   const question = said(voter.pass(4000)).find(([, body]) => 'ballot' in body)?.[1]
   const { ballot } = { ballot: undefined, ...question }
@@ -88,7 +88,7 @@ function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
     )
   fromAll({ kind: 'pre-vote-granted' })
   const introduction = { role: 'member', votes: 1, weight: 1, speaks: 1 }
-  // The view that the old cluster may have decided last is none that heirs go on with.
+  // The view that the old cluster may have decided last is none that substitutes go on with.
   const accepted = { ballot: { round: 1, node: 'c' }, view: viewOf(6) }
   expect(said(fromAll({ kind: 'promise', introduction, accepted }))).toMatchObject([
     ['a', { kind: 'propose', view: { replaces: ['x'], members: [] } }],
@@ -100,17 +100,17 @@ function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
 describe('a voter of a cluster that lost its disks', () => {
   const record = { format: 1, cluster: 'test', node: 'b', view: viewOf(5) } as const
   const inPlaceOfX = { clusterId: 'y', epoch: 1005, settled: 1004, replaces: ['x'] }
-  const heir = (): LoneVoter => startLoneVoter({ ...record, storageId: 'disk-new' })
+  const substitute = (): LoneVoter => startLoneVoter({ ...record, storageId: 'disk-new' })
 
   it('accepts a cluster in the place of its own, unless it still has its disk', () => {
-    expect(answersTo(heir(), inPlaceOfX)).toEqual(['a accepted'])
-    expect(answersTo(heir(), { ...inPlaceOfX, replaces: ['another'] })).toEqual([])
-    expect(answersTo(heir(), inPlaceOfX, { storageId: 'disk-b' })).toEqual([])
+    expect(answersTo(substitute(), inPlaceOfX)).toEqual(['a accepted'])
+    expect(answersTo(substitute(), { ...inPlaceOfX, replaces: ['another'] })).toEqual([])
+    expect(answersTo(substitute(), inPlaceOfX, { storageId: 'disk-b' })).toEqual([])
     expect(answersTo(startLoneVoter({ ...record, storageId: 'disk-b' }), inPlaceOfX)).toEqual([])
   })
 
   it('begins again when not all others accept the view that it founds', () => {
-    const voter = heir()
+    const voter = substitute()
     const isAsking = (orders: readonly unknown[]): boolean =>
       said(orders).some(([, body]) => (body as { kind: string }).kind === 'pre-vote')
     speakerFor(voter)
@@ -119,7 +119,7 @@ describe('a voter of a cluster that lost its disks', () => {
   })
 
   it('founds that cluster with all others, tells them, and ends', () => {
-    const voter = heir()
+    const voter = substitute()
     const fromAll = speakerFor(voter)
     const orders = fromAll({ kind: 'accepted' })
     expect(said(orders).map(([to, body]) => [to, (body as { kind: string }).kind])).toEqual([
@@ -212,7 +212,7 @@ describe('the founder', () => {
     }
   })
 
-  it('goes on with a higher ballot when it was overtaken', () => {
+  it('goes on with a higher ballot when it was preempted', () => {
     const founder = startLoneVoter(undefined, 'a')
     const { ballot } = questionOf(founder)
     const promised = { round: 2 ** 31, node: 'c' }

@@ -231,7 +231,7 @@ describe('a new leader', () => {
     expect(kindsTo(voter.pass(300), 'commit')).toEqual([])
   })
 
-  it('leaves a first view alone by which heirs would have replaced the cluster', () => {
+  it('leaves a first view alone by which substitutes would have replaced the cluster', () => {
     const voter = roles.candidate()
     const view = viewOf(1005, { clusterId: 'y', replaces: ['x'] })
     const accepted = { ballot: { round: 6, node: 'c' }, view }

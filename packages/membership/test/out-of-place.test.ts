@@ -3,7 +3,7 @@ import { type LoneVoter, viewOf } from './world/lone-voter.ts'
 import { introduction, next, nobody, own, roles } from './world/roles.ts'
 
 /**
- * Networks repeat messages, and bring them late: from another epoch, an overtaken ballot, an earlier
+ * Networks repeat messages, and bring them late: from another epoch, a preempted ballot, an earlier
  * start of a node, or a disk that votes no more. Such a message may tell that its sender lives, and
  * nothing else. So two equal voters, of which one hears it and the other only a sign of life, must do
  * the same for ever after.
@@ -121,13 +121,13 @@ const only: Readonly<Record<keyof typeof roles, readonly Case[]>> = {
 describe('a message out of place says no more than that its sender lives', () => {
   for (const [role, create] of Object.entries(roles)) {
     it(`to a ${role}`, () => {
-      const [voter, twin] = [create(), create()]
+      const [voter, control] = [create(), create()]
       const cases = [...everywhere, ...only[role as keyof typeof roles]]
       for (const [why, from, body, envelope = {}] of cases) {
-        const expected = stateAfter(twin, from, { kind: 'heard' }, envelope)
+        const expected = stateAfter(control, from, { kind: 'heard' }, envelope)
         expect(stateAfter(voter, from, body, envelope), why).toEqual(expected)
       }
-      expect(futureOf(voter)).toEqual(futureOf(twin))
+      expect(futureOf(voter)).toEqual(futureOf(control))
     })
   }
 })

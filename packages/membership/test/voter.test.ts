@@ -60,7 +60,7 @@ describe('an acceptor', () => {
     ])
     expect([voter.disk?.promised, voter.disk?.accepted]).toEqual([high, accepted])
     expect(promiseFor(voter, higher)).toMatchObject({ kind: 'promise', accepted })
-    // The leader that was overtaken comes too late.
+    // The leader that was preempted comes too late.
     expect(said(voter.hear('a', { kind: 'propose', ballot: high, view: viewOf(6) }))).toEqual([
       ['a', { kind: 'overtaken', promised: higher }],
     ])

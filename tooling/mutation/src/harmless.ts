@@ -205,7 +205,7 @@ export const harmless: readonly Harmless[] = [
     file: 'paxos/leadership.ts',
     original: 'storageId === undefined',
     replacements: ['false'],
-    reason: 'heirs.ts counts no grant without a disk',
+    reason: 'substitutes.ts counts no grant without a disk',
   },
   {
     file: '/receive.ts',
@@ -250,7 +250,7 @@ export const harmless: readonly Harmless[] = [
     reason: 'the order of names in a sentence for people',
   },
   {
-    file: 'twin-clusters.ts',
+    file: 'namesakes.ts',
     original: '[...namesOf(own)].sort()',
     replacements: ['[...namesOf(own)]'],
     reason: 'the order of names in a sentence for people',

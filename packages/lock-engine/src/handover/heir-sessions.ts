@@ -40,7 +40,7 @@ interface Continuation {
   /** The former session goes on, and this one gets backups. */
   readonly backups: boolean
   /** True when the session wants no more backups, because it takes over all locks. */
-  isOvertaken?: boolean
+  isObsolete?: boolean
   readonly call: number
   /** The node of the former session; `undefined` when it is lost. */
   node: NodeId | undefined
@@ -98,7 +98,7 @@ export class HeirSessions {
   /** A backup that came after this would stay one for ever. The handover brings those locks instead. */
   #useBackups(session: number): void {
     this.#orders.useBackups(session)
-    for (const one of this.#underWay.get(session) ?? []) one.isOvertaken = one.backups
+    for (const one of this.#underWay.get(session) ?? []) one.isObsolete = one.backups
   }
 
   /** Finds a session by the name in its `opened` event, as `n1/3`. */
@@ -119,7 +119,7 @@ export class HeirSessions {
 
   onLock(from: NodeId, handed: HandedLock): void {
     const continuation = this.#of(from, handed)
-    if (continuation !== undefined && !continuation.isOvertaken) this.#offer(continuation, handed)
+    if (continuation !== undefined && !continuation.isObsolete) this.#offer(continuation, handed)
   }
 
   onTold(from: NodeId, message: Told): void {
@@ -178,7 +178,7 @@ export class HeirSessions {
   #offerAgain(continuation: Continuation, awaited: number): void {
     const waiting = continuation.offered.get(awaited) ?? []
     continuation.offered.delete(awaited)
-    if (continuation.isOvertaken) return
+    if (continuation.isObsolete) return
     for (const handed of waiting) this.#offer(continuation, handed)
   }
 

@@ -45,7 +45,7 @@ export function newCopy(
     version: 0,
     survival: undefined,
     rebuilt: undefined,
-    twin: undefined,
+    partner: undefined,
     before: undefined,
     behind: undefined,
   }

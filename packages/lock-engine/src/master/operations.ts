@@ -6,7 +6,7 @@ import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../lock-mode.ts'
 import type { Master } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
-import { isBackup, isHeldTwice, isOvertaken, pairAgain, pairUp } from './backups.ts'
+import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
 import {
   grantableMode,
@@ -334,8 +334,8 @@ export function inherit(
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
   const isThere = held?.resource === copy.resource && held.wanted === undefined && !isGhost(held)
-  const hasBackup = has(copy.traits, flag.backup) && held?.twin !== undefined
-  if (held?.granted === undefined || !isThere || hasBackup || isOvertaken(held)) {
+  const hasBackup = has(copy.traits, flag.backup) && held?.partner !== undefined
+  if (held?.granted === undefined || !isThere || hasBackup || isBackupInUse(held)) {
     deny(master, copy, { why: 'no-orphan' })
     return undefined
   }

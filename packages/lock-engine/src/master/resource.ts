@@ -18,7 +18,7 @@ import { isOrphan } from './survival.ts'
 export interface MasterCopy extends CopyFields {
   readonly resource: Resource
   /** The other lock of a program that has a backup: see `backups.ts`. */
-  twin: MasterCopy | undefined
+  partner: MasterCopy | undefined
   before: MasterCopy | undefined
   behind: MasterCopy | undefined
 }

@@ -53,11 +53,11 @@ export function handedOverValue(
   const { key, value } = resource
   const all: WriterRecord[] = []
   for (const copy of resource.copies()) {
-    const { holder, lock, granted, wanted, ask, twin } = copy
+    const { holder, lock, granted, wanted, ask, partner } = copy
     // A queued conversion was not carried out, whatever number its last attempt has.
     const done = wanted === undefined ? ask : 0
     if (!canWriteValue(granted) || isAdopted(copy)) continue
-    const other = twin && { twin: { holder: twin.holder, lock: twin.lock } }
+    const other = partner && { twin: { holder: partner.holder, lock: partner.lock } }
     all.push({ holder, lock, done, ...other })
   }
   const transfers: Transfer[] = []

@@ -64,7 +64,7 @@ function handedOverValue(resource: Resource, newest: ValueBlock): ValueBlock | u
   if (known > value.sequence) return { ...value, valid: false, sequence: known }
   const reported = new Set([...resource.allCopies()].map(lockKey))
   // A writer that nobody reports was lost, before or after the former master went.
-  const isThere = ({ twin, ...writer }: WriterRecord): boolean =>
-    reported.has(lockKey(writer)) || (twin !== undefined && reported.has(lockKey(twin)))
+  const isThere = ({ twin: partner, ...writer }: WriterRecord): boolean =>
+    reported.has(lockKey(writer)) || (partner !== undefined && reported.has(lockKey(partner)))
   return writers.every(isThere) ? value : invalidated(value)
 }

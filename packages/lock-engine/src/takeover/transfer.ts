@@ -100,7 +100,7 @@ export type TransferRecord =
 export interface WriterRecord extends LockId {
   /** The newest attempt of its holder that the former master carried out; 0 while a conversion is queued. */
   readonly done: number
-  /** The other lock of its program. One of the two is enough. */
+  /** The partner of the lock. One of the two is enough. The field keeps the name that released nodes send. */
   readonly twin?: LockId
 }
 

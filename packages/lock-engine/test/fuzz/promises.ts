@@ -48,7 +48,7 @@ export class Promises {
   readonly #unheard: KnownLock[] = []
   /** Orphans on processes that have stopped: until others know, they can be adopted. */
   readonly #dead: KnownLock[] = []
-  readonly #adopted: { readonly heir: KnownLock; readonly former: KnownLock }[] = []
+  readonly #adopted: { readonly adopter: KnownLock; readonly former: KnownLock }[] = []
   /** Rises with everything that happens. */
   #at = 1
   /** How often a value was reported, to see that the runs are worth something. */
@@ -232,8 +232,8 @@ export class Promises {
 
   /** After the process has stopped. */
   onHalt(process: Process): void {
-    for (const { heir, former } of this.#adopted) {
-      if (heir.process === process && !heir.isGone) this.#comesBack(former)
+    for (const { adopter, former } of this.#adopted) {
+      if (adopter.process === process && !adopter.isGone) this.#comesBack(former)
     }
     for (const [key, lock] of this.locks) {
       if (lock.process !== process) continue
@@ -256,7 +256,8 @@ export class Promises {
     this.#noteUnheard(lock)
     if (canWriteValue(lock) && !lock.isBeingUnlocked && lock.orphan?.crowd === undefined) {
       // When it was adopted, that may count as never having been.
-      const isOwn = lock.orphan === undefined && !this.#adopted.some(({ heir }) => heir === lock)
+      const isOwn =
+        lock.orphan === undefined && !this.#adopted.some(({ adopter }) => adopter === lock)
       const isSure = isOwn && relied(lock).mode === lock.mode
       this.#spoil(lock.resource, isSure)
     }
@@ -383,7 +384,7 @@ export class Promises {
     }
     if (others.length === 0) {
       const { crowd } = first.orphan
-      this.#adopted.push({ heir: known, former: first })
+      this.#adopted.push({ adopter: known, former: first })
       if (crowd === undefined) this.locks.delete(`${first.session}/${first.lock}`)
       else crowd.left -= 1
       return

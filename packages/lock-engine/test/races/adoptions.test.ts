@@ -184,7 +184,7 @@ test('an adopter whose session ends before it hears spoils no value that it coul
   expect(race.value(reader)).toEqual({ text: 'x', valid: true })
 })
 
-test('a former holder whose orphan is purged spoils nothing of its heir, though the master moves', () => {
+test('a former holder whose orphan is purged spoils nothing of its adopter, though the master moves', () => {
   const race = new Race({ nodes: [1, 2, 3], name: nameIndexedBy([[1, 2, 3], 1], [[2, 3], 3]) })
   race.request(1, 1, 'EX')
   race.settle()

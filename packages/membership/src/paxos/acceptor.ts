@@ -1,6 +1,5 @@
 import { type Ballot, compareBallots } from '../ballot.ts'
 import { isReplaced } from '../cluster-order.ts'
-import { isHeir } from '../heirs.ts'
 import { learn } from '../installation.ts'
 import { noteLeader, stepDown } from '../leader-contact.ts'
 import type { MessageOf } from '../messages.ts'
@@ -18,6 +17,7 @@ import {
   sendWhenStored,
   weightOf,
 } from '../state.ts'
+import { isSubstitute } from '../substitutes.ts'
 import { isVoterOf, type ProcessId, type View } from '../view.ts'
 
 /**
@@ -90,7 +90,7 @@ export function onPropose(state: State, from: ProcessId, message: MessageOf<'pro
 /**
  * True when this voter's disk may accept `view` as the next one. That is the view with the next epoch of
  * this cluster, or a first view. The voters of a first view must be those of the operator's list, or the
- * heirs of this cluster.
+ * substitutes of this cluster.
  */
 function mayFollow(state: State, view: View): boolean {
   const { view: present, storageId } = state.memory
@@ -100,21 +100,21 @@ function mayFollow(state: State, view: View): boolean {
   if (!isVoterOf(view, state.self.node, storageId)) return false
   // An earlier start of this node may have made promises that no record remembers.
   if (state.now < state.life.startedAt + (state.options.listenMs ?? 0)) return false
-  if (present !== undefined) return isReplaced(present, view) && canInherit(present, state)
+  if (present !== undefined) return isReplaced(present, view) && canSubstitute(present, state)
   const listed = state.options.genesis.map(({ node, votes }) => `${node} ${votes}`).sort()
   const proposed = view.voters.map(({ node, votes }) => `${node} ${votes}`).sort()
   return listed.join() === proposed.join()
 }
 
 /**
- * The present view may be an old one: see `heirs.ts`. So a node with a disk founds anew only as a first voter, and an
- * operator can rule that out. A node without a disk could never serve again by that rule.
+ * The present view may be an old one: see `substitutes.ts`. So a node with a disk founds anew only as a first voter,
+ * and an operator can rule that out. A node without a disk could never serve again by that rule.
  */
-function canInherit(present: View, { self, memory, options }: State): boolean {
+function canSubstitute(present: View, { self, memory, options }: State): boolean {
   const isFirst = options.genesis.some(({ node }) => node === self.node)
   if (options.inMemory !== true && !isFirst) return false
   return present.voters.some(
-    (voter) => voter.node === self.node && isHeir(present, voter, memory.storageId),
+    (voter) => voter.node === self.node && isSubstitute(present, voter, memory.storageId),
   )
 }
 

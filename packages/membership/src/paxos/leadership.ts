@@ -1,7 +1,6 @@
 import { repeatCommit, startActivation, tryActivate } from '../activation.ts'
 import { type Ballot, compareBallots } from '../ballot.ts'
 import { firstView } from '../founding.ts'
-import { type Power, powerOf, type Voice, votersAmong } from '../heirs.ts'
 import {
   electionWaitMs,
   forgetLeader,
@@ -20,6 +19,7 @@ import {
   send,
   sendWhenStored,
 } from '../state.ts'
+import { type Power, powerOf, type Voice, votersAmong } from '../substitutes.ts'
 import { memberOf, type ProcessId } from '../view.ts'
 import {
   askVoters,
@@ -167,7 +167,7 @@ function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
   if (accepted !== undefined) propose(state, accepted)
 }
 
-export function onOvertaken(state: State, message: MessageOf<'overtaken'>): void {
+export function onPreempted(state: State, message: MessageOf<'overtaken'>): void {
   state.election.roundSeen = Math.max(state.election.roundSeen, message.promised.round)
   const { current } = state.role
   if (current.kind === 'follower' || message.epoch !== epochOf(state)) return

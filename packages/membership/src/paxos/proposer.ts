@@ -4,6 +4,7 @@ import { compareBallots } from '../ballot.ts'
 import { learn } from '../installation.ts'
 import { retryLater } from '../leader-contact.ts'
 import type { MessageBody, MessageOf } from '../messages.ts'
+import { moveTo } from '../namesakes.ts'
 import { isQuorum } from '../quorum.ts'
 import {
   electorateOf,
@@ -16,7 +17,6 @@ import {
   send,
 } from '../state.ts'
 import { nominate } from '../succession.ts'
-import { moveTo } from '../twin-clusters.ts'
 import { isVoterOf, type ProcessId, type View } from '../view.ts'
 
 /** Answers kept for each question. Further ones replace the oldest. */

@@ -161,9 +161,9 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-heirs',
-    file: 'packages/membership/src/heirs.ts',
-    find: "areHeirs ? 'found' : undefined",
-    replace: 'areHeirs ? undefined : undefined',
+    file: 'packages/membership/src/substitutes.ts',
+    find: "areSubstitutes ? 'found' : undefined",
+    replace: 'areSubstitutes ? undefined : undefined',
     note: 'nodes without disks that were restarted in turn never serve again',
     schedule: 'forgetful-in-turn',
   },
@@ -177,7 +177,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'twin-never-gives-way',
-    file: 'packages/membership/src/twin-clusters.ts',
+    file: 'packages/membership/src/namesakes.ts',
     find: 'if (isAlive || isReplaced(own, other)) moveTo(state, other)',
     replace: 'if (isReplaced(own, other)) moveTo(state, other)',
     note: 'two clusters of one name go on serving after they have met',
@@ -185,7 +185,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'founded-anew-without-ghosts',
-    file: 'packages/membership/src/heirs.ts',
+    file: 'packages/membership/src/substitutes.ts',
     find: 'ghosts: [...members, ...view.ghosts]',
     replace: 'ghosts: [...view.ghosts]',
     // After `found-anew` a second rule waits for the same promises.
@@ -209,7 +209,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'old-disk-blocks-the-heirs',
-    file: 'packages/membership/src/heirs.ts',
+    file: 'packages/membership/src/substitutes.ts',
     find: ' || !isQuorum(view, onDisks)',
     replace: '',
     note: 'nodes without disks never serve again beside one that has kept its disk',

@@ -11,14 +11,14 @@ import {
 
 /** Two clusters of one name: which one stays, and what a voter does that meets the other one. */
 const own = viewOf(5)
-const twin = (change: Partial<View> = {}): View => viewOf(5, { clusterId: 'y', ...change })
+const namesake = (change: Partial<View> = {}): View => viewOf(5, { clusterId: 'y', ...change })
 
 /** A cluster whose nodes have other names. */
 const strangers = (change: Partial<View> = {}): View => {
   const rename = <T extends { readonly node: string }>(rows: readonly T[]): T[] =>
     rows.map((row) => ({ ...row, node: { a: 'd', b: 'e', c: 'f' }[row.node] ?? row.node }))
   const [members, voters, names] = [rename(own.members), rename(own.voters), rename(own.names)]
-  return twin({ members, voters, names, ...change })
+  return namesake({ members, voters, names, ...change })
 }
 
 describe('of two clusters with one name', () => {
@@ -35,7 +35,7 @@ describe('of two clusters with one name', () => {
       { replaces: ['x'], lastId: 1 },
     ],
   ])('%s', (_, less, more) => {
-    const [loser, winner] = [viewOf(5, less), twin(more)]
+    const [loser, winner] = [viewOf(5, less), namesake(more)]
     expect([isOutranked(loser, winner), isOutranked(winner, loser)]).toEqual([true, false])
     expect([givesWay(loser, winner), givesWay(winner, loser)]).toEqual([true, false])
   })
@@ -59,7 +59,7 @@ describe('a voter that is told the view of another cluster with its name', () =>
       { kind: 'commit', ballot: { round: 20, node: 'a' } },
     ]) {
       const voter = createLoneVoter()
-      const view = twin({ lastId: 4 })
+      const view = namesake({ lastId: 4 })
       const orders = voter.hear('a', { ...body, view }, { clusterId: view.clusterId })
       expect(endOf(orders)).toMatchObject([{ kind: 'evicted' }])
       expect(voter.disk?.view?.clusterId).toBe('y')
@@ -72,7 +72,7 @@ describe('a voter that is told the view of another cluster with its name', () =>
     const voter = createLoneVoter()
     voter.hangDisk()
     voter.hear('c', { kind: 'prepare', ballot: { round: 20, node: 'c' } })
-    expect(endOf(tell(voter, 'a', twin({ lastId: 4 })))).toEqual([])
+    expect(endOf(tell(voter, 'a', namesake({ lastId: 4 })))).toEqual([])
     // The promise that waited for the first write is void. The second one has the other cluster's view.
     expect(voter.answerDisk()).toMatchObject([{ kind: 'store' }])
     expect(voter.answerDisk()).toMatchObject([{ kind: 'evicted' }])
@@ -81,13 +81,13 @@ describe('a voter that is told the view of another cluster with its name', () =>
   it('ends also when its disk fails meanwhile', () => {
     const voter = createLoneVoter()
     voter.hangDisk()
-    tell(voter, 'a', twin({ lastId: 4 }))
+    tell(voter, 'a', namesake({ lastId: 4 }))
     voter.machine.handle({ kind: 'store-failed', write: 1, reason: 'disk full' }, voter.now)
     expect(voter.machine.drain()).toMatchObject([{ kind: 'evicted' }])
   })
 
   it('sends its own view when the other one gives way', () => {
-    const orders = tell(createLoneVoter(), 'a', twin({ lastId: 2 }))
+    const orders = tell(createLoneVoter(), 'a', namesake({ lastId: 2 }))
     const reason = 'of another cluster with the same name'
     expect(orders[0]).toEqual({ kind: 'observed', fact: { kind: 'rejected', from: 'a', reason } })
     expect(endOf(orders)).toEqual([])
@@ -95,12 +95,12 @@ describe('a voter that is told the view of another cluster with its name', () =>
   })
 
   it('does not listen to a node that does not belong to that cluster', () => {
-    const orders = tell(createLoneVoter(), 'd', twin({ replaces: ['x'] }))
+    const orders = tell(createLoneVoter(), 'd', namesake({ replaces: ['x'] }))
     expect(endOf(orders)).toEqual([])
   })
 
   it('does not move for a process that has only read that view from its disk', () => {
-    expect(endOf(tell(createLoneVoter(), 'a', twin({ lastId: 4, members: [] })))).toEqual([])
+    expect(endOf(tell(createLoneVoter(), 'a', namesake({ lastId: 4, members: [] })))).toEqual([])
   })
 
   const record = { format: 1, cluster: 'test', node: 'b', storageId: 'disk-b', view: own } as const
@@ -112,7 +112,7 @@ describe('a voter that is told the view of another cluster with its name', () =>
     ['waits when it has just moved from there', {}, { formerEra: 5 }, []],
   ] as const)('at its start, and meets a smaller one that runs, %s', (_, options, more, ends) => {
     const voter = startLoneVoter({ ...record, ...more }, 'b', options)
-    expect(endOf(tell(voter, 'a', twin({ lastId: 2 })))).toMatchObject(
+    expect(endOf(tell(voter, 'a', namesake({ lastId: 2 })))).toMatchObject(
       ends.map((kind) => ({ kind })),
     )
   })
@@ -125,7 +125,7 @@ describe('a voter that is told the view of another cluster with its name', () =>
         '"accepted"',
       )
     expect(accepts(leaving, viewOf(6))).toBe(true)
-    tell(leaving, 'a', twin({ lastId: 2 }))
+    tell(leaving, 'a', namesake({ lastId: 2 }))
     const returning = startLoneVoter(leaving.disk, 'b', { inMemory: true })
     tell(returning, 'c', own)
     expect(returning.disk).toMatchObject({ view: own })

@@ -8,17 +8,17 @@ import { isVoterOf, type View, type ViewVoter } from './view.ts'
  * What the nodes that answered can do together: go on with the cluster, or found one in its place.
  *
  * When too many disks of a cluster are lost, no quorum can decide its next view. If none of the lost disks
- * can come back, the heirs found another cluster in its place. An heir is a process that has the name of a
+ * can come back, the substitutes found another cluster in its place. A substitute is a process that has the name of a
  * voter, with another disk.
  *
  * All voters of the view must answer, and the records that they still have must be too few for a quorum. So no
  * node can decide the next view of the old cluster any more. A lease that the lost disks backed ends while the first
- * view of the heirs waits for its ghosts. If an operator brings an old disk back later, its node meets the new
+ * view of the substitutes waits for its ghosts. If an operator brings an old disk back later, its node meets the new
  * cluster, which names the cluster that it replaces.
  *
- * The heirs cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
+ * The substitutes cannot know whether their view is the newest one. The votes may have passed to nodes that they do not
  * reach, and then two clusters serve until they meet. So a node with a disk takes part only as a first voter
- * (`canInherit`).
+ * (`canSubstitute`).
  */
 export type Power = 'go on' | 'found'
 
@@ -46,8 +46,10 @@ export function powerOf(
   )
     return 'go on'
   const newest = new Map(voices.map(({ node, storageId }) => [node, storageId]))
-  const areHeirs = view.voters.every((voter) => isHeir(view, voter, newest.get(voter.node)))
-  return areHeirs ? 'found' : undefined
+  const areSubstitutes = view.voters.every((voter) =>
+    isSubstitute(view, voter, newest.get(voter.node)),
+  )
+  return areSubstitutes ? 'found' : undefined
 }
 
 /** The nodes that answered with the disk that the view lists. */
@@ -59,7 +61,7 @@ export function votersAmong<T extends Voice>(view: View, voices: readonly T[]): 
  * True when a process has the voter's name, but not the disk that could decide a view of the old cluster. No disk
  * could, when each quorum needs a record that was only in memory.
  */
-export function isHeir(view: View, voter: ViewVoter, storageId: string | undefined): boolean {
+export function isSubstitute(view: View, voter: ViewVoter, storageId: string | undefined): boolean {
   if (storageId === undefined) return false
   const onDisks = view.voters.filter((one) => !isInMemory(one.storageId)).map(({ node }) => node)
   return storageId !== voter.storageId || isInMemory(storageId) || !isQuorum(view, onDisks)

@@ -3,9 +3,9 @@ import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import { isView } from '../src/check-view.ts'
 import { firstView } from '../src/founding.ts'
-import { powerOf, successorOf } from '../src/heirs.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/limits.ts'
 import type { Reply, State } from '../src/state.ts'
+import { powerOf, successorOf } from '../src/substitutes.ts'
 import { processOf, startLoneVoter, viewOf } from './world/lone-voter.ts'
 import { World } from './world/world.ts'
 
@@ -29,18 +29,18 @@ describe('those who answered', () => {
   })
 })
 
-describe('an heir that has accepted the first view of a successor', () => {
+describe('a substitute that has accepted the first view of a successor', () => {
   it('goes on with its old cluster when that has decided another view', () => {
     const disk = { format: 1, cluster: 'test', node: 'b', storageId: 'new disk' } as const
-    const heir = startLoneVoter({ ...disk, view: viewOf(5) })
+    const substitute = startLoneVoter({ ...disk, view: viewOf(5) })
     const voters = viewOf(5).voters.map((voter) => ({ ...voter, storageId: 'new disk' }))
     const successor = successorOf(viewOf(5), { clusterId: 'y', voters, founded: 7 })
-    heir.hear('a', { kind: 'propose', ballot: { round: 20, node: 'a' }, view: successor })
-    expect(heir.disk?.accepted?.view.clusterId).toBe('y')
-    // The votes had passed to disks that are not lost, and this heir did not know.
-    heir.hear('c', { kind: 'view', view: viewOf(6), active: 5 }, { epoch: 6 })
-    expect(heir.disk?.view?.epoch).toBe(6)
-    expect(heir.disk?.accepted).toBeUndefined()
+    substitute.hear('a', { kind: 'propose', ballot: { round: 20, node: 'a' }, view: successor })
+    expect(substitute.disk?.accepted?.view.clusterId).toBe('y')
+    // The votes had passed to disks that are not lost, and this substitute did not know.
+    substitute.hear('c', { kind: 'view', view: viewOf(6), active: 5 }, { epoch: 6 })
+    expect(substitute.disk?.view?.epoch).toBe(6)
+    expect(substitute.disk?.accepted).toBeUndefined()
   })
 })
 
@@ -102,11 +102,11 @@ describe('a cluster that an operator founds anew', () => {
     const replaces = Array.from({ length: REPLACED_MAX }, (_, number) => `${number}`)
     const old = viewOf(5, { ghosts, replaces })
     const next = successorOf(old, { clusterId: 'y', voters: old.voters, founded: 7 })
-    // The heirs had founded another one before, and lost its disks, too.
+    // The substitutes had founded another one before, and lost its disks, too.
     const accepted = { ballot: { round: 1, node: 'a' }, view: viewOf(1005, { clusterId: 'z' }) }
     const reply = { node: 'a', storageId: 'new', address: '', accepted } as unknown as Reply
-    const heir = { memory: { view: old }, options: {}, random: createRandom('heir') }
-    const last = firstView(heir as unknown as State, [reply])
+    const substitute = { memory: { view: old }, options: {}, random: createRandom('substitute') }
+    const last = firstView(substitute as unknown as State, [reply])
     expect(last.replaces.slice(0, 2)).toEqual(['z', 'x'])
     for (const any of [old, next, last]) expect(isView(any)).toBe(true)
   })

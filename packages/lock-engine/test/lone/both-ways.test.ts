@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { liveTwice } from './twins.ts'
+import { liveTwice } from './both-ways.ts'
 
 test.each([1, 3])('lone locks make no difference to anybody, with %i nodes', (nodes) => {
   let lone = 0

@@ -1,17 +1,17 @@
 import { givesWay, isKin, isOutranked, isReplaced, namesOf } from './cluster-order.ts'
-import { newStorageId } from './heirs.ts'
 import type { MembershipInput } from './inputs.ts'
 import type { MessageOf } from './messages.ts'
 import { sendView } from './spread.ts'
 import { end, halt, isWitness, type State, save } from './state.ts'
+import { newStorageId } from './substitutes.ts'
 import { isMember, type ProcessId, type View } from './view.ts'
 
 /**
- * Handles a view of another cluster with the same name, a twin. Nodes that lost their disks may found a
- * twin while they cannot hear the old cluster. A twin also comes about when nodes run alone first. The
+ * Handles a view of another cluster with the same name, a namesake. Nodes that lost their disks may found a
+ * namesake while they cannot hear the old cluster. A namesake also comes about when nodes run alone first. The
  * nodes of both clusters send each other their views, and one of the clusters gives way.
  */
-export function onTwin(
+export function onNamesake(
   state: State,
   from: ProcessId,
   message: MessageOf<'view'> | MessageOf<'commit'>,

@@ -10,13 +10,13 @@ import { shorten } from '../model/shorten.ts'
 const modes: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX', 'EX', 'EX']
 const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
-export interface TwinOptions {
+export interface LifeOptions {
   readonly seed: string
   readonly nodes: number
   readonly steps: number
 }
 
-export interface TwinLife {
+export interface Life {
   readonly fault: string | undefined
   readonly steps: readonly string[]
   /** The sum of the lone locks after each step. */
@@ -24,7 +24,7 @@ export interface TwinLife {
 }
 
 /** Each step has random numbers of its own, so that a life can run again with fewer steps. */
-export function liveTwice(options: TwinOptions): TwinLife {
+export function liveTwice(options: LifeOptions): Life {
   const all = Array.from({ length: options.steps }, (_, index) => index)
   const life = play(options, all)
   if (life.fault === undefined) return life
@@ -34,23 +34,23 @@ export function liveTwice(options: TwinOptions): TwinLife {
   )
 }
 
-function play({ seed, nodes }: TwinOptions, steps: readonly number[]): TwinLife {
-  const twins = [true, false].map((loneLocks) => new Twin(nodes, loneLocks))
+function play({ seed, nodes }: LifeOptions, steps: readonly number[]): Life {
+  const variants = [true, false].map((loneLocks) => new Variant(nodes, loneLocks))
   const told: string[] = []
   let lone = 0
   for (const step of steps) {
-    const words = twins.map((twin) => twin.step(createRandom(`${seed}/${step}`)))
+    const words = variants.map((variant) => variant.step(createRandom(`${seed}/${step}`)))
     told.push(words[0] ?? '')
-    const [short, long] = twins.map((twin) => twin.seen())
+    const [short, long] = variants.map((variant) => variant.seen())
     if (short !== long) {
       return { fault: `lone: ${short}\nnever: ${long}`, steps: told, lone }
     }
-    lone += twins[0]?.loneCount ?? 0
+    lone += variants[0]?.loneCount ?? 0
   }
   return { fault: undefined, steps: told, lone }
 }
 
-class Twin {
+class Variant {
   readonly #world: World
   readonly #nodes: number
   readonly #locks: Held[] = []

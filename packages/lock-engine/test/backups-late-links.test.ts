@@ -1,22 +1,15 @@
 /** A program goes on with its backup through later sessions, while single links are late. */
 import { describe, expect, test } from 'vitest'
 import type { Process } from './harness/cluster.ts'
-import { bytesOf, type Session, textOf, World } from './harness/world.ts'
+import { TICKET, ticketed } from './harness/tickets.ts'
+import { bytesOf, textOf, World } from './harness/world.ts'
 
-const TICKET = 'a ticket that nobody can guess'
 const MASTER = 6
 const NEW = { outcome: 'granted', valid: true, text: 'new' }
 
 /** Accepts all links but this one. */
 function without(from: number, to: number): (one: Process, other: Process) => boolean {
   return (one, other) => one.id !== from || other.id !== to
-}
-
-function ticketed(world: World, node: number): Session {
-  const session = world.session(node)
-  const { process, number } = session
-  world.cluster.give(process, { kind: 'session-ticket', session: number, ticket: TICKET })
-  return session
 }
 
 /** Node 1 has the lock, and node 2 its backup. The value is `old`. */

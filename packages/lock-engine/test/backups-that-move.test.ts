@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import { noteOf } from '../src/remastering/move.ts'
 import { keyOf } from '../src/resource-key.ts'
+import { TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, type Session, World } from './harness/world.ts'
 
-const TICKET = 'a ticket that nobody can guess'
 const SECOND = 'the ticket of the second session'
 const ALL = [1, 2, 3, 4]
 
@@ -13,12 +13,6 @@ interface Play {
   readonly main: Session
   readonly lock: Held
   readonly second: Session
-}
-
-function ticketed(world: World, node: number, ticket: string): Session {
-  const session = world.session(node)
-  world.cluster.give(session.process, { kind: 'session-ticket', session: session.number, ticket })
-  return session
 }
 
 /**

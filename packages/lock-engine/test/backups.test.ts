@@ -1,9 +1,8 @@
 /** A backup of a lock, in another session of the same program: the program keeps the lock when either node dies. */
 import { describe, expect, test } from 'vitest'
 import type { Process } from './harness/cluster.ts'
+import { TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, lastOutcome, outcomes, type Session, World } from './harness/world.ts'
-
-const TICKET = 'a ticket that nobody can guess'
 
 interface Play {
   readonly world: World
@@ -17,9 +16,7 @@ function backUp(master: number, mode: 'EX' | 'PR' | 'CR' = 'EX'): Play {
   const world = new World({ nodes: 4 })
   const first = world.request(world.session(master), 'a', 'NL')
   world.settle()
-  const main = world.session(1)
-  const session = main.number
-  world.cluster.give(main.process, { kind: 'session-ticket', session, ticket: TICKET })
+  const main = ticketed(world, 1)
   const lock = world.request(main, 'a', mode, { useValue: true })
   world.settle()
   if (mode === 'EX') {
@@ -199,12 +196,6 @@ test('there is no backup without the ticket, of a persistent lock, or of one bel
   world.settle()
   expect([...heir.inherited.keys()]).toEqual([above.number])
 })
-
-function ticketed(world: World, node: number, ticket = TICKET): Session {
-  const session = world.session(node)
-  world.cluster.give(session.process, { kind: 'session-ticket', session: session.number, ticket })
-  return session
-}
 
 function masterAt(world: World, id: number): void {
   world.request(world.session(id), 'a', 'NL')

@@ -1,15 +1,7 @@
 /** A session that continues another one: what it gets, who else gets nothing, and what a change of view does to it. */
 import { describe, expect, test } from 'vitest'
+import { TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, lastOutcome, outcomes, type Session, World } from './harness/world.ts'
-
-const TICKET = 'a ticket that nobody can guess'
-
-function open(world: World, node: number): Session {
-  const session = world.session(node)
-  const { process, number } = session
-  world.cluster.give(process, { kind: 'session-ticket', session: number, ticket: TICKET })
-  return session
-}
 
 /** The locks that a session continues with, as `number mode`. */
 function inherited({ inherited: locks }: Session): readonly string[] {
@@ -32,7 +24,7 @@ describe.each([
     const other = world.session(3)
     const used = from === 2 ? world.request(other, 'a', 'NL') : undefined
     world.settle()
-    const former = open(world, from)
+    const former = ticketed(world, from)
     const lock = world.request(former, 'a', 'EX', { owner: 'job 7' })
     world.settle()
     const waiter = world.request(other, 'a', 'PR')
@@ -72,7 +64,7 @@ test('what the former session waited for is withdrawn, and a conversion leaves w
   const other = world.session(2)
   const reader = world.request(other, 'a', 'PR')
   world.request(other, 'b', 'EX')
-  const former = open(world, 1)
+  const former = ticketed(world, 1)
   const converting = world.request(former, 'a', 'PR')
   world.request(former, 'b', 'EX')
   world.settle()
@@ -91,7 +83,7 @@ test('a down-conversion on its way comes first, with the value that it writes', 
   const world = new World({ nodes: 3 })
   world.request(world.session(3), 'a', 'NL')
   world.settle()
-  const former = open(world, 1)
+  const former = ticketed(world, 1)
   const lock = world.request(former, 'a', 'EX', { useValue: true })
   world.settle()
   world.convert(lock, 'PR', { useValue: true, value: bytesOf('new') })
@@ -109,7 +101,7 @@ test('a down-conversion on its way comes first, with the value that it writes', 
 
 test.each([1, 2])('a tree keeps its shape on node %i, also when each step takes a turn', (node) => {
   const world = new World({ nodes: 2, limits: { portion: 1 } })
-  const former = open(world, 1)
+  const former = ticketed(world, 1)
   const top = world.request(former, 'a', 'CR')
   world.cluster.pass(10)
   world.request(former, 'b', 'EX', { parent: top })
@@ -128,7 +120,7 @@ test('a change of view at any moment loses no lock and lets nobody else in', () 
     const world = new World({ nodes: 4, seed: steps })
     world.request(world.session(steps % 2 === 0 ? 4 : 3), 'a', 'NL')
     world.settle()
-    const former = open(world, 1)
+    const former = ticketed(world, 1)
     world.request(former, 'a', 'EX')
     world.settle()
     const waiter = world.request(world.session(3), 'a', 'PR')
@@ -155,7 +147,7 @@ test('the locks of a node that dies meanwhile are lost, or the heir has them: ne
     const world = new World({ nodes: 3, seed: steps })
     world.request(world.session(3), 'a', 'NL')
     world.settle()
-    const former = open(world, 1)
+    const former = ticketed(world, 1)
     world.request(former, 'a', 'EX')
     const heir = world.session(2)
     world.settle()
@@ -175,12 +167,12 @@ test('the locks of a node that dies meanwhile are lost, or the heir has them: ne
 test('a program whose new session breaks as well continues both, with the tree as it was', () => {
   for (let steps = 0; steps < 60; steps += 1) {
     const world = new World({ nodes: 3, seed: steps })
-    const first = open(world, 1)
+    const first = ticketed(world, 1)
     const top = world.request(first, 'a', 'EX')
     world.settle()
     world.request(first, 'b', 'PR', { parent: top })
     world.settle()
-    const second = open(world, 2)
+    const second = ticketed(world, 2)
     world.continue(second, first, TICKET)
     for (let step = 0; step < steps; step += 1) world.cluster.deliverOne()
     const third = world.session(3)
@@ -197,12 +189,12 @@ test('a program whose new session breaks as well continues both, with the tree a
 test('the question of an earlier session comes late, and frees nothing', () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const world = new World({ nodes: 3, seed })
-    const first = open(world, 1)
+    const first = ticketed(world, 1)
     world.request(first, 'a', 'EX')
     world.settle()
     const waiter = world.request(world.session(1), 'a', 'EX')
     world.settle()
-    const second = open(world, 2)
+    const second = ticketed(world, 2)
     world.continue(second, first, TICKET)
     const third = world.session(3)
     world.continue(third, second, TICKET)
@@ -214,7 +206,7 @@ test('the question of an earlier session comes late, and frees nothing', () => {
 
 test('persistent locks that have moved leave no orphans, although their session ends in portions', () => {
   const world = new World({ nodes: 2, limits: { portion: 1 } })
-  const [master, former, heir] = [world.session(2), open(world, 1), world.session(1)]
+  const [master, former, heir] = [world.session(2), ticketed(world, 1), world.session(1)]
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   for (const name of names) world.request(master, name, 'NL')
   world.settle()
@@ -240,7 +232,7 @@ test('a list has a lock once while it moves', () => {
   const master = world.session(3)
   world.request(master, 'a', 'NL')
   world.settle()
-  const [former, heir] = [open(world, 1), world.session(2)]
+  const [former, heir] = [ticketed(world, 1), world.session(2)]
   world.request(former, 'a', 'EX')
   world.settle()
   world.continue(heir, former, TICKET)
@@ -256,7 +248,7 @@ test('a request that is queued and then granted before its cancel goes to the he
   const world = new World({ nodes: 2 })
   world.request(world.session(2), 'a', 'NL')
   world.settle()
-  const [former, heir] = [open(world, 1), world.session(1)]
+  const [former, heir] = [ticketed(world, 1), world.session(1)]
   const first = world.request(world.session(1), 'a', 'EX')
   world.settle()
   const second = world.request(former, 'a', 'EX')

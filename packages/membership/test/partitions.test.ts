@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { isServedBy } from './world/served.ts'
 import { World, type WorldOptions } from './world/world.ts'
 
 /** Networks that fail in part, nodes that stop for a while, and clusters of two. */
@@ -8,15 +9,6 @@ function settled(options: Partial<WorldOptions> = {}): World {
   expect(world.runUntil(() => isServedBy(world, world.options.genesis), 10_000)).toBeDefined()
   world.run(4000)
   return world
-}
-
-function isServedBy(world: World, names: readonly string[]): boolean {
-  return names.every((node) => {
-    const process = world.hosts.get(node)?.process
-    if (process === undefined || process.ended !== undefined) return false
-    const members = process.machine.view?.members.map((member) => member.node)
-    return world.mayTakeOver(process) && members?.join() === [...names].sort().join()
-  })
 }
 
 function expectServedBy(world: World, names: readonly string[]): void {

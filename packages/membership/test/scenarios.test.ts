@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Process } from './world/host.ts'
+import { isServedBy } from './world/served.ts'
 import { World, type WorldOptions } from './world/world.ts'
 
 /** What users of a cluster live through, in virtual time, with every invariant checked throughout. */
@@ -7,16 +8,6 @@ function found(options: Partial<WorldOptions> = {}): World {
   const world = new World({ seed: 1, genesis: ['a', 'b', 'c'], ...options })
   for (const node of world.options.genesis) world.start(node)
   return world
-}
-
-/** True while exactly these nodes are the members of an active view in which all of them may act. */
-function isServedBy(world: World, names: readonly string[]): boolean {
-  return names.every((node) => {
-    const process = world.hosts.get(node)?.process
-    if (process === undefined || process.ended !== undefined) return false
-    const members = process.machine.view?.members.map((member) => member.node)
-    return world.mayTakeOver(process) && members?.join() === [...names].sort().join()
-  })
 }
 
 function waitFor(world: World, names: readonly string[], limitMs = 20_000): number {

@@ -1,7 +1,6 @@
 import { describeTransport } from '@holdfast/transport/conformance'
 import { webSocketTransport } from '@holdfast/transport-ws'
-
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
+import { tokens } from './identity.ts'
 
 describeTransport('the WebSocket transport', {
   capabilities: { ordered: true, reliable: true },

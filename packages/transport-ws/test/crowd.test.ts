@@ -4,15 +4,8 @@ import type { PeerIdentity, Transport } from '@holdfast/transport'
 import { type AdmissionLimits, admissionLimits, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, it } from 'vitest'
 import { networkOf } from '../src/network.ts'
+import { identity, tokens } from './identity.ts'
 import { rawSocket } from './raw-socket.ts'
-
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
-const identity = (node: string, role: PeerIdentity['role'] = 'client'): PeerIdentity => ({
-  cluster: 'c1',
-  node,
-  incarnation: '0123456789abcdef',
-  role,
-})
 
 const open: { close(): Promise<void> | void }[] = []
 afterEach(async () => {
@@ -33,7 +26,11 @@ const listen = async (admission: Partial<AdmissionLimits> = {}): Promise<string>
   return server.listen()
 }
 
-const dial = async (address: string, node: string, role?: PeerIdentity['role']): Promise<void> => {
+const dial = async (
+  address: string,
+  node: string,
+  role: PeerIdentity['role'] = 'client',
+): Promise<void> => {
   const client: Transport = webSocketTransport({ identity: identity(node, role), tokens })
   open.push(client)
   await client.dial({ address })

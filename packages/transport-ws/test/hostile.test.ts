@@ -3,26 +3,18 @@ import {
   type Channel,
   createCodec,
   helloFrame,
-  type PeerIdentity,
   TRANSPORT_LIMITS,
   type Transport,
 } from '@holdfast/transport'
 import { type Refusal, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
+import { identity, tokens } from './identity.ts'
 import { type RawSocket, rawSocket, upgradeRequest, webSocketFrame } from './raw-socket.ts'
 
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
 const BINARY = 2
 const TEXT = 1
 const CONTINUATION = 0
-
-const identity = (node: string, role: 'peer' | 'client' = 'peer'): PeerIdentity => ({
-  cluster: 'c1',
-  node,
-  incarnation: '0123456789abcdef',
-  role,
-})
 
 let server: Transport
 let address: string

@@ -1,20 +1,12 @@
 /** Any program can listen on the port of a node that is away. It must not learn the token. */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { PeerIdentity } from '@holdfast/transport'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, it } from 'vitest'
 import { WebSocketServer } from 'ws'
 import { answerChallenge } from '../src/proof.ts'
+import { identity, tokens } from './identity.ts'
 import { rawSocket, upgradeRequest } from './raw-socket.ts'
-
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
-const identity = (node: string, role: PeerIdentity['role']): PeerIdentity => ({
-  cluster: 'c1',
-  node,
-  incarnation: '0123456789abcdef',
-  role,
-})
 
 const open: { close(): unknown }[] = []
 afterEach(async () => {

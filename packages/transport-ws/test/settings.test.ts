@@ -1,8 +1,8 @@
 import type { PeerIdentity } from '@holdfast/transport'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import { describe, expect, it } from 'vitest'
+import { tokens } from './identity.ts'
 
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
 const identity: PeerIdentity = {
   cluster: 'c1',
   node: 'n1',

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { PeerIdentity } from '@holdfast/transport'
 import { describeTransport } from '@holdfast/transport/conformance'
 import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { identity, tokens } from './identity.ts'
 
-const tokens = { peer: 'the-token-of-all-peers', client: 'the-token-of-all-clients' }
 const listen = { host: '127.0.0.1', port: 0 }
 const pem = (name: string): string =>
   readFileSync(new URL(`certificates/${name}.pem`, import.meta.url), 'utf8')
@@ -25,13 +24,6 @@ describeTransport('the WebSocket transport over TLS', {
       listen,
       ...(limits === undefined ? {} : { limits }),
     }),
-})
-
-const identity = (node: string, role: PeerIdentity['role'] = 'peer'): PeerIdentity => ({
-  cluster: 'c1',
-  node,
-  incarnation: '0123456789abcdef',
-  role,
 })
 
 describe('over TLS', () => {

@@ -4,8 +4,7 @@ import { MachineCluster } from './cluster.ts'
 const names = ['n1', 'n2', 'n3']
 
 test('a node that leaves takes no orphan of another node, which it would take with it', () => {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names).ready()
   const [one, two] = [cluster.session('n1'), cluster.session('n2')]
   const how = {
     lock: 1,

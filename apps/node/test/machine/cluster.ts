@@ -107,6 +107,12 @@ export class MachineCluster {
     this.now = end
   }
 
+  /** Runs until all nodes have recovered in the first view. */
+  ready(): this {
+    this.runUntil(() => this.#names.every((name) => this.at(name, 'recovered', 1) !== undefined))
+    return this
+  }
+
   /** Runs until the condition holds; gives how long that took. */
   runUntil(condition: () => boolean, boundMs = 20_000): number {
     const begin = this.now

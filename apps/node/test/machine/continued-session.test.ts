@@ -11,8 +11,7 @@ function held(outliveMs: number): {
   readonly holder: number
   readonly isGivenOn: () => boolean
 } {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names).ready()
   const [holder, waiter] = [cluster.session('n1'), cluster.session('n3')]
   cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs } as never)
   const call = cluster.request('n1', holder, 1, 'job')

@@ -37,8 +37,7 @@ type Part = Parameters<MachineCluster['call']>[2]
 /** n1 has 40 locks on names of that length, three levels deep, with values of 1,024 bytes; n2, their master, dies. */
 function recovers(nameBytes: number): { readonly recovered: boolean; readonly oversized: number } {
   // Without weight n1 masters nothing new: what it has to tell of its locks goes to n3.
-  const cluster = new FramedCluster(names, { n1: 0 })
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new FramedCluster(names, { n1: 0 }).ready()
   const root = 'root'.padEnd(nameBytes, pad)
   const [one, two] = [cluster.session('n1'), cluster.session('n2')]
   const call = (node: string, session: number, part: object): void => {

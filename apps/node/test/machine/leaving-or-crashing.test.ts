@@ -18,8 +18,7 @@ interface Stop {
 
 /** The holder on n3 pings until its session ends, and then closes its connection. Returns the time until the next grant. */
 function handOnMs({ timing, how, outliveMs, phase, latencyMs = 1 }: Stop): number {
-  const cluster = new MachineCluster(names, {}, { timing })
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names, {}, { timing }).ready()
   const [holder, waiter] = [cluster.session('n3'), cluster.session('n2')]
   if (outliveMs > 0) cluster.call('n3', holder, { kind: 'ticket', ticket: 'a-ticket', outliveMs })
   const held = cluster.request('n3', holder, 1, 'job')

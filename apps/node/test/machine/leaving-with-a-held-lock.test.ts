@@ -11,8 +11,7 @@ function heldOnOne(): {
   readonly holder: number
   readonly grantMs: () => number
 } {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names).ready()
   const [holder, waiter] = [cluster.session('n1'), cluster.session('n2')]
   const held = cluster.request('n1', holder, 1, 'job')
   cluster.runUntil(() => cluster.completion('n1', holder, held)?.outcome === 'granted')

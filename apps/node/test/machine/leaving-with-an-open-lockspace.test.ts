@@ -6,8 +6,7 @@ const names = ['n1', 'n2', 'n3']
 
 /** How long n1 takes to leave, with a session that has no lock. */
 function leaveMs(opensSpace: boolean): number {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names).ready()
   const session = cluster.session('n1')
   if (opensSpace) cluster.call('n1', session, { kind: 'open-space', space: 's' } as never)
   cluster.run(100)

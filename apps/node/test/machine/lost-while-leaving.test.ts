@@ -5,8 +5,7 @@ const names = ['n1', 'n2', 'n3']
 
 /** What a file system on n1 hears of n3, which hands over and cannot end because of a lock, or can. */
 function lostAfterLeaving(how: 'crashes' | 'goes'): readonly (readonly number[])[] {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
+  const cluster = new MachineCluster(names).ready()
   const [one, three] = [cluster.session('n1'), cluster.session('n3')]
   cluster.call('n1', one, { kind: 'open-space', space: 's', lifecycle: true } as never)
   const asked = cluster.request('n3', three, 1, 'journal')

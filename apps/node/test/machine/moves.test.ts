@@ -4,12 +4,6 @@ import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-function readyCluster(weights: Readonly<Record<string, number>> = {}): MachineCluster {
-  const cluster = new MachineCluster(names, weights)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
-  return cluster
-}
-
 class User {
   readonly #cluster: MachineCluster
   readonly #name: string
@@ -56,7 +50,7 @@ function mastersOf(cluster: MachineCluster, resource: string): readonly string[]
 const epochOf = (cluster: MachineCluster) => cluster.nodes.get('n1')?.machine.view?.epoch
 
 test('the sole user of a resource becomes its master, in one view, and stays it', () => {
-  const cluster = readyCluster()
+  const cluster = new MachineCluster(names).ready()
   const first = new User(cluster, 'n1')
   const second = new User(cluster, 'n2')
   first.take('busy')
@@ -72,7 +66,7 @@ test('the sole user of a resource becomes its master, in one view, and stays it'
 })
 
 test('two nodes that use a resource alike leave it where it is', () => {
-  const cluster = readyCluster()
+  const cluster = new MachineCluster(names).ready()
   const users = ['n1', 'n2'].map((name) => new User(cluster, name))
   for (let time = 0; time < 120; time += 1) for (const user of users) user.use('shared', 1, 200)
   users[0]?.take('shared')
@@ -81,7 +75,7 @@ test('two nodes that use a resource alike leave it where it is', () => {
 })
 
 test('a node without weight masters nothing', () => {
-  const cluster = readyCluster({ n1: 0 })
+  const cluster = new MachineCluster(names, { n1: 0 }).ready()
   const user = new User(cluster, 'n1')
   for (let number = 0; number < 20; number += 1) user.take(`name-${number}`)
   const reported = cluster.nodes.get('n1')?.machine.engine.locks(100)

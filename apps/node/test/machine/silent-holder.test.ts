@@ -4,12 +4,6 @@ import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-function started(): MachineCluster {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
-  return cluster
-}
-
 /** Gives how long its owner may trust the locks of the session, at the most. */
 function ping(cluster: MachineCluster, session: number): number {
   cluster.call('n1', session, { kind: 'ping', sent: cluster.now } as never)
@@ -18,7 +12,7 @@ function ping(cluster: MachineCluster, session: number): number {
 }
 
 test('its lock is free when the client cannot trust it any more, long before the lease is over', () => {
-  const cluster = started()
+  const cluster = new MachineCluster(names).ready()
   const [vanishing, waiting] = [cluster.session('n1'), cluster.session('n1')]
   cluster.request('n1', vanishing, 1, 'job')
   const asked = cluster.request('n1', waiting, 1, 'job')
@@ -32,7 +26,7 @@ test('its lock is free when the client cannot trust it any more, long before the
 })
 
 test('a lock that is granted to it later goes on to the next at once', () => {
-  const cluster = started()
+  const cluster = new MachineCluster(names).ready()
   const [holder, vanishing, waiting] = [0, 1, 2].map(() => cluster.session('n1')) as [
     number,
     number,
@@ -51,7 +45,7 @@ test('a lock that is granted to it later goes on to the next at once', () => {
 })
 
 test('a client that holds nothing keeps its session', () => {
-  const cluster = started()
+  const cluster = new MachineCluster(names).ready()
   const idle = cluster.session('n1')
   ping(cluster, idle)
   cluster.run(8_000)
@@ -61,7 +55,7 @@ test('a client that holds nothing keeps its session', () => {
 })
 
 test('a short promise ends in time behind a longer one', () => {
-  const cluster = started()
+  const cluster = new MachineCluster(names).ready()
   const [other, vanishing] = [cluster.session('n1'), cluster.session('n1')]
   cluster.call('n1', vanishing, { kind: 'ticket', ticket: 'a-ticket', outliveMs: 500 })
   cluster.request('n1', vanishing, 1, 'job')

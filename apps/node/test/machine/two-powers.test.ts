@@ -3,12 +3,6 @@ import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-function readyCluster(): MachineCluster {
-  const cluster = new MachineCluster(names)
-  cluster.runUntil(() => names.every((name) => cluster.at(name, 'recovered', 1) !== undefined))
-  return cluster
-}
-
 /** The node's own session takes the lock, so the node masters the resource. */
 function mastered(cluster: MachineCluster, name: string, resource: string): number {
   const session = cluster.session(name)
@@ -20,7 +14,7 @@ function mastered(cluster: MachineCluster, name: string, resource: string): numb
 }
 
 test('while a view change is under way, what it does not touch keeps being granted', () => {
-  const cluster = readyCluster()
+  const cluster = new MachineCluster(names).ready()
   const atN1 = mastered(cluster, 'n1', 'of-n1')
   mastered(cluster, 'n3', 'of-n3')
   const atN2 = cluster.session('n2')
@@ -55,7 +49,7 @@ test('while a view change is under way, what it does not touch keeps being grant
 })
 
 test('what the dead node mastered is granted to nobody before its own lease is over', () => {
-  const cluster = readyCluster()
+  const cluster = new MachineCluster(names).ready()
   const atN3 = mastered(cluster, 'n3', 'of-n3')
   const atN1 = cluster.session('n1')
 
@@ -72,7 +66,7 @@ test('what the dead node mastered is granted to nobody before its own lease is o
 })
 
 test('a node that leaves hands over: nobody waits for a lease, and holders keep their locks', () => {
-  const cluster = readyCluster()
+  const cluster = new MachineCluster(names).ready()
   const atN3 = mastered(cluster, 'n3', 'handed-over')
   const atN1 = cluster.session('n1')
   const waiting = cluster.request('n1', atN1, 1, 'handed-over')

@@ -95,7 +95,7 @@ export const handoverPlants: readonly Bug[] = [
   {
     name: 'stale-backup-spares-value',
     file: 'packages/lock-engine/src/master/backups.ts',
-    find: 'partner.granted === granted && isSame(partner.range, range)',
+    find: 'partner.granted === granted &&\n    isSame(partner.range, range)',
     replace: 'true',
     note: 'a value stays valid after its writer is lost, because a backup in an earlier mode is left',
     schedule: 'moves-in-faults',

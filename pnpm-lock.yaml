@@ -407,6 +407,9 @@ importers:
 
   tooling/swarm:
     dependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../../packages/client
       '@holdfast/lock-engine':
         specifier: workspace:*
         version: link:../../packages/lock-engine

@@ -204,7 +204,8 @@ class Asking {
    */
   handleEvent(): void {
     this.#asked.reject(this.#signal?.reason)
-    void this.#lock?.cancel()
+    // The program may unlock the parent next. The node must have the unlock of this lock by then.
+    void (this.#lock?.isBelow === true ? this.#lock.unlock() : this.#lock?.cancel())
   }
 
   #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
@@ -215,8 +216,8 @@ class Asking {
     if (outcome === 'granted') {
       this.#kept?.granted(token)
       const granted = new GrantedLock(lock)
-      if (this.#signal?.aborted === true) granted.release()
-      else resolve(granted)
+      if (this.#signal?.aborted !== true) resolve(granted)
+      else if (!lock.isBelow) granted.release()
       return
     }
     if (this.#signal?.aborted === true) return

@@ -1,5 +1,6 @@
+import { changedSince } from '@holdfast/lock-engine/rules'
 import type { AnswerTo, PlainCall } from '@holdfast/session'
-import { SessionClosedError } from './errors.ts'
+import { CallRefusedError, SessionClosedError } from './errors.ts'
 import type { Session } from './session/session.ts'
 
 export type Query = Omit<Extract<PlainCall, { readonly kind: 'query' }>, 'call'>
@@ -14,16 +15,26 @@ export interface Answered {
 const SESSIONS_MAX = 5
 
 /**
- * Asks a node, and the next one when the session ends before its answer. A question changes nothing, so it may be
- * asked again. Rejects like `any`, or with `CallRefusedError`.
+ * Makes a call that may be repeated: again when the session ends or the cluster changes before the answer. Rejects like
+ * `any`, or like the call.
  */
-export async function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
-  for (let tries = 1; ; tries += 1) {
+export async function inAny<Result>(
+  any: () => Promise<Session>,
+  call: (session: Session) => Promise<Result>,
+): Promise<Result> {
+  for (let sessions = 1; ; ) {
     const session = await any()
     try {
-      return { session, report: await session.ask(query) }
+      return await call(session)
     } catch (error) {
-      if (!SessionClosedError.is(error) || tries === SESSIONS_MAX) throw error
+      if (CallRefusedError.is(error) && error.message.endsWith(changedSince)) continue
+      if (!SessionClosedError.is(error) || sessions === SESSIONS_MAX) throw error
+      sessions += 1
     }
   }
+}
+
+/** A question changes nothing, so it may be asked again. Rejects like `any`, or with `CallRefusedError`. */
+export function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
+  return inAny(any, async (session) => ({ session, report: await session.ask(query) }))
 }

@@ -29,8 +29,8 @@ export interface LockQueryFilter extends Omit<LockFilter, 'resource'> {
  * Lists locks page by page, as far as the caller reads. A lock that exists all the time comes exactly once. A
  * lock that comes or goes meanwhile may be missing.
  *
- * All pages come from one session. Rejects with `SessionClosedError` when it ends after the first page, and with
- * `CallRefusedError` when the members of the cluster change meanwhile.
+ * All pages come from one session. After the first page, rejects with `SessionClosedError` when that session ends, and
+ * with `CallRefusedError` when the members of the cluster change.
  */
 export async function* listLocks(
   openSession: () => Promise<Session>,

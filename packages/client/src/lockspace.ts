@@ -1,5 +1,6 @@
 import { textOfName } from '@holdfast/session'
 import { acquire, acquireOrphan } from './acquire.ts'
+import { inAny } from './ask-any.ts'
 import { assertCallback, assertObject } from './check-options.ts'
 import { LockDeniedError, LockLostError } from './errors.ts'
 import { firstCall, newLock } from './first-call.ts'
@@ -116,7 +117,10 @@ export class NamedLockspace implements Lockspace {
   ): Promise<string | undefined> {
     const { keeper, space } = this.#place
     const resource = { space, name: nameOf(name) }
-    return whoHas(await keeper.any(undefined), resource, { resource, mode, range })
+    return inAny(
+      () => keeper.any(undefined),
+      (session) => whoHas(session, resource, { resource, mode, range }),
+    )
   }
 
   async request<Result>(

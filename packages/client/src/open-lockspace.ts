@@ -1,5 +1,6 @@
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/session'
+import { inAny } from './ask-any.ts'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from './errors.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 import type { Session } from './session/session.ts'
@@ -58,7 +59,7 @@ export interface OpenLockspace extends Lockspace, AsyncDisposable {
 
 /**
  * Opens the lockspace in the present session, and in each later one. Rejects with `CallRefusedError`, or with
- * `SessionClosedError` or `ConnectError` when the node is gone.
+ * `ConnectError` when no node is there. With `create: 'new'`, also with `SessionClosedError` when the session ends meanwhile.
  */
 export async function openLockspace(
   keeper: SessionKeeper,
@@ -68,9 +69,12 @@ export async function openLockspace(
   if (keeper.tenants.has(space)) {
     throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
   }
-  const session = await keeper.next(undefined)
   const tenancy = new Tenancy(keeper, space, options)
-  await tenancy.openIn(session, options)
+  const next = (): Promise<Session> => keeper.next(undefined)
+  const open = (session: Session): Promise<Session> =>
+    tenancy.openIn(session, options).then(() => session)
+  // A second attempt with `new` could meet the lockspace that the first one has created.
+  const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
   keeper.tenants.add(space, tenancy, session)
   // Another session may have replaced that one meanwhile. If it ends, too, the next one gets all tenants.
   if (keeper.current !== session) {

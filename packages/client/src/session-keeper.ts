@@ -271,7 +271,9 @@ export class SessionKeeper {
 
   /** Opens a session on the next node that accepts it. */
   async #openAny(addresses: number): Promise<Session> {
-    const pauseMs = Math.max(this.#pace.pauseMs, (this.#formers.size - 1) * BROKEN_PAUSE_MS)
+    const { size } = this.#formers
+    // Earlier failures must not delay a move: the trust in the locks runs out meanwhile.
+    const pauseMs = size === 0 ? this.#pace.pauseMs : (size - 1) * BROKEN_PAUSE_MS
     if (pauseMs > 0) await this.#pause(pauseMs)
     const since = this.#clock.now()
     for (let failures = 1; ; failures += 1) {
@@ -294,8 +296,6 @@ export class SessionKeeper {
     )
     const { onCallbackError } = this
     const { name } = this.#options
-    const stop = (): void => port.close('the program has closed the cluster')
-    signal.addEventListener('abort', stop)
     const limits = this.#limits
     const session = await openSession({
       port,
@@ -303,8 +303,9 @@ export class SessionKeeper {
       clock: this.#clock,
       name,
       onCallbackError,
+      signal,
       ...(this.reconnect ? { machine: this.#survivalOn(port) } : {}),
-    }).finally(() => signal.removeEventListener('abort', stop))
+    })
     this.#own.add(session)
     this.#newest ??= session
     this.#open.add(session)

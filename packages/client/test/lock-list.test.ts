@@ -1,3 +1,4 @@
+import { changedSince } from '@holdfast/lock-engine/rules'
 import type { LockReport } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
 import { type Setting, setting } from './setting.ts'
@@ -91,4 +92,12 @@ test('the locks of one node come at once, however many pages they are', async ()
   expect(first).toMatchObject({ what: 'locks', scope: 'node' })
   expect(await answer(given, [lock(3)])).toMatchObject({ scope: 'node', after: 'page 2' })
   expect((await listing).map(({ lock: number }) => number)).toEqual([1, 2, 3])
+})
+
+test('a question that meets a change of the cluster is asked again', async () => {
+  const { node, cluster } = await setting()
+  const holder = cluster.lockspace('s').whoHas('a')
+  node.emit({ kind: 'refused', call: (await node.next('query')).call, reason: changedSince })
+  node.emit({ kind: 'report', call: (await node.next('query')).call, locks: [] })
+  expect(await holder).toBe(undefined)
 })

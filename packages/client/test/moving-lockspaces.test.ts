@@ -94,3 +94,13 @@ describe('leave', () => {
     expect(lock.held).toBe(false)
   })
 })
+
+test('a lockspace opens although the connection breaks before the answer', async () => {
+  await using play = await start()
+  const { nodes, cluster } = play
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'space'
+  const opening = cluster.openLockspace('s', {})
+  await until(() => nodes.stalled.length > 0)
+  nodes.breakOff(nodes.line(0))
+  expect(await inTime(opening)).toMatchObject({ name: 's' })
+})

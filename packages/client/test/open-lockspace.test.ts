@@ -64,9 +64,9 @@ describe('opening a lockspace', () => {
     await expect(given.cluster.openLockspace('orders')).rejects.toThrow('open here already')
   })
 
-  test('rejects when the session ends meanwhile', async () => {
+  test('as a new one rejects when the session ends meanwhile', async () => {
     const { node, cluster } = await setting()
-    const opening = cluster.openLockspace('orders')
+    const opening = cluster.openLockspace('orders', { create: 'new' })
     await nextOpen(node)
     node.cut('cable')
     await expect(opening).rejects.toMatchObject({ code: 'session-closed' })

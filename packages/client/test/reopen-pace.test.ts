@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { setting } from './setting.ts'
+import { setting, turn } from './setting.ts'
+import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
 test('sessions that end soon one after the other are opened with longer and longer pauses', async () => {
   const given = await setting()
@@ -18,4 +19,29 @@ test('sessions that end soon one after the other are opened with longer and long
   expect(performance.now() - began).toBeGreaterThan(300)
   await cluster.close()
   expect(await outcome).toMatchObject({ code: 'session-closed' })
+})
+
+test('these pauses do not delay the move of a lock', async () => {
+  const nodes = new SeveralNodes(['n1'])
+  nodes.outliveMs = 60_000
+  await using cluster = await nodes.connect({ portsMax: 1 })
+  for (let at = 0; at < 3; at += 1) {
+    nodes.cut(nodes.line(at))
+    await cluster.ready()
+  }
+  const lock = await cluster.lockspace('s').acquire('a')
+  nodes.breakOff(nodes.line(3))
+  await turn()
+  expect([nodes.lines.length, lock.held]).toEqual([5, true])
+})
+
+test('a session that is still opening ends when the program closes the cluster', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.mute.add('n2')
+  const cluster = await nodes.connect({ limits: { openMs: 600_000 } })
+  nodes.cut(nodes.line(0))
+  const ready = cluster.ready().catch((error: unknown) => error)
+  await until(() => nodes.lines.length === 2)
+  expect(await inTime(cluster.close())).toBe(undefined)
+  expect(await ready).toMatchObject({ reason: 'asked' })
 })

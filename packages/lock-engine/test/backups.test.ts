@@ -118,6 +118,17 @@ test('the backup of a lock stays one when a third session gets the lock', () => 
   expect(outcomes(waiter)).toEqual(['granted EX'])
 })
 
+test('that backup still does not block its lock when the master has died, too', () => {
+  const { world, main, lock } = backUp(3)
+  const third = world.session(4)
+  world.continue(third, main, TICKET)
+  world.settle()
+  world.kill(3)
+  for (const { state, engine } of world.cluster.processes)
+    if (state === 'up') engine.checkInvariants()
+  expect(world.ask(third).map((listed) => listed.lock)).toEqual([lock.number])
+})
+
 test('a program goes on with a backup that its master has not granted yet', () => {
   const { world, main, lock, second } = withoutBackup()
   world.continue(second, main, TICKET, [lock.number])

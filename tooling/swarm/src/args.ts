@@ -13,19 +13,22 @@ export interface Arguments {
   readonly schedule: string | undefined
   /** Plays worlds of over a minute, with the timing of production. */
   readonly long: boolean
+  /** Plays worlds whose clients are programs with the real client library. */
+  readonly programs: boolean
   /** The number of worker processes. */
   readonly jobs: number
   readonly json: boolean
 }
 
 /** The options that the arguments force on each world. */
-export function forcedBy({ schedule, long }: Arguments): ForcedOptions {
-  return schedule === undefined ? { long } : { long, schedule }
+export function forcedBy({ schedule, long, programs }: Arguments): ForcedOptions {
+  return schedule === undefined ? { long, programs } : { long, programs, schedule }
 }
 
 /** The forced options as arguments, for the command that repeats a seed. */
-export function forcedText({ schedule, long }: Arguments): string {
-  return `${schedule === undefined ? '' : ` --schedule ${schedule}`}${long ? ' --long' : ''}`
+export function forcedText({ schedule, long, programs }: Arguments): string {
+  const script = schedule === undefined ? '' : ` --schedule ${schedule}`
+  return `${script}${long ? ' --long' : ''}${programs ? ' --programs' : ''}`
 }
 
 export const usage = `pnpm swarm [--seeds N] [--from S] [--jobs 2] [--json]   play N worlds
@@ -33,6 +36,7 @@ pnpm swarm --seed S [--trace] [--shrink]               play one world, show its 
 pnpm swarm --plant NAME [--seeds N]                    plant a bug; succeeds when it is found
 pnpm swarm --plant all | --plant list                  all bugs, one after the other; their names
            --long                                      over a minute each, with the timing of production
+           --programs                                  the clients are programs with the real client library
            --schedule NAME                             every world runs this hand-written script`
 
 export function readArguments(argv: readonly string[]): Arguments | { readonly error: string } {
@@ -48,11 +52,12 @@ export function readArguments(argv: readonly string[]): Arguments | { readonly e
         plant: { type: 'string' },
         schedule: { type: 'string' },
         long: { type: 'boolean', default: false },
+        programs: { type: 'boolean', default: false },
         jobs: { type: 'string', default: '2' },
         json: { type: 'boolean', default: false },
       },
     })
-    const { trace, shrink, plant, schedule, long, json } = values
+    const { trace, shrink, plant, schedule, long, programs, json } = values
     const seeds = values.seeds ?? (plant === undefined ? '200' : '3000')
     return {
       seeds: wholeNumber('--seeds', seeds),
@@ -63,6 +68,7 @@ export function readArguments(argv: readonly string[]): Arguments | { readonly e
       plant,
       schedule,
       long,
+      programs,
       jobs: wholeNumber('--jobs', values.jobs),
       json,
     }

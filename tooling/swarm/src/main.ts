@@ -7,7 +7,6 @@ import { type Arguments, readArguments, usage } from './args.ts'
 import { hunt } from './hunt.ts'
 import { plants } from './plants/plants.ts'
 import { replay } from './replay.ts'
-import { sweep } from './sweep.ts'
 
 async function run(options: Arguments): Promise<number> {
   if (options.plant === 'list') {
@@ -16,6 +15,8 @@ async function run(options: Arguments): Promise<number> {
   }
   if (options.plant !== undefined && options.seed === undefined) return hunt(options, options.plant)
   if (options.seed !== undefined) return replay(options, options.seed)
+  // This import comes late, because `replay` must change the loading of the packages before they are loaded.
+  const { sweep } = await import('./sweep.ts')
   return sweep(options)
 }
 

@@ -29,8 +29,6 @@ export function live(world: World): void {
   heal(world)
   drain(world)
   world.inspect()
-  world.counts.events = simulation.events
-  world.counts.simulatedMs = simulation.now
 }
 
 /** Runs a quorum that lives and is connected, while everything else stays broken. */

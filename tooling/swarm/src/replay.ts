@@ -1,6 +1,7 @@
 import { type Arguments, forcedBy } from './args.ts'
 import { plantBug } from './plants/plant-bug.ts'
 import { findPlant } from './plants/plants.ts'
+import { replaceSystem } from './programs/replace-system.ts'
 import { showOptions } from './shown-options.ts'
 import { shrink } from './shrink.ts'
 
@@ -8,6 +9,7 @@ const TRACE_ENTRIES_MAX = 400
 
 /** Plays one seed and prints what happens. Returns 0 when no property was violated. */
 export async function replay(options: Arguments, seed: number): Promise<number> {
+  replaceSystem()
   if (options.plant !== undefined) plantBug(findPlant(options.plant))
   // This import comes late, so that the planted bug is in place before its file is loaded.
   const { runSeed } = await import('./run-seed.ts')
@@ -15,7 +17,7 @@ export async function replay(options: Arguments, seed: number): Promise<number> 
     ...forcedBy(options),
     traceEntriesMax: options.trace ? TRACE_ENTRIES_MAX : 0,
   }
-  const result = runSeed(seed, given)
+  const result = await runSeed(seed, given)
   const { failure, counts, digest } = result
   if (options.json) {
     console.log(JSON.stringify({ seed, digest, counts, failure }))
@@ -32,7 +34,7 @@ export async function replay(options: Arguments, seed: number): Promise<number> 
   }
   console.log(`violates ${failure.checker} at ${failure.at.toFixed(3)} ms: ${failure.sentence}`)
   if (options.shrink) {
-    for (const line of shrink(result, (change) => runSeed(seed, { ...given, change }))) {
+    for (const line of await shrink(result, (change) => runSeed(seed, { ...given, change }))) {
       console.log(line)
     }
   }

@@ -1,9 +1,10 @@
 import { Violation } from './checkers/checker.ts'
-import { createCounts, type WorkCounts } from './counts.ts'
+import type { WorkCounts } from './counts.ts'
 import { describeTrace } from './describe-trace.ts'
 import { drawOptions, type ForcedOptions } from './draw/draw-options.ts'
 import type { SwarmOptions } from './options.ts'
 import { live } from './phases.ts'
+import { withPrograms } from './programs/with-programs.ts'
 import { findSchedule } from './schedules/schedules.ts'
 import { createWorld, type World } from './world.ts'
 
@@ -30,14 +31,17 @@ export interface RunOptions extends ForcedOptions {
   readonly change?: (options: SwarmOptions) => SwarmOptions
 }
 
-/** Plays one world from its beginning to its end. Never throws for anything that happens in the world. */
-export function runSeed(seed: number, given: RunOptions = {}): SeedResult {
+/** Plays one world from its beginning to its end. Never rejects for anything that happens in the world. */
+export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
   const drawn = prepare(drawOptions(seed, given))
-  const options = given.change === undefined ? drawn : given.change(drawn)
+  const peopled = given.programs === true ? withPrograms(drawn) : drawn
+  const options = given.change === undefined ? peopled : given.change(peopled)
   const world = createWorld(options, { traceEntriesMax: given.traceEntriesMax ?? 0 })
-  const failure = findFailure(world)
-  const counts = failure === undefined ? world.counts : { ...createCounts(), ...world.counts }
-  return { seed, options, counts, digest: world.simulation.digest(), failure }
+  const failure = await findFailure(world, given.programs === true)
+  const { counts, simulation } = world
+  counts.events = simulation.events
+  counts.simulatedMs = simulation.now
+  return { seed, options, counts, digest: simulation.digest(), failure }
 }
 
 function prepare(options: SwarmOptions): SwarmOptions {
@@ -45,14 +49,14 @@ function prepare(options: SwarmOptions): SwarmOptions {
   return schedule === undefined ? options : findSchedule(schedule).prepare(options)
 }
 
-function findFailure(world: World): Failure | undefined {
+async function findFailure(world: World, hasPrograms: boolean): Promise<Failure | undefined> {
   try {
-    live(world)
+    if (hasPrograms)
+      await (await import('./programs/live-with-programs.ts')).liveWithPrograms(world)
+    else live(world)
     return undefined
   } catch (error) {
     const { simulation } = world
-    world.counts.events = simulation.events
-    world.counts.simulatedMs = simulation.now
     const trace = describeTrace(simulation.trace)
     if (error instanceof Violation) {
       return { checker: error.checker, sentence: error.message, at: simulation.now, trace }

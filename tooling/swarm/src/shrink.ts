@@ -10,15 +10,15 @@ const TRIES_MAX = 120
  * Removes faults as long as the same property is still violated: first half of them, then one by one. Each
  * fault has its own random stream, so the other faults stay the same.
  */
-export function shrink(
+export async function shrink(
   failing: SeedResult,
-  play: (change: Change) => SeedResult,
-): readonly string[] {
+  play: (change: Change) => Promise<SeedResult>,
+): Promise<readonly string[]> {
   let kept: readonly FaultWindow[] = failing.options.faults
   let tries = 0
-  const stillFails = (faults: readonly FaultWindow[]): boolean => {
+  const stillFails = async (faults: readonly FaultWindow[]): Promise<boolean> => {
     tries += 1
-    const { failure } = play((options) => ({ ...options, faults }))
+    const { failure } = await play((options) => ({ ...options, faults }))
     return failure?.checker === failing.failure?.checker
   }
   for (
@@ -28,7 +28,7 @@ export function shrink(
   ) {
     for (let at = 0; at < kept.length && tries < TRIES_MAX; ) {
       const without = [...kept.slice(0, at), ...kept.slice(at + size)]
-      if (stillFails(without)) kept = without
+      if (await stillFails(without)) kept = without
       else at += size
     }
   }

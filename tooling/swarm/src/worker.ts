@@ -1,8 +1,10 @@
 /** A worker process. It plays the seeds that it gets, with a planted bug when it was started with one. */
 import { plantBug } from './plants/plant-bug.ts'
 import { findPlant } from './plants/plants.ts'
+import { replaceSystem } from './programs/replace-system.ts'
 import type { FromWorker, ToWorker } from './worker-messages.ts'
 
+replaceSystem()
 const plantName = process.argv[2]
 if (plantName !== undefined) plantBug(findPlant(plantName))
 
@@ -13,9 +15,9 @@ function tell(message: FromWorker): void {
   process.send?.(message)
 }
 
-process.on('message', ({ seed, forced }: ToWorker) => {
+process.on('message', async ({ seed, forced }: ToWorker) => {
   const before = process.cpuUsage()
-  const { counts, digest, failure } = runSeed(seed, forced)
+  const { counts, digest, failure } = await runSeed(seed, forced)
   const { user, system } = process.cpuUsage(before)
   const told = failure && { checker: failure.checker, sentence: failure.sentence }
   const cpuMs = (user + system) / 1_000

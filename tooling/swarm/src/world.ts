@@ -9,7 +9,7 @@ import { createCheckers } from './checkers/all.ts'
 import { createWorkload } from './client/behaviours/create-workload.ts'
 import type { Workload } from './client/behaviours/workload.ts'
 import { createClient } from './client/client.ts'
-import { type Connection, createConnection } from './client/connection.ts'
+import { type Connection, type ConnectionEvents, createConnection } from './client/connection.ts'
 import type { Client } from './client/contract.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
@@ -137,6 +137,20 @@ export class World {
     return client
   }
 
+  /** Opens a connection to a node whose process is there. */
+  connect(node: WorldNode, label: string, random: Random, events: ConnectionEvents): Connection {
+    const { simulation } = this
+    const maxMs = this.options.clientLatencyMs
+    const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
+    this.#sessions += 1
+    this.counts.sessions += 1
+    const session = this.#sessions
+    const time = { now: () => simulation.now, at: simulation.at }
+    const connection = createConnection({ node, session, label, latency, random, ...time }, events)
+    this.#connections.set(`${node.incarnation}/${session}`, connection)
+    return connection
+  }
+
   /** Opens a session as soon as a node accepts the client. */
   redial(client: Client): void {
     this.#dialLater(client, 20)
@@ -203,8 +217,6 @@ export class World {
     const random = this.simulation.random(`connection ${options.name}`)
     const now = (): Instant => this.simulation.now
     const at = (time: Instant, action: () => void): void => this.simulation.at(time, action)
-    const maxMs = this.options.clientLatencyMs
-    const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
     return createClient({
       ...options,
       random,
@@ -225,14 +237,7 @@ export class World {
       behaviour,
       connect: (label, events) => {
         const node = pick()
-        if (node === undefined) return undefined
-        this.#sessions += 1
-        this.counts.sessions += 1
-        const session = this.#sessions
-        const setup = { node, session, label, latency, random, now, at }
-        const connection = createConnection(setup, events)
-        this.#connections.set(`${node.incarnation}/${session}`, connection)
-        return connection
+        return node && this.connect(node, label, random, events)
       },
     })
   }

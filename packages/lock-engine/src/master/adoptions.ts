@@ -1,5 +1,5 @@
 import type { NodeId } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
+import { type LockId, lockKey } from '../lock-id.ts'
 import type { HolderMessage } from '../lock-messages.ts'
 import type { Services } from '../services.ts'
 import { pairUp } from './backups.ts'
@@ -139,9 +139,8 @@ export class Adoptions {
    * locks have ended.
    */
   settle(resource: Resource, adopted: readonly (LockId | undefined)[]): void {
+    this.#pairBackups(resource)
     for (const adopter of resource.allCopies()) {
-      const first = this.#find(resource, adopter.rebuilt?.beside)
-      if (first !== undefined) pairUp(first, adopter)
       const orphan = this.#find(resource, adopter.survival?.adopted?.from)
       if (orphan !== undefined) this.#letGo(orphan, adopter)
       else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
@@ -149,6 +148,21 @@ export class Adoptions {
     for (const id of adopted) {
       const orphan = this.#find(resource, id)
       if (orphan !== undefined) this.#letGo(orphan)
+    }
+  }
+
+  /** A backup names the holder that its lock had at first. The lock may have moved to a third session since. */
+  #pairBackups(resource: Resource): void {
+    const adopters = new Map<string, MasterCopy>()
+    const backups: [MasterCopy, LockId][] = []
+    for (const copy of resource.allCopies()) {
+      const [from, beside] = [copy.survival?.adopted?.from, copy.rebuilt?.beside]
+      if (beside !== undefined) backups.push([copy, beside])
+      else if (from !== undefined) adopters.set(lockKey(from), copy)
+    }
+    for (const [backup, beside] of backups) {
+      const lock = adopters.get(lockKey(beside)) ?? this.#find(resource, beside)
+      if (lock !== undefined) pairUp(lock, backup)
     }
   }
 

@@ -4,16 +4,10 @@ import type { NodeId } from '@holdfast/primitives'
 import { type LockReport, refusalOf } from '../messages.ts'
 import { rootOf } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
+import { changedSince } from './changed-since.ts'
 import { reportOf } from './lock-report.ts'
 import type { NodeNames } from './node-names.ts'
-import {
-  changedSince,
-  type Place,
-  type QueryCall,
-  readQuery,
-  type Wanted,
-  writePlace,
-} from './query-call.ts'
+import { type Place, type QueryCall, readQuery, type Wanted, writePlace } from './query-call.ts'
 import type { QueryMessage, ToldLock } from './query-messages.ts'
 import { sizeOf } from './told-lock.ts'
 

@@ -4,6 +4,7 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import type { EngineCall, LockFilter } from '../messages.ts'
 import { isKey, keyOfPath } from '../resource-key.ts'
+import { changedSince } from './changed-since.ts'
 import type { NodeNames } from './node-names.ts'
 import { type AskedFilter, pageLocksMax } from './query-messages.ts'
 
@@ -23,9 +24,6 @@ export interface Wanted {
   readonly after?: Place
   readonly limit: number
 }
-
-/** A query cannot go on in another view, because locks may have other masters then. */
-export const changedSince = 'the cluster has changed since this query began: begin again'
 
 /** The text has the epoch, because a query goes on only in the epoch in which it began. */
 export function writePlace(epoch: Epoch, { member, scan }: Place): string {

@@ -79,7 +79,8 @@ export class BackedLocks {
   }
 
   #isDue(lock: number): boolean {
-    if (this.#backed.has(lock)) return false
+    // A node gives such a lock no backup. Its unlock would wait for that answer, and come after that of its parent.
+    if (this.#backed.has(lock) || this.#services.held.get(lock)?.isBelow === true) return false
     const rest = this.#resting.get(lock)
     if (rest === undefined || rest.looks === 0) return true
     rest.looks -= 1

@@ -19,6 +19,8 @@ export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked'
 
 /** Gets the news of a lock that are no answers to its calls, from its grant on. */
 export interface LockListener {
+  /** True for a lock below another one. */
+  readonly isBelow?: boolean
   /** The lock blocks a request in this mode. */
   heardBlocking(wanted: LockMode): void
   /** The program has unlocked the lock, or a lock above it. */

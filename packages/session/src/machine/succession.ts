@@ -87,7 +87,7 @@ export class Succession implements FormerSession {
    * again.
    */
   readonly #withdrawn = new Set<number>()
-  /** Locks that came from former sessions. Kept until all locks have come. */
+  /** Locks that came from former sessions, and new locks below them. Kept until all locks have come. */
   readonly #fresh = new Set<number>()
   /**
    * Calls on these locks. They wait, because a lock must not be unlocked before the locks below it have
@@ -197,13 +197,15 @@ export class Succession implements FormerSession {
     this.#moving.add(asked)
     if (this.isAdrift || this.#isForNext(asked.call)) return true
     if (this.#backed?.holdsBack(asked.call) === true) return true
-    if (!this.#isEarly(asked.call)) return false
+    if (!isOfLock(asked) || !this.#isEarly(asked.call)) return false
     this.#early.push(asked)
+    // A later call on a new lock must not pass its request.
+    this.#fresh.add(asked.call.lock)
     return true
   }
 
-  #isEarly(call: LockCall | PlainCall): boolean {
-    if (this.#fresh.size === 0 || !('lock' in call)) return false
+  #isEarly(call: LockCall): boolean {
+    if (this.#fresh.size === 0) return false
     const parent = 'parent' in call ? call.parent : undefined
     return this.#fresh.has(call.lock) || (parent !== undefined && this.#fresh.has(parent))
   }

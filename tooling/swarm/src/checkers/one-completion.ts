@@ -39,7 +39,7 @@ export function createOneCompletion(): Checker {
   return {
     name: NAME,
     onCall({ process, session, call }) {
-      if (call.kind === 'ping' || call.kind === 'close' || call.kind === 'query') return
+      if (call.kind === 'ping' || call.kind === 'close') return
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
       if (isWanting(call)) record.pending.add(call.lock)
@@ -52,12 +52,14 @@ export function createOneCompletion(): Checker {
       // A session can give a backup of a lock back, and get the lock itself later.
       if (event.kind === 'inherited') record.gone.delete(event.lock)
       if (event.kind === 'completion') complete(record, event, who)
-      else if (event.kind === 'space' || event.kind === 'purged' || event.kind === 'refused') {
-        take(record, event.call, who)
-      }
+      else if (isAnswer(event)) take(record, event.call, who)
     },
     onEnd: ({ process }) => void sessions.delete(process.incarnation),
   }
+}
+
+function isAnswer(event: SessionEvent): event is Extract<SessionEvent, { readonly call: number }> {
+  return ['space', 'purged', 'report', 'refused'].includes(event.kind)
 }
 
 function isWanting(call: SessionCall): call is Extract<SessionCall, { readonly mode: LockMode }> {

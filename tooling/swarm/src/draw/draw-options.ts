@@ -2,6 +2,7 @@ import type { MembershipTiming } from '@holdfast/membership'
 import { createRandom, type Millis, type Random } from '@holdfast/primitives'
 import type { DiskBehaviour } from '@holdfast/simulator'
 import type { SwarmOptions } from '../options.ts'
+import { scriptForPrograms } from '../programs/with-programs.ts'
 import { schedules } from '../schedules/schedules.ts'
 import { drawClients } from './draw-clients.ts'
 import { drawFaults } from './draw-faults.ts'
@@ -16,13 +17,16 @@ export interface ForcedOptions {
   readonly schedule?: string
   /** Uses the timing of production for over a simulated minute, instead of a short and busy world. */
   readonly long?: boolean
+  /** Lets programs with the real client library take the place of the virtual clients. Such a world is long. */
+  readonly programs?: boolean
 }
 
 export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOptions {
   const random = createRandom(`${seed}/options`)
-  const long = forced.long ?? false
+  const { programs = false } = forced
+  const long = programs || forced.long === true
   const timing = drawTiming(random.fork('timing'), long)
-  const schedule = forced.schedule ?? scheduleOf(seed)
+  const schedule = forced.schedule ?? (programs ? scriptForPrograms(seed) : scheduleOf(seed))
   const cluster = drawNodes(random.fork('nodes'), timing.rho)
   const path = drawPath(random.fork('path'), timing)
   const faultMs = Math.max(timing.promiseMs * random.pick([6, 8]), long ? 40_000 : 4_000)

@@ -141,7 +141,9 @@ export class KnownLocks {
   }
 
   /** Finds the same lock in the latest session that this one continues. */
-  #findFormer(session: string, lock: number): KnownLock | undefined {
+  #findFormer(session: string, lock: number, seen = new Set<string>()): KnownLock | undefined {
+    if (seen.has(session)) return undefined
+    seen.add(session)
     for (const name of this.#formers.get(session) ?? []) {
       const slash = name.lastIndexOf('/')
       const process = this.#newest.get(name.slice(0, slash))
@@ -149,7 +151,7 @@ export class KnownLocks {
       const number = name.slice(slash + 1)
       // The former session may have got the lock from an earlier one, and never have heard of it.
       const former =
-        this.get(process, number, lock) ?? this.#findFormer(`${process}/${number}`, lock)
+        this.get(process, number, lock) ?? this.#findFormer(`${process}/${number}`, lock, seen)
       if (former !== undefined) return former
     }
     return undefined

@@ -14,6 +14,8 @@ export interface Bug extends Edit {
   readonly note: string
   /** The hand-written script that hits it, where chance alone takes too long. */
   readonly schedule?: string
+  /** True for a bug in the client library, which only worlds with programs run. */
+  readonly programs?: true
 }
 
 /** A bug that is planted on purpose, with the part of Holdfast that it is in. */

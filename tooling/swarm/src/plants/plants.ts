@@ -2,6 +2,7 @@ import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
 import { handoverPlants } from './handover-plants.ts'
+import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
 import type { Bug, Plant } from './plant.ts'
@@ -14,6 +15,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   calls: callPlants,
   deadlock: deadlockPlants,
   client: [...clientPlants, ...handoverPlants],
+  library: libraryPlants,
 }
 
 /** All bugs that the swarm must find. */

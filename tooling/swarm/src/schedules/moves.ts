@@ -20,6 +20,18 @@ export const slowMoves: Schedule = inRounds({
     }),
 })
 
+/** An operator restarts or drains one node after the other, as in an upgrade. That must cost nothing. */
+export const rollingRestarts: Schedule = inRounds({
+  name: 'rolling-restarts',
+  prepare: (options) => ({ ...withMovingClients(options), losesNothing: true }),
+  promises: 2,
+  round(stage, leader) {
+    const { random } = stage
+    if (random.chance(1, 4)) whenDrained(stage, leader, () => undefined)
+    else random.pick(stage.others()).give({ kind: 'leave' })
+  },
+})
+
 /** A node to which locks move hangs. A master has given it some of the locks, and the node has not heard that. */
 export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',

@@ -1,0 +1,51 @@
+/** A program gives up a lock below another one without waiting, and unlocks the parent next. */
+import { expect, test } from 'vitest'
+import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
+
+async function withParent(backUpAfterMs = 600_000) {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.outliveMs = 60_000
+  const cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs } })
+  const space = cluster.lockspace('s')
+  const parent = await space.acquire('a')
+  return { nodes, space, parent, [Symbol.asyncDispose]: () => cluster.close() }
+}
+
+async function abortChild({ space, parent }: Awaited<ReturnType<typeof withParent>>) {
+  const impatience = new AbortController()
+  const child = space.acquire('b', { parent, signal: impatience.signal })
+  impatience.abort('enough')
+  await expect(child).rejects.toBe('enough')
+}
+
+test('the program has aborted the request, and the node grants it all the same', async () => {
+  await using play = await withParent()
+  await abortChild(play)
+  await play.parent.unlock()
+  expect(play.nodes.lockCount).toBe(0)
+})
+
+test('the program has aborted the request while the parent moved', async () => {
+  await using play = await withParent()
+  const { nodes, parent } = play
+  nodes.stalls = (_, { kind }) => kind === 'continued'
+  nodes.breakOff(nodes.line(0))
+  await until(() => nodes.inherited === 1)
+  await abortChild(play)
+  const unlocking = parent.unlock()
+  nodes.goOn()
+  expect(await inTime(unlocking)).toBe(undefined)
+})
+
+test('the program has held the lock for as long as others take to get a backup', async () => {
+  await using play = await withParent(5)
+  const { nodes, space, parent } = play
+  await until(() => nodes.inherited === 1, 'the backup of the parent')
+  const child = await space.acquire('b', { parent })
+  await pause(100)
+  const asked = nodes.line(1).calls.flatMap((call) => ('locks' in call ? (call.locks ?? []) : []))
+  expect(asked).toHaveLength(1)
+  child.release()
+  await parent.unlock()
+  expect(nodes.lockCount).toBe(0)
+})

@@ -1,0 +1,61 @@
+import type { Bug } from './plant.ts'
+
+const keeper = 'packages/client/src/session-keeper.ts'
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'aborted-child-stays',
+    file: 'packages/client/src/acquire.ts',
+    find: 'this.#lock?.isBelow === true',
+    replace: 'false',
+    also: [{ file: 'packages/client/src/acquire.ts', find: '!lock.isBelow', replace: 'true' }],
+    note: 'an aborted request below a lock is granted, and the unlock of the parent fails',
+  },
+  {
+    name: 'unlock-passes-request',
+    file: 'packages/session/src/machine/succession.ts',
+    find: 'this.#fresh.add(asked.call.lock)',
+    replace: '',
+    note: 'the unlock of a new lock is sent while its request still waits for a move',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'question-meets-a-view',
+    file: 'packages/client/src/ask-any.ts',
+    find: 'error.message.endsWith(changedSince)',
+    replace: 'false',
+    note: 'a question of a program fails because a node joins or leaves',
+  },
+  {
+    name: 'lockspace-not-moved',
+    file: keeper,
+    find: 'await Promise.race([this.tenants.moveInto(session), adrift])',
+    replace: 'await undefined',
+    note: 'the next session of a program does not open its lockspaces',
+  },
+  {
+    name: 'former-not-continued',
+    file: keeper,
+    find: 'if (former !== session) session.continue(former)',
+    replace: '',
+    note: 'the next session does not ask for the locks of the former one',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'silent-signal',
+    file: 'packages/client/src/handle.ts',
+    find: '    this.#phase = end\n    this.#abort()\n',
+    replace: '    this.#phase = end\n',
+    note: 'the signal of a lost lock aborts only when the program reads it',
+  },
+  {
+    name: 'second-session-stays',
+    file: keeper,
+    find: 'for (const session of this.#open) session.close()',
+    replace: 'this.#current?.close()',
+    note: 'the second session stays open when the program closes its cluster',
+  },
+]
+
+/** Bugs of the client library around the session machine. */
+export const libraryPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

@@ -1,0 +1,164 @@
+/** The things that a program does with the public calls of the client library. Each job has one top lock at most. */
+import type { AcquireOptions, Cluster, Lock, LockMode, Lockspace } from '@holdfast/client'
+import { leaderElection, requestAll, semaphore } from '@holdfast/client/recipes'
+import { webLocks } from '@holdfast/client/web-locks'
+import type { Millis, Random } from '@holdfast/primitives'
+import { Violation } from '../checkers/checker.ts'
+import { areCompatible } from '../checkers/lock-modes.ts'
+import type { Entry, Ledger } from './ledger.ts'
+import { delay, performance, setTimeout } from './virtual-system.ts'
+
+export interface Desk {
+  readonly program: string
+  readonly cluster: Cluster
+  readonly ledger: Ledger
+  readonly random: Random
+}
+
+export type Job = (desk: Desk) => Promise<unknown>
+
+const MODES: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PR', 'PW', 'EX', 'EX']
+const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
+/** The reason with which a program aborts its own calls. */
+export const IMPATIENCE = new Error('the program waits no longer')
+/** By the docs of `timeoutMs`. Naming the holder may take the same time again. */
+const LATE_MS = 250 + 250
+
+function drawHoldMs(random: Random): Millis {
+  return random.below(random.pick([5, 50, 50, 500, 3_000]))
+}
+
+/** Draws one way to limit a wait, or none. */
+function drawLimit(random: Random): Pick<AcquireOptions, 'signal' | 'timeoutMs' | 'noQueue'> {
+  const limitMs = 1 + random.below(random.pick([20, 500, 5_000]))
+  const way = random.below(6)
+  if (way === 0) return { timeoutMs: limitMs }
+  if (way === 1) return { noQueue: true }
+  if (way > 2) return {}
+  const impatience = new AbortController()
+  setTimeout(() => impatience.abort(IMPATIENCE), limitMs).unref()
+  return { signal: impatience.signal }
+}
+
+async function take(desk: Desk, space: Lockspace, key: string, given: AcquireOptions) {
+  const { program, ledger, random } = desk
+  const options = { ...drawLimit(random), ...given }
+  const { mode, timeoutMs = Number.POSITIVE_INFINITY } = options
+  const since = performance.now()
+  ledger.note(program, 'asks', { key, mode, timeoutMs })
+  const lock = await space.acquire(key.slice(key.lastIndexOf('/') + 1), options).finally(() => {
+    const tookMs = performance.now() - since
+    if (tookMs <= timeoutMs + LATE_MS) return
+    throw new Violation('programs', `a call of ${program} took ${tookMs} ms of ${timeoutMs}`)
+  })
+  const entry = { program, key, lock }
+  ledger.enter(entry)
+  if (mode === 'EX') ledger.assertNewest(entry)
+  return entry
+}
+
+/** Does the work, and unlocks the lock in one of the ways that programs have. */
+async function holding(desk: Desk, entry: Entry, work: () => Promise<unknown>): Promise<void> {
+  const { ledger, random } = desk
+  const { key, lock } = entry
+  try {
+    await work()
+  } finally {
+    ledger.leave(entry)
+    if (mayWrite(lock)) await ledger.write(key, (value) => lock.unlock({ value }))
+    else if (random.chance(1, 4)) lock.release()
+    else await lock.unlock()
+  }
+}
+
+function mayWrite({ mode, value }: Lock): boolean {
+  return value !== undefined && mode === 'EX'
+}
+
+async function convert({ ledger, program, random }: Desk, entry: Entry): Promise<void> {
+  const { key, lock } = entry
+  const mode = random.pick(MODES)
+  // A conversion that never waits must not have a limit for its wait.
+  const mayWait = MODES.some(
+    (other) => areCompatible(lock.mode, other) && !areCompatible(mode, other),
+  )
+  const limit = mayWait ? drawLimit(random) : {}
+  ledger.note(program, 'converts', { key, mode })
+  if (mayWrite(lock)) await ledger.write(key, (value) => lock.convert(mode, { value }))
+  else await lock.convert(mode, limit)
+  ledger.granted(entry)
+  if (!lock.held || lock.mode === mode) return
+  throw new Violation('programs', `${program} converted ${key} to ${mode}, and has ${lock.mode}`)
+}
+
+/** Holds a lock, converts it, and takes locks below it. */
+async function work(desk: Desk, space: Lockspace, key: string, parent?: Lock): Promise<void> {
+  const { random } = desk
+  const options = { mode: random.pick(MODES), useValue: true, ...(parent && { parent }) }
+  const entry = await take(desk, space, key, options)
+  await holding(desk, entry, async () => {
+    do {
+      await delay(drawHoldMs(random))
+      const step = random.below(6)
+      if (step < 2) await convert(desk, entry)
+      if (step === 2 && parent === undefined) await work(desk, space, `${key}/below`, entry.lock)
+    } while (random.chance(1, 2))
+  })
+}
+
+const plain: Job = (desk) =>
+  work(desk, desk.cluster.lockspace('plain'), `plain/${desk.random.pick(NAMES)}`)
+
+const kept: Job = async (desk) => {
+  const { cluster, random } = desk
+  const options = { keep: true, mode: random.pick<LockMode>(['PR', 'EX']) }
+  const entry = await take(desk, cluster.lockspace('kept'), `kept/${random.pick(NAMES)}`, options)
+  await holding(desk, entry, () => delay(drawHoldMs(random) / 10))
+}
+
+/** A program can have a lockspace open only once. */
+const tenants = new WeakSet<Cluster>()
+
+const tenant: Job = async (desk) => {
+  const { cluster, random } = desk
+  if (tenants.has(cluster)) return
+  tenants.add(cluster)
+  try {
+    const space = await cluster.openLockspace('opened', { onRecovery: () => undefined })
+    await work(desk, space, `opened/${random.pick(NAMES)}`).finally(() =>
+      space.leave({ force: 'discard' }),
+    )
+  } finally {
+    tenants.delete(cluster)
+  }
+}
+
+/** Enters the locks that a recipe has taken, for as long as its body runs. */
+async function inBody({ program, ledger, random }: Desk, locks: readonly Lock[]): Promise<void> {
+  const entries = locks.map((lock) => ({ program, key: `recipes/${lock.name}`, lock }))
+  for (const entry of entries) ledger.enter(entry)
+  await delay(drawHoldMs(random))
+  for (const entry of entries) ledger.leave(entry)
+}
+
+const recipe: Job = (desk) => {
+  const { cluster, program, random } = desk
+  const space = cluster.lockspace('recipes')
+  const names = [random.pick(NAMES), random.pick(NAMES)]
+  const pause = (): Promise<void> => delay(drawHoldMs(random))
+  return random.pick<() => Promise<unknown>>([
+    () => requestAll(space, names, ({ locks }) => inBody(desk, [...new Set(locks)])),
+    () => semaphore(space, 'slots', { slots: 2 }).request((lock) => inBody(desk, [lock])),
+    () => leaderElection(space, 'leader').lead(program, pause),
+    () => leaderElection(space, 'leader').leader(),
+    () => webLocks(cluster).request(random.pick(NAMES), pause),
+  ])()
+}
+
+const question: Job = ({ cluster, random }) =>
+  random.pick<() => Promise<unknown>>([
+    () => cluster.status(),
+    () => cluster.lockspace('plain').whoHas(random.pick(NAMES)),
+  ])()
+
+export const jobs: readonly Job[] = [plain, plain, plain, kept, tenant, recipe, question]

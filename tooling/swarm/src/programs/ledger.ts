@@ -1,0 +1,96 @@
+/** Checks the locks of all programs by what the client library shows, and by nothing else. */
+import { type Lock, LockLostError } from '@holdfast/client'
+import { Violation } from '../checkers/checker.ts'
+import { areCompatible } from '../checkers/lock-modes.ts'
+import type { World } from '../world.ts'
+
+/** A lock from its grant until its program begins to unlock it, or its signal aborts. */
+export interface Entry {
+  readonly program: string
+  readonly key: string
+  readonly lock: Lock
+}
+
+export class Ledger {
+  readonly #world: World
+  readonly #entries = new Set<Entry>()
+  readonly #tokens = new Map<string, bigint>()
+  /** For each resource, the highest number that was confirmed as written. */
+  readonly #confirmed = new Map<string, number>()
+  #written = 0
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  note(program: string, what: string, detail?: unknown): void {
+    const { simulation } = this.#world
+    simulation.trace.add(simulation.now, program, what, detail)
+  }
+
+  enter(entry: Entry): void {
+    const { program, key, lock } = entry
+    this.#entries.add(entry)
+    this.granted(entry)
+    const onEnd = (): void => {
+      if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
+      this.#world.counts.lostLocks += 1
+      this.assertExcused(program, `lost ${key}`, lock.signal.reason)
+    }
+    if (lock.signal.aborted) onEnd()
+    else lock.signal.addEventListener('abort', onEnd)
+  }
+
+  leave(entry: Entry): void {
+    this.note(entry.program, 'unlocks', entry.key)
+    this.#entries.delete(entry)
+  }
+
+  /** Call this after each grant, also that of a conversion. */
+  granted(entry: Entry): void {
+    const { program, key, lock } = entry
+    this.note(program, 'has', { key, mode: lock.mode, token: lock.token, held: lock.held })
+    this.#world.counts.grants += 1
+    if (!lock.held) return
+    for (const other of this.#entries) {
+      if (other === entry || other.key !== key) continue
+      if (areCompatible(other.lock.mode, lock.mode)) continue
+      const theirs = `${other.program} had ${other.lock.mode}, and its signal was silent`
+      throw new Violation('programs', `${program} got ${lock.mode} on ${key} while ${theirs}`)
+    }
+  }
+
+  /** Call this for a new lock in EX. */
+  assertNewest({ program, key, lock }: Entry): void {
+    const { token = 0n, value } = lock
+    if (!lock.held) return
+    const last = this.#tokens.get(key) ?? 0n
+    if (token <= last) {
+      throw new Violation('programs', `${program} got the token ${token} of ${key} after ${last}`)
+    }
+    this.#tokens.set(key, token)
+    // A resource without locks forgets its value.
+    if (value?.valid !== true || value.bytes.length === 0) return
+    const [read, confirmed] = [Number(Buffer.from(value.bytes)), this.#confirmed.get(key) ?? 0]
+    if (read >= confirmed) return
+    throw new Violation('programs', `${program} read ${read} from ${key} after ${confirmed}`)
+  }
+
+  /** Lets `write` write a value that is higher than all before it. */
+  async write(key: string, write: (value: Uint8Array) => Promise<void>): Promise<void> {
+    this.#written += 1
+    const number = this.#written
+    await write(Uint8Array.from(Buffer.from(String(number))))
+    this.#confirmed.set(key, Math.max(number, this.#confirmed.get(key) ?? 0))
+  }
+
+  /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
+  assertExcused(program: string, what: string, error: unknown): void {
+    this.note(program, what, String(error))
+    const { losesNothing, connectionMs } = this.#world.options
+    // The connection may end between the unlock that writes a value and its answer.
+    const isInDoubt = connectionMs !== undefined && String(error).includes('it is not known')
+    if (losesNothing !== true || isInDoubt) return
+    throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
+  }
+}

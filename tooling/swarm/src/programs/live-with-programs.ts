@@ -1,0 +1,144 @@
+/**
+ * The phases of a world whose clients are programs. They use the client library as it is shipped, with its promises. So
+ * the world stops after each event that ran code of a program, until all promises have settled.
+ */
+import { setImmediate as settle } from 'node:timers/promises'
+import type { Instant } from '@holdfast/primitives'
+import { drawExponential } from '@holdfast/simulator'
+import { Violation } from '../checkers/checker.ts'
+import { leftInTables, missingView } from '../conditions.ts'
+import { runFaults } from '../run-faults.ts'
+import type { World } from '../world.ts'
+import { Ledger } from './ledger.ts'
+import { Program } from './program.ts'
+import { Sockets } from './sockets.ts'
+import { findKeepingTimer, useSystem } from './virtual-system.ts'
+
+const POLL_MS = 100
+/** All programs together finish the jobs that they have begun within this time, ms. */
+const FINISH_MS = 120_000
+/** A process should end this soon after it has closed its cluster, ms. */
+const EXIT_MS = 500
+
+export async function liveWithPrograms(world: World): Promise<void> {
+  const { options, simulation } = world
+  await using loop = new Loop(world)
+  const sockets = new Sockets(world, loop.wake)
+  useSystem({
+    random: simulation.random('system'),
+    now: () => simulation.now,
+    after: loop.after,
+    dial: (token, address, signal) => sockets.dial(token.replaceAll('.', ''), address, signal),
+  })
+  await loop.run(options.warmUpMs)
+  const programs = createPrograms(world, sockets)
+  const running = new Set(programs)
+  for (const program of programs) void program.run().then(() => running.delete(program))
+
+  const endFaults = runFaults(world)
+  cutConnections(world, sockets, simulation.now + options.faultMs)
+  await loop.run(simulation.now + options.faultMs)
+  endFaults()
+  for (const node of world.nodes) node.start()
+  world.reconnectPeers()
+  await loop.until('all nodes, healed', options.boundMs, () => missingView(world, world.nodes))
+
+  for (const program of programs) program.end()
+  await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
+  await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets))
+  await loop.until('all clusters are closed', options.boundMs, () => leftInTables(world.nodes))
+  world.inspect()
+}
+
+/** Some programs know one node, and ask it for the others. */
+function createPrograms(world: World, sockets: Sockets): readonly Program[] {
+  const ledger = new Ledger(world)
+  const members = world.options.nodes.filter(({ witness }) => !witness)
+  const all = members.map(({ name }) => sockets.addressOf(name))
+  return Array.from({ length: 2 + world.simulation.random('programs').below(5) }, (_, at) => {
+    const name = `p${at + 1}`
+    const random = world.simulation.random(name)
+    const addresses = random.chance(1, 4) ? [random.pick(all)] : all
+    return new Program({ name, addresses, ledger, random })
+  })
+}
+
+function cutConnections(world: World, sockets: Sockets, until: Instant): void {
+  const { simulation, options } = world
+  const random = simulation.random('cuts')
+  if (options.connectionMs === undefined) return
+  // Several cuts within one promise may take all the time that a program has for its move.
+  const gapMs = options.losesNothing === true ? options.timing.promiseMs : 0
+  simulation.after(gapMs + drawExponential(random, options.connectionMs), () => {
+    if (simulation.now >= until) return
+    const socket = sockets.open.size === 0 ? undefined : random.pick([...sockets.open])
+    simulation.trace.add(simulation.now, socket?.program ?? '', 'cut from', socket?.remote.node)
+    socket?.cut(random.chance(1, 2) ? random.below(50) : undefined)
+    cutConnections(world, sockets, until)
+  })
+}
+
+function unfinished(all: readonly Program[], running: ReadonlySet<Program>): string | undefined {
+  if (running.size === 0) return undefined
+  const texts = [...running].map((program) => {
+    const jobs = [...program.running].map(({ job, since }) => `${job.name} of ${Math.round(since)}`)
+    return `p${all.indexOf(program) + 1} (${jobs.join(', ')})`
+  })
+  return `${texts.join(', ')} still run`
+}
+
+function leftInProcess({ open: [socket] }: Sockets): string | undefined {
+  if (socket !== undefined) return `${socket.program} has a connection to ${socket.remote.node}`
+  const timer = findKeepingTimer()
+  return timer && `a timer of ${timer.delayMs} ms keeps a process alive`
+}
+
+/** The event loop of all programs. An error that no program catches ends the world. */
+class Loop implements AsyncDisposable {
+  readonly #world: World
+  readonly #errors: unknown[] = []
+  #isAwake = false
+
+  constructor(world: World) {
+    this.#world = world
+    process.on('uncaughtException', this.#onError).on('unhandledRejection', this.#onError)
+  }
+
+  readonly #onError = (error: unknown): void => void this.#errors.push(error)
+
+  readonly wake = (): void => {
+    this.#isAwake = true
+  }
+
+  readonly after = (delayMs: number, action: () => void): void =>
+    this.#world.simulation.after(delayMs, () => {
+      this.wake()
+      action()
+    })
+
+  async run(until: Instant): Promise<void> {
+    do {
+      await settle()
+      if (this.#errors.length > 0) throw this.#errors[0]
+      this.#isAwake = false
+      this.#world.simulation.run(until, () => this.#isAwake)
+    } while (this.#isAwake)
+  }
+
+  /** Lets time pass until nothing is missing. */
+  async until(what: string, boundMs: number, missing: () => string | undefined): Promise<void> {
+    const { simulation } = this.#world
+    const end = simulation.now + boundMs
+    while (missing() !== undefined) {
+      if (simulation.now >= end) {
+        throw new Violation('programs', `${what}: ${missing()} after ${boundMs} ms`)
+      }
+      await this.run(simulation.now + POLL_MS)
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await settle()
+    process.off('uncaughtException', this.#onError).off('unhandledRejection', this.#onError)
+  }
+}

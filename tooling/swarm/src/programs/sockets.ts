@@ -1,0 +1,146 @@
+/** The connections of the programs to the nodes. Calls and events pass through the real wire form. */
+import type { Millis, Random } from '@holdfast/primitives'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { createCallReader, createEventWriter } from '@holdfast/session/wire'
+import {
+  type Channel,
+  type ChannelEvents,
+  SHARED_FRAME_BYTES,
+  TransportError,
+} from '@holdfast/transport'
+import { Violation } from '../checkers/checker.ts'
+import type { Connection } from '../client/connection.ts'
+import type { World } from '../world.ts'
+import type { WorldNode } from '../world-node.ts'
+import { delay } from './virtual-system.ts'
+
+const FRAME = { frameBytesMax: SHARED_FRAME_BYTES }
+/** The time limit of a handshake, as in the transport. */
+const HANDSHAKE_MS = 5_000
+
+/** The client library limits the dials to each address, for the whole process. So each world has addresses of its own. */
+let worlds = 0
+
+export class Sockets {
+  readonly open = new Set<Socket>()
+  readonly #world: World
+  readonly #random: Random
+  readonly #wake: () => void
+  readonly #domain: string
+
+  /** `wake` is called when code of a program is about to run. */
+  constructor(world: World, wake: () => void) {
+    this.#world = world
+    this.#random = world.simulation.random('sockets')
+    this.#wake = wake
+    worlds += 1
+    this.#domain = `world-${worlds}`
+  }
+
+  readonly addressOf = (node: string): string => `wss://${node}.${this.#domain}`
+
+  /** The host of a dead node refuses the dial, or is silent. */
+  async dial(program: string, address: string, signal: AbortSignal | undefined): Promise<Channel> {
+    const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
+    const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
+    await wait(3 * this.#world.options.clientLatencyMs)
+    if (node?.state === 'running') {
+      return new Socket(this, { world: this.#world, node, program, wake: this.#wake })
+    }
+    const isSilent = node?.state !== 'down' || (this.hasSilentHosts && this.#random.chance(1, 3))
+    if (!isSilent) throw new TransportError('unreachable', address, 'refused')
+    await wait(HANDSHAKE_MS)
+    throw new TransportError('handshake-timeout', address, 'no answer')
+  }
+
+  get hasSilentHosts(): boolean {
+    return this.#world.options.losesNothing !== true
+  }
+}
+
+interface SocketSetup {
+  readonly world: World
+  readonly node: WorldNode
+  readonly program: string
+  readonly wake: () => void
+}
+
+export class Socket implements Channel {
+  readonly remote: Channel['remote']
+  readonly dialed = true
+  readonly queuedBytes = 0
+  readonly program: string
+  readonly #sockets: Sockets
+  readonly #connection: Connection
+  readonly #wake: () => void
+  readonly #reader = createCallReader(FRAME)
+  readonly #writer = createEventWriter(FRAME)
+  #events: ChannelEvents | undefined
+
+  constructor(sockets: Sockets, { world, node, program, wake }: SocketSetup) {
+    this.#sockets = sockets
+    this.program = program
+    this.#wake = wake
+    this.#connection = world.connect(node, program, world.simulation.random(`of ${program}`), {
+      onEvent: (event) => this.#deliver(event),
+      onExpired: () => undefined,
+      onCut: () => this.#end(),
+    })
+    const { incarnation } = this.#connection
+    this.remote = { cluster: 'swarm', node: node.name, incarnation, role: 'peer' }
+    sockets.open.add(this)
+  }
+
+  receive(events: ChannelEvents): void {
+    this.#events = events
+  }
+
+  send(frame: Uint8Array): 'sent' {
+    const read = this.#reader.decode(frame)
+    if (!read.ok) throw new Violation('programs', `a node refuses a frame: ${read.reason}`)
+    for (const call of read.items) this.#connection.call(withoutProcess(call))
+    return 'sent'
+  }
+
+  /** The client library reads without a pause. */
+  readonly pause = (): void => undefined
+  readonly resume = (): void => undefined
+
+  close(): void {
+    this.#sockets.open.delete(this)
+    this.#connection.cut(0)
+  }
+
+  /** A device on the way ends the connection. The node hears of it after that time, or never. */
+  cut(tellAfterMs: Millis | undefined): void {
+    this.#connection.cut(tellAfterMs)
+    this.#end()
+  }
+
+  #end(): void {
+    if (!this.#sockets.open.delete(this)) return
+    this.#wake()
+    this.#events?.onClose('the connection has ended')
+  }
+
+  /** The gateway closes the connection after the last event of a session. */
+  #deliver(event: SessionEvent): void {
+    this.#wake()
+    for (const frame of this.#writer.encode([this.#withAddresses(event)])) {
+      this.#events?.onFrame(frame)
+    }
+    if (event.kind === 'closed') this.cut(0)
+  }
+
+  #withAddresses(event: SessionEvent): SessionEvent {
+    if (event.kind !== 'report' || event.status === undefined) return event
+    const { addressOf } = this.#sockets
+    const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
+    return { ...event, status: { ...event.status, members } }
+  }
+}
+
+/** A run must not depend on the process that plays it. */
+function withoutProcess(call: SessionCall): SessionCall {
+  return call.kind === 'introduce' ? { ...call, host: 'swarm', pid: 1 } : call
+}

@@ -1,0 +1,110 @@
+/**
+ * The timers, random numbers and sockets of the programs in a world. `replace-system.ts` gives this module to the client
+ * library in place of `@holdfast/transport/timers`, `node:crypto` and `@holdfast/transport-ws`.
+ */
+import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { Channel } from '@holdfast/transport'
+
+export { createHash } from 'node:crypto'
+
+/** The world in which the programs run at present. */
+export interface System {
+  readonly random: Random
+  now(): Instant
+  /** Runs code of a program later. Its promises settle before the next event of the world. */
+  after(delayMs: Millis, action: () => void): void
+  /** The token tells which program dials. */
+  dial(token: string, address: string, signal: AbortSignal | undefined): Promise<Channel>
+}
+
+let system: System
+const timers = new Set<Timer>()
+
+/** Begins a new world. The timers of the last one never fire. */
+export function useSystem(next: System): void {
+  system = next
+  timers.clear()
+}
+
+/** A timer that would keep a process from ending. */
+export function findKeepingTimer(): Timer | undefined {
+  return [...timers].find(({ keepsProcess }) => keepsProcess)
+}
+
+class Timer {
+  keepsProcess = true
+  readonly delayMs: Millis
+
+  constructor(action: () => void, delayMs: Millis, isRepeated = false) {
+    this.delayMs = delayMs
+    const fire = (): void => {
+      if (!timers.has(this)) return
+      if (isRepeated) system.after(delayMs, fire)
+      else timers.delete(this)
+      action()
+    }
+    timers.add(this)
+    system.after(delayMs, fire)
+  }
+
+  unref(): this {
+    this.keepsProcess = false
+    return this
+  }
+}
+
+export const setTimeout = (action: () => void, ms: Millis): Timer =>
+  new Timer(action, Math.max(1, ms))
+export const setInterval = (action: () => void, ms: Millis): Timer => new Timer(action, ms, true)
+export const setImmediate = (action: () => void): Timer => new Timer(action, 0)
+export const clearTimeout = (timer: Timer): void => void timers.delete(timer)
+export const clearInterval = (timer: Timer): void => void timers.delete(timer)
+export const queueMicrotask = globalThis.queueMicrotask
+export const nextTick = globalThis.queueMicrotask
+export const performance = { now: (): Instant => system.now() }
+export const sharedNow = (): Instant => system.now()
+export const timeOfDay = (): Instant => system.now()
+
+export function delay<Value = void>(
+  ms: Millis,
+  value?: Value,
+  { signal, ref = true }: { readonly signal?: AbortSignal; readonly ref?: boolean } = {},
+): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted()
+    const abort = (): void => {
+      clearTimeout(timer)
+      reject(signal?.reason)
+    }
+    const timer = setTimeout(() => {
+      signal?.removeEventListener('abort', abort)
+      resolve(value as Value)
+    }, ms)
+    timer.keepsProcess = ref
+    signal?.addEventListener('abort', abort, { once: true })
+  })
+}
+
+export function randomInt(from: number, to?: number): number {
+  return to === undefined ? system.random.below(from) : from + system.random.below(to - from)
+}
+
+export function randomBytes(length: number): Buffer {
+  return Buffer.from(Array.from({ length }, () => system.random.below(256)))
+}
+
+export const isLoopback = (): boolean => false
+export const readLoopbackToken = async (): Promise<undefined> => undefined
+export const tokenFolders = (): readonly string[] => []
+
+interface Dialer {
+  dial(to: { readonly address: string }, how: { readonly signal?: AbortSignal }): Promise<Channel>
+  close(): Promise<void>
+}
+
+export function webSocketTransport({ tokens }: { tokens: { client: string } }): Dialer {
+  return {
+    dial: ({ address }, { signal }) => system.dial(tokens.client, address, signal),
+    close: async () => undefined,
+  }
+}

@@ -1,0 +1,36 @@
+/** Changes the options of a world, so that programs take the place of the virtual clients. */
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import { createRandom } from '@holdfast/primitives'
+import type { SwarmOptions } from '../options.ts'
+
+/** The scripts that worlds with programs play in turn. `undefined` stands for the drawn faults. */
+const SCRIPTS = [
+  undefined,
+  'rolling-restarts',
+  'slow-moves',
+  undefined,
+  'rolling-restarts',
+  'next-node-fails',
+  'broken-moves',
+]
+
+export function scriptForPrograms(seed: number): string | undefined {
+  return SCRIPTS[seed % SCRIPTS.length]
+}
+
+/** The pauses of the client library suit the timing of production. A fence would have to stop the programs. */
+export function withPrograms(options: SwarmOptions): SwarmOptions {
+  const random = createRandom(`${options.seed}/programs`)
+  const { sessionLeaseMs } = options.nodeLimits
+  const connectionMs = random.pick([undefined, 500, 3_000])
+  return {
+    ...options,
+    clients: [],
+    fencing: false,
+    calm: false,
+    clientLatencyMs: random.pick([0.2, 2, 20]),
+    faults: options.faults.filter(({ name }) => !name.startsWith('client-')),
+    nodeLimits: { sessionLeaseMs: Math.max(sessionLeaseMs, TIMING_DEFAULT.promiseMs) },
+    ...(connectionMs === undefined ? {} : { connectionMs }),
+  }
+}

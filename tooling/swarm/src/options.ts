@@ -91,8 +91,8 @@ export interface SwarmOptions {
   readonly faults: readonly FaultWindow[]
   /** True when nothing is lost, late or broken, so that an observer outside can tell the order of requests. */
   readonly calm: boolean
-  /** True when a script only does what must cost no program a lock or a call. */
-  readonly losesNothing?: true
+  /** What the faults of a script may cost a program. Default: any lock and any call. */
+  readonly mayLose?: 'nothing' | 'locks without a backup'
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

@@ -51,7 +51,7 @@ async function take(desk: Desk, space: Lockspace, key: string, given: AcquireOpt
     if (tookMs <= timeoutMs + LATE_MS) return
     throw new Violation('programs', `a call of ${program} took ${tookMs} ms of ${timeoutMs}`)
   })
-  const entry = { program, key, lock }
+  const entry = { program, key, lock, isSteady: key.startsWith('steady/') }
   ledger.enter(entry)
   if (mode === 'EX') ledger.assertNewest(entry)
   return entry
@@ -109,6 +109,13 @@ async function work(desk: Desk, space: Lockspace, key: string, parent?: Lock): P
 const plain: Job = (desk) =>
   work(desk, desk.cluster.lockspace('plain'), `plain/${desk.random.pick(NAMES)}`)
 
+const steady: Job = async (desk) => {
+  const { cluster, program, random } = desk
+  const key = `steady/${program}-${random.pick(NAMES)}`
+  const entry = await take(desk, cluster.lockspace('steady'), key, { mode: 'EX', useValue: true })
+  await holding(desk, entry, () => delay(random.below(20_000)))
+}
+
 const kept: Job = async (desk) => {
   const { cluster, random } = desk
   const options = { keep: true, mode: random.pick<LockMode>(['PR', 'EX']) }
@@ -161,4 +168,4 @@ const question: Job = ({ cluster, random }) =>
     () => cluster.lockspace('plain').whoHas(random.pick(NAMES)),
   ])()
 
-export const jobs: readonly Job[] = [plain, plain, plain, kept, tenant, recipe, question]
+export const jobs: readonly Job[] = [plain, plain, plain, steady, kept, tenant, recipe, question]

@@ -9,7 +9,12 @@ export interface Entry {
   readonly program: string
   readonly key: string
   readonly lock: Lock
+  /** True for a lock that the program leaves as it is, so that its backup stays. */
+  readonly isSteady?: boolean
 }
+
+/** A steady lock has its backup after this time, ms. */
+const BACKED_UP_MS = 3_000
 
 export class Ledger {
   readonly #world: World
@@ -32,13 +37,23 @@ export class Ledger {
     const { program, key, lock } = entry
     this.#entries.add(entry)
     this.granted(entry)
+    const since = this.#world.simulation.now
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
       this.assertExcused(program, `lost ${key}`, lock.signal.reason)
+      if (entry.isSteady === true) this.#assertYoung(entry, this.#world.simulation.now - since)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
+  }
+
+  /** A program notices a fault within one promise. */
+  #assertYoung({ program, key, lock }: Entry, heldMs: number): void {
+    const { mayLose, timing } = this.#world.options
+    if (mayLose === undefined || heldMs < BACKED_UP_MS + timing.promiseMs) return
+    const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
+    throw new Violation('programs', `${text}: ${lock.signal.reason}`)
   }
 
   leave(entry: Entry): void {
@@ -87,10 +102,10 @@ export class Ledger {
   /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
   assertExcused(program: string, what: string, error: unknown): void {
     this.note(program, what, String(error))
-    const { losesNothing, connectionMs } = this.#world.options
+    const { mayLose, connectionMs } = this.#world.options
     // The connection may end between the unlock that writes a value and its answer.
     const isInDoubt = connectionMs !== undefined && String(error).includes('it is not known')
-    if (losesNothing !== true || isInDoubt) return
+    if (mayLose !== 'nothing' || isInDoubt) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

@@ -65,17 +65,21 @@ function createPrograms(world: World, sockets: Sockets): readonly Program[] {
 
 function cutConnections(world: World, sockets: Sockets, until: Instant): void {
   const { simulation, options } = world
+  const { connectionMs, mayLose, timing } = options
   const random = simulation.random('cuts')
-  if (options.connectionMs === undefined) return
+  if (connectionMs === undefined) return
   // Several cuts within one promise may take all the time that a program has for its move.
-  const gapMs = options.losesNothing === true ? options.timing.promiseMs : 0
-  simulation.after(gapMs + drawExponential(random, options.connectionMs), () => {
-    if (simulation.now >= until) return
-    const socket = sockets.open.size === 0 ? undefined : random.pick([...sockets.open])
-    simulation.trace.add(simulation.now, socket?.program ?? '', 'cut from', socket?.remote.node)
-    socket?.cut(random.chance(1, 2) ? random.below(50) : undefined)
-    cutConnections(world, sockets, until)
-  })
+  const gapMs = mayLose === undefined ? 0 : timing.promiseMs
+  const cutLater = (): void =>
+    simulation.after(gapMs + drawExponential(random, connectionMs), () => {
+      if (simulation.now >= until) return
+      cutLater()
+      if (sockets.open.size === 0) return
+      const socket = random.pick([...sockets.open])
+      simulation.trace.add(simulation.now, socket.program, 'cut from', socket.remote.node)
+      socket.cut(random.chance(1, 2) ? random.below(50) : undefined)
+    })
+  cutLater()
 }
 
 function unfinished(all: readonly Program[], running: ReadonlySet<Program>): string | undefined {

@@ -45,16 +45,19 @@ export class Sockets {
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
     await wait(3 * this.#world.options.clientLatencyMs)
     if (node?.state === 'running') {
-      return new Socket(this, { world: this.#world, node, program, wake: this.#wake })
+      return new Socket(this, {
+        world: this.#world,
+        node,
+        program,
+        random: this.#random,
+        wake: this.#wake,
+      })
     }
-    const isSilent = node?.state !== 'down' || (this.hasSilentHosts && this.#random.chance(1, 3))
+    const mayBeSilent = this.#world.options.mayLose !== 'nothing'
+    const isSilent = node?.state !== 'down' || (mayBeSilent && this.#random.chance(1, 3))
     if (!isSilent) throw new TransportError('unreachable', address, 'refused')
     await wait(HANDSHAKE_MS)
     throw new TransportError('handshake-timeout', address, 'no answer')
-  }
-
-  get hasSilentHosts(): boolean {
-    return this.#world.options.losesNothing !== true
   }
 }
 
@@ -62,6 +65,7 @@ interface SocketSetup {
   readonly world: World
   readonly node: WorldNode
   readonly program: string
+  readonly random: Random
   readonly wake: () => void
 }
 
@@ -77,11 +81,11 @@ export class Socket implements Channel {
   readonly #writer = createEventWriter(FRAME)
   #events: ChannelEvents | undefined
 
-  constructor(sockets: Sockets, { world, node, program, wake }: SocketSetup) {
+  constructor(sockets: Sockets, { world, node, program, random, wake }: SocketSetup) {
     this.#sockets = sockets
     this.program = program
     this.#wake = wake
-    this.#connection = world.connect(node, program, world.simulation.random(`of ${program}`), {
+    this.#connection = world.connect(node, program, random, {
       onEvent: (event) => this.#deliver(event),
       onExpired: () => undefined,
       onCut: () => this.#end(),

@@ -9,7 +9,7 @@ const SCRIPTS = [
   'rolling-restarts',
   'slow-moves',
   undefined,
-  'rolling-restarts',
+  'one-node-fails',
   'next-node-fails',
   'broken-moves',
 ]
@@ -22,7 +22,9 @@ export function scriptForPrograms(seed: number): string | undefined {
 export function withPrograms(options: SwarmOptions): SwarmOptions {
   const random = createRandom(`${options.seed}/programs`)
   const { sessionLeaseMs } = options.nodeLimits
-  const connectionMs = random.pick([undefined, 500, 3_000])
+  const drawnMs = random.pick([undefined, 500, 3_000])
+  // A cut would end a backup, and be a second fault.
+  const connectionMs = options.mayLose === 'locks without a backup' ? undefined : drawnMs
   return {
     ...options,
     clients: [],

@@ -23,12 +23,30 @@ export const slowMoves: Schedule = inRounds({
 /** An operator restarts or drains one node after the other, as in an upgrade. That must cost nothing. */
 export const rollingRestarts: Schedule = inRounds({
   name: 'rolling-restarts',
-  prepare: (options) => ({ ...withMovingClients(options), losesNothing: true }),
+  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'nothing' }),
   promises: 2,
   round(stage, leader) {
     const { random } = stage
     if (random.chance(1, 4)) whenDrained(stage, leader, () => undefined)
     else random.pick(stage.others()).give({ kind: 'leave' })
+  },
+})
+
+/** One node dies, hangs or is cut off, long after the last one. Each lock with a backup must stay. */
+export const oneNodeFails: Schedule = inRounds({
+  name: 'one-node-fails',
+  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'locks without a backup' }),
+  promises: 8,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const node = random.pick(stage.others())
+    stage.after(5 * promiseMs, () => {
+      const way = random.below(3)
+      if (way === 0) node.crash()
+      else if (way === 1) stage.isolate(node)
+      else node.pause()
+      stage.atEnd(() => node.resume({ tick: 'before' }))
+    })
   },
 })
 

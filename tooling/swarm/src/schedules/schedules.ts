@@ -18,7 +18,14 @@ import { lateJoin } from './late-join.ts'
 import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
 import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
-import { brokenMoves, movesInFaults, nextNodeFails, rollingRestarts, slowMoves } from './moves.ts'
+import {
+  brokenMoves,
+  movesInFaults,
+  nextNodeFails,
+  oneNodeFails,
+  rollingRestarts,
+  slowMoves,
+} from './moves.ts'
 import { namesComeAndGo } from './names-come-and-go.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
@@ -82,6 +89,7 @@ export const schedules: readonly Schedule[] = [
   brokenMoves,
   movesInFaults,
   rollingRestarts,
+  oneNodeFails,
 ]
 
 export function findSchedule(name: string): Schedule {

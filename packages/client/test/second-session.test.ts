@@ -149,3 +149,16 @@ test('no connection is left when the program has closed the cluster', async () =
   nodes.mute.clear()
   expect(open).toEqual([])
 })
+
+test('a move goes on to the next node when one stops before it has answered the first ping', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2', 'n3'])
+  nodes.outliveMs = 60_000
+  const limits = { openMs: 600_000, backUpAfterMs: 600_000 }
+  await using cluster = await nodes.connect({ portsMax: 3, limits })
+  const lock = await cluster.lockspace('s').acquire('a')
+  nodes.stalls = ({ node }, { kind }) => node === 'n2' && kind === 'pong'
+  nodes.breakOff(nodes.line(0))
+  await until(() => nodes.stalled.length > 0)
+  nodes.line(1).client.onEvents([{ kind: 'closed', reason: 'node-stopped' }])
+  expect(await inTime(lock.unlock())).toBe(undefined)
+})

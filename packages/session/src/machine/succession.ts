@@ -286,7 +286,7 @@ export class Succession implements FormerSession {
 
   get hasMore(): boolean {
     const { held, pending } = this.#services
-    return this.freedBy === undefined && held.size + pending.size > 0
+    return held.size + pending.size > 0
   }
 
   takeIndependent(): readonly MovedLock[] {

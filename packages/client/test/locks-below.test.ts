@@ -5,7 +5,6 @@ import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 async function withParent(backUpAfterMs = 600_000) {
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.outliveMs = 60_000
-  nodes.leaseMs = 600_000
   const cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs } })
   const space = cluster.lockspace('s')
   const parent = await space.acquire('a')
@@ -49,24 +48,4 @@ test('the program has held the lock for as long as others take to get a backup',
   child.release()
   await parent.unlock()
   expect(nodes.lockCount).toBe(0)
-})
-
-test('the lock is lost, and the parent goes on by its backup', async () => {
-  await using play = await withParent(5)
-  const { nodes, space, parent } = play
-  const child = await space.acquire('b', { parent })
-  await until(() => nodes.inherited === 1, 'the backup of the parent')
-  // The connection is silent, and neither side hears of its end.
-  nodes.line(0).isOpen = false
-  nodes.stalls = (_, { kind }) => kind === 'inherited'
-  nodes.authorityMs = 600_000
-  const { pongs } = nodes
-  await until(() => nodes.pongs > pongs + 3, 'a longer promise of the second node')
-  nodes.skipped += 100_000
-  expect([child.held, parent.held]).toEqual([false, true])
-  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'inherited'))
-  const unlocking = parent.unlock()
-  await pause(20)
-  nodes.goOn()
-  expect(await inTime(unlocking)).toBe(undefined)
 })

@@ -2,7 +2,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { SessionInput, SessionOutput } from '../src/index.ts'
 import type { LockCall, SessionEvent } from '../src/messages.ts'
-import { type Bench, kinds, readyBench, worth } from './session-bench.ts'
+import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
 let first: Bench
 let second: Bench
@@ -106,6 +106,16 @@ test.each([
   expect(kinds(answered).includes('send unlock')).toBe(hasChild)
 })
 
+test('the unlock of a backup also waits for locks below it that the program has lost', () => {
+  backUp()
+  first.grant(first.request(803), 804)
+  first.disconnect(805)
+  const continuing = call(second.continue(first, 805), 'continue')
+  expect(kinds(second.put(unlock(second, held)))).not.toContain('send unlock')
+  const answered = second.event({ kind: 'continued', call: continuing, isKnown: true }, 806)
+  expect(kinds(answered)).toContain('send unlock')
+})
+
 test('a third session asks the first one only when the master has heard that the backup is in use', () => {
   backUp()
   first.grant(first.request(803), 804)
@@ -179,6 +189,33 @@ test('an unlock waits until the backup has gone, so that others find the lock fr
     'send unlock',
   ])
 })
+
+test.each([
+  ['ends when the first node renews its promise', () => 5_000, true],
+  [
+    'stays when the first node does not, for that one may have failed',
+    (now: number) => 5_000 - now,
+    false,
+  ],
+])(
+  'while an unlock waits for the end of a backup, the second session %s',
+  (_, authorityAt, ends) => {
+    const survival = { ticket: 'a-ticket-of-this-test', outliveMs: 0 }
+    first = bench(undefined, { survival, backups: true })
+    first.event({ ...opened, leaseMs: 10_000 } as SessionEvent, 0)
+    first.pong(0)
+    held = first.request(1)
+    first.grant(held, 2)
+    backUp()
+    first.put(unlock(first, held))
+    const wishes = [1_200, 1_600, 2_000, 2_400].flatMap((now) => {
+      const outputs = first.tick(now)
+      first.pong(now, authorityAt(now))
+      return locksIn(outputs, 'back-up')
+    })
+    expect(wishes.length > 0).toBe(ends)
+  },
+)
 
 test('when the second session ends, calls that waited for it are sent', () => {
   backUp()

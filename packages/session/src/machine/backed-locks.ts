@@ -10,7 +10,7 @@
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'
-import type { Asked, LockListener, SessionOutput } from './session-words.ts'
+import type { Asked, LockListener, SessionOutput, Trusted } from './session-words.ts'
 
 /** A session with more locks, or more calls under way, gets no backups, because they would cost too much. */
 const LOCKS_MAX = 1_000
@@ -27,6 +27,7 @@ const IDLE_LOOKS = 150
 export interface BackedLocksServices {
   readonly held: NumberMap<LockListener | undefined>
   readonly pending: NumberMap<Asked>
+  readonly trust: Trusted
   put(output: SessionOutput): void
   /** Sends a call that waited. */
   send(call: LockCall): void
@@ -45,8 +46,8 @@ export class BackedLocks {
   #hasSecond = false
   /** How many looks in a row found no lock that needs a backup. */
   #idleLooks = 0
-  /** True when calls waited for the end of a backup at the last look. Then the second node answers too slowly. */
-  #wasWaiting = false
+  /** The end of the trust at each look since calls began to wait for the end of a backup. Keeps the first two. */
+  #trustsWhileWaiting: Instant[] = []
 
   /** A lock that the session has at two looks gets a backup. `pauseMs`: how long is between them, at least. */
   constructor(services: BackedLocksServices, pauseMs: Millis) {
@@ -70,12 +71,23 @@ export class BackedLocks {
     this.#seen = new Set(locks)
     if (this.#hasSecond) for (const lock of due) this.#backed.set(lock, [])
     this.#idleLooks = this.#backed.size > 0 ? 0 : this.#idleLooks + 1
-    const isWaiting = [...this.#backed.values()].some((calls) => calls.length > 0)
-    const isStuck = isWaiting && this.#wasWaiting
-    this.#wasWaiting = isWaiting
+    const isStuck = this.#isSecondStuck()
     const isIdle = this.#hasSecond && this.#idleLooks > IDLE_LOOKS
     if (isStuck || (isIdle && due.length === 0)) put({ kind: 'back-up', locks: [] })
     else if (due.length > 0) put({ kind: 'back-up', locks: due })
+  }
+
+  /**
+   * Calls also wait when the node of this session has failed, because it may be the master. Then the program needs its
+   * backups most. So the second node gets the blame only when this node has renewed its promise since. The pong
+   * after the first look may still tell of a renewal before the failure.
+   */
+  #isSecondStuck(): boolean {
+    const until = this.#services.trust.promisedUntil
+    const isWaiting = [...this.#backed.values()].some((calls) => calls.length > 0)
+    const trusts = isWaiting ? [...this.#trustsWhileWaiting, until] : []
+    this.#trustsWhileWaiting = trusts.slice(0, 2)
+    return until > (trusts[1] ?? until) + this.#pauseMs / 2
   }
 
   #isDue(lock: number): boolean {

@@ -27,11 +27,14 @@ const ALL_KINDS_FROM = 200
 export function findIdleness(
   counts: WorkCounts,
   seeds: number,
-  schedule?: string,
+  {
+    schedule,
+    programs = false,
+  }: { readonly schedule?: string | undefined; readonly programs?: boolean } = {},
 ): readonly string[] {
   if (schedule !== undefined) return belowFloors(counts, seeds, floorsOfScript)
   const idle = belowFloors(counts, seeds, floors)
-  if (seeds < ALL_KINDS_FROM) return idle
+  if (seeds < ALL_KINDS_FROM || programs) return idle
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
   if (never.length > 0) idle.push(`faults that never happened: ${never.join(', ')}`)
   return [...idle, ...belowFloors(counts, seeds, floorsOfCalls)]

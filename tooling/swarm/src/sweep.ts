@@ -42,7 +42,7 @@ export async function sweep(options: Arguments): Promise<number> {
   })
   progress.end()
   const realMs = Date.now() - startedAt
-  const idleness = failures.length === 0 ? findIdleness(counts, played, options.schedule) : []
+  const idleness = failures.length === 0 ? findIdleness(counts, played, options) : []
   if (options.json) {
     console.log(JSON.stringify({ played, realMs, cpuMs, counts, failures, idleness }))
   } else {

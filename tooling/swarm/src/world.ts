@@ -49,7 +49,7 @@ export class World {
   /** The timing that an operator gives to the next start of a node. */
   readonly givenTimings = new Map<NodeName, MembershipTiming>()
   /**
-   * The identity of the cluster, in a script that lets a twin come about. Clients and checkers then leave out the
+   * The identity of the cluster, in a script that lets a namesake come about. Clients and checkers then leave out the
    * processes that are not in this cluster.
    */
   rightfulCluster: string | undefined
@@ -175,7 +175,7 @@ export class World {
     this.#watch.inspect(this.nodes)
   }
 
-  /** Ends the sessions of all residents, and lets none of them connect again. The heir of their locks still may. */
+  /** Ends the sessions of all residents, and lets none of them connect again. The adopter of their locks still may. */
   closeSessions(): void {
     this.#closing = true
     for (const { client, workload } of this.residents) {

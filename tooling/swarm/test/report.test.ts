@@ -32,6 +32,6 @@ test('one kind of call that never came to anything is enough', () => {
 
 test('a script has its own measure: its rounds, and not the faults of chance', () => {
   const calm = { ...createCounts(), grants: 20_000, rounds: 200 }
-  expect(findIdleness(calm, 200, 'quiet-rings')).toEqual([])
-  expect(findIdleness({ ...calm, rounds: 0 }, 200, 'quiet-rings')).toHaveLength(1)
+  expect(findIdleness(calm, 200, { schedule: 'quiet-rings' })).toEqual([])
+  expect(findIdleness({ ...calm, rounds: 0 }, 200, { schedule: 'quiet-rings' })).toHaveLength(1)
 })

@@ -38,7 +38,7 @@ interface ValueOfResource {
   readonly done: Set<string>
   readonly deaths: Death[]
   /** Locks that were lost before a later grant. A client that stands still reports such a loss too late to matter. */
-  readonly overtaken: WeakSet<Belief>
+  readonly outdated: WeakSet<Belief>
   /** The value that was read under each number, and the highest number, since the last failure. */
   numbers: Numbers
 }
@@ -103,7 +103,7 @@ export function createValueBlock(): Checker {
       const value = values.of(belief.resource)
       // The lock's open write may have arrived. Without a write, the end of the lock makes the value not valid.
       const writing = value.writing === belief
-      const isNews = !writing && !value.overtaken.has(belief)
+      const isNews = !writing && !value.outdated.has(belief)
       if (mode !== undefined && mayWriteValue(mode) && isNews) noteDeath(value, belief, mode)
       if (writing) value.writing = undefined
       values.forget(belief)
@@ -201,7 +201,7 @@ class Values {
     const { belief } = fact
     const value = this.of(belief.resource)
     for (const other of value.locks) {
-      if (other !== belief && conflict(other, belief)) value.overtaken.add(other)
+      if (other !== belief && conflict(other, belief)) value.outdated.add(other)
     }
     if (belief.mode !== undefined) value.locks.add(belief)
     if (value.writing === belief) {
@@ -323,7 +323,7 @@ function newValue(era: number): ValueOfResource {
     open: new Map(),
     done: new Set([INITIAL]),
     deaths: [],
-    overtaken: new WeakSet(),
+    outdated: new WeakSet(),
     numbers: numbersOf(era),
   }
 }

@@ -42,6 +42,14 @@ const bugs: readonly Bug[] = [
     schedule: 'rolling-restarts',
   },
   {
+    name: 'second-node-gets-the-blame',
+    file: 'packages/session/src/machine/backed-locks.ts',
+    find: 'until > (trusts[1] ?? until) + this.#pauseMs / 2',
+    replace: 'trusts.length > 1',
+    note: 'a program gives its backups up when a call waits because its first node has failed',
+    schedule: 'one-node-fails',
+  },
+  {
     name: 'silent-signal',
     file: 'packages/client/src/handle.ts',
     find: '    this.#phase = end\n    this.#abort()\n',

@@ -160,7 +160,7 @@ export const membershipPlants: readonly Bug[] = [
     schedule: 'survivor-missed-order',
   },
   {
-    name: 'no-heirs',
+    name: 'no-substitutes',
     file: 'packages/membership/src/substitutes.ts',
     find: "areSubstitutes ? 'found' : undefined",
     replace: 'areSubstitutes ? undefined : undefined',
@@ -176,12 +176,12 @@ export const membershipPlants: readonly Bug[] = [
     schedule: 'tried-alone',
   },
   {
-    name: 'twin-never-gives-way',
+    name: 'namesake-never-gives-way',
     file: 'packages/membership/src/namesakes.ts',
     find: 'if (isAlive || isReplaced(own, other)) moveTo(state, other)',
     replace: 'if (isReplaced(own, other)) moveTo(state, other)',
     note: 'two clusters of one name go on serving after they have met',
-    schedule: 'twin-behind-a-cut',
+    schedule: 'namesake-behind-a-cut',
   },
   {
     name: 'founded-anew-without-ghosts',
@@ -208,7 +208,7 @@ export const membershipPlants: readonly Bug[] = [
     schedule: 'all-disks-forget',
   },
   {
-    name: 'old-disk-blocks-the-heirs',
+    name: 'old-disk-blocks-substitutes',
     file: 'packages/membership/src/substitutes.ts',
     find: ' || !isQuorum(view, onDisks)',
     replace: '',

@@ -27,6 +27,7 @@ import {
   slowMoves,
 } from './moves.ts'
 import { namesComeAndGo } from './names-come-and-go.ts'
+import { namesakeBehindACut } from './namesake-behind-a-cut.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
@@ -41,7 +42,6 @@ import { someForgetful } from './some-forgetful.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
 import { triedAlone } from './tried-alone.ts'
-import { twinBehindACut } from './twin-behind-a-cut.ts'
 import { votePassesOn } from './vote-passes-on.ts'
 import { witnessRestarts } from './witness-restarts.ts'
 
@@ -75,7 +75,7 @@ export const schedules: readonly Schedule[] = [
   busyOperator,
   shrinksQuickly,
   triedAlone,
-  twinBehindACut,
+  namesakeBehindACut,
   majorityLost,
   allDisksForget,
   survivorMissedOrder,

@@ -3,11 +3,11 @@ import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 
 /**
- * The first node of a grown cluster loses its disk while it is cut off. Without `join` it founds a twin, and a new
- * node may join that. When the cut heals, the twin must give way, and its nodes must join the old cluster.
+ * The first node of a grown cluster loses its disk while it is cut off. Without `join` it founds a namesake, and a new
+ * node may join that. When the cut heals, the namesake must give way, and its nodes must join the old cluster.
  */
-export const twinBehindACut: Schedule = inRounds({
-  name: 'twin-behind-a-cut',
+export const namesakeBehindACut: Schedule = inRounds({
+  name: 'namesake-behind-a-cut',
   prepare(options) {
     const late = ['n2', 'n3', 'n4'].map((name) => ({ name, votes: 1, late: true }))
     const world = staged(options, [{ name: 'n1', votes: 1 }, ...late])

@@ -1,0 +1,27 @@
+/** Worlds with programs need the hooks of a worker process, so this test plays them as the command does. */
+import { expect, test } from 'vitest'
+import { playSeeds } from '../src/pool.ts'
+import type { FromWorker } from '../src/worker-messages.ts'
+
+type Played = Extract<FromWorker, { kind: 'played' }>
+
+async function play(from: number, seeds: number, plant?: string): Promise<readonly Played[]> {
+  const all: Played[] = []
+  const onResult = (result: Played): boolean => all.push(result) > 0
+  await playSeeds({ jobs: 1, from, seeds, plant, forced: { programs: true }, onResult })
+  return all
+}
+
+test('the client library keeps its promises in each kind of world, and a seed repeats its world', async () => {
+  const all = await play(1, 21)
+  expect(all.filter(({ failure }) => failure !== undefined)).toEqual([])
+  expect(all.reduce((sum, { counts }) => sum + counts.grants, 0)).toBeGreaterThan(3_000)
+  expect(all.reduce((sum, { counts }) => sum + counts.lostLocks, 0)).toBeGreaterThan(10)
+  const [again] = await play(21, 1)
+  expect(again?.digest).toBe(all.at(-1)?.digest)
+})
+
+test('the programs meet a bug that is planted in the client library', async () => {
+  const [played] = await play(1, 1, 'former-not-continued')
+  expect(played?.failure?.checker).toBe('programs')
+})

@@ -216,8 +216,8 @@ class Asking {
     if (outcome === 'granted') {
       this.#kept?.granted(token)
       const granted = new GrantedLock(lock)
-      if (this.#signal?.aborted !== true) resolve(granted)
-      else if (!lock.isBelow) granted.release()
+      if (this.#signal?.aborted === true) this.#giveBack(granted)
+      else resolve(granted)
       return
     }
     if (this.#signal?.aborted === true) return
@@ -231,6 +231,13 @@ class Asking {
         reject,
       )
     } else reject(outcomeError(lock.subject, completion, ended))
+  }
+
+  #giveBack(granted: GrantedLock): void {
+    const { handle } = granted
+    if (!handle.isBelow) granted.release()
+    // The unlock of the abort may have gone to a session that had just handed the lock on. A second one does no harm.
+    else if (handle.home !== this.#asked.session) void handle.unlock()
   }
 }
 

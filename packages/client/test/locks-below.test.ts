@@ -49,3 +49,24 @@ test('the program has held the lock for as long as others take to get a backup',
   await parent.unlock()
   expect(nodes.lockCount).toBe(0)
 })
+
+test('a callback has aborted the request, in the moment in which the granted lock moved', async () => {
+  await using play = await withParent()
+  const { nodes, space, parent } = play
+  const impatience = new AbortController()
+  parent.onBlocking(() => impatience.abort('enough'))
+  nodes.stalls = (_, { kind }) => kind === 'completion' || kind === 'inherited'
+  const child = space.acquire('b', { parent, signal: impatience.signal })
+  await until(() => nodes.stalled.length > 0)
+  nodes.breakOff(nodes.line(0))
+  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'continued'))
+  const next = nodes.line(1)
+  const events = nodes.stalled.splice(0).flatMap(([line, event]) => (line === next ? [event] : []))
+  nodes.goOn()
+  // One frame has the parent, the notice and the lock below.
+  const notice = { kind: 'blocking', lock: parent.handle.number, mode: 'EX' } as const
+  next.client.onEvents(events.toSpliced(1, 0, notice))
+  await expect(child).rejects.toBe('enough')
+  await parent.unlock()
+  expect(nodes.lockCount).toBe(0)
+})

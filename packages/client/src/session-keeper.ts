@@ -272,8 +272,9 @@ export class SessionKeeper {
   /** Opens a session on the next node that accepts it. */
   async #openAny(addresses: number): Promise<Session> {
     const { size } = this.#formers
-    // Earlier failures must not delay a move: the trust in the locks runs out meanwhile.
-    const pauseMs = size === 0 ? this.#pace.pauseMs : (size - 1) * BROKEN_PAUSE_MS
+    // Earlier failures must not delay a move for long: the trust in the locks runs out meanwhile.
+    const moveMs = Math.max(this.#pace.movePauseMs, (size - 1) * BROKEN_PAUSE_MS)
+    const pauseMs = size === 0 ? this.#pace.pauseMs : moveMs
     if (pauseMs > 0) await this.#pause(pauseMs)
     const since = this.#clock.now()
     for (let failures = 1; ; failures += 1) {
@@ -306,6 +307,7 @@ export class SessionKeeper {
       signal,
       ...(this.reconnect ? { machine: this.#survivalOn(port) } : {}),
     })
+    const openedAt = this.#clock.now()
     this.#own.add(session)
     this.#newest ??= session
     this.#open.add(session)
@@ -317,7 +319,10 @@ export class SessionKeeper {
     session.onBackups((news) => this.#second.hear(session, news))
     session.onAdrift(() => {
       if (this.#second.is(session)) session.abandon('the connection of the second session is lost')
-      else this.#replace(session)
+      else {
+        this.#pace.broke(this.#clock.now() - openedAt)
+        this.#replace(session)
+      }
     })
     return session
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { setting, turn } from './setting.ts'
-import { inTime, SeveralNodes, until } from './several-nodes.ts'
+import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
 test('sessions that end soon one after the other are opened with longer and longer pauses', async () => {
   const given = await setting()
@@ -45,3 +45,23 @@ test('a session that is still opening ends when the program closes the cluster',
   expect(await inTime(cluster.close())).toBe(undefined)
   expect(await ready).toMatchObject({ reason: 'asked' })
 })
+
+test.each(['cut', 'breakOff'] as const)(
+  'a question that ends each connection (%s) is not asked again without pauses',
+  async (end) => {
+    const nodes = new SeveralNodes(['n1'])
+    nodes.outliveMs = 60_000
+    await using cluster = await nodes.connect({ portsMax: 1 })
+    nodes.stalls = (line, { kind }) => {
+      if (kind === 'report') setImmediate(() => nodes[end](line))
+      return kind === 'report'
+    }
+    const since = performance.now()
+    cluster
+      .lockspace('s')
+      .whoHas('a')
+      .catch(() => undefined)
+    await pause(300)
+    expect(nodes.lines.length).toBeLessThan(10 + (performance.now() - since) / 50)
+  },
+)

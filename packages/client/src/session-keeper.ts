@@ -148,7 +148,7 @@ export class SessionKeeper {
 
   #assertReconnects(): void {
     if (this.reconnect || this.#current !== undefined || this.#opening !== undefined) return
-    throw new SessionClosedError({ reason: 'connection-lost' })
+    throw new SessionClosedError(this.#newest?.ended ?? { reason: 'connection-lost' })
   }
 
   /** The present session, or the newest one. In that case a new one is opened for later calls. */

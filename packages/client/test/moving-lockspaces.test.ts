@@ -104,3 +104,14 @@ test('a lockspace opens although the connection breaks before the answer', async
   nodes.breakOff(nodes.line(0))
   expect(await inTime(opening)).toMatchObject({ name: 's' })
 })
+
+test('without `reconnect`, calls that could be repeated still tell why the session has ended', async () => {
+  const nodes = new SeveralNodes(['n1'])
+  const cluster = await nodes.connect({ reconnect: false })
+  nodes.stalls = (_, { kind }) => kind === 'report' || kind === 'space'
+  const calls = Promise.allSettled([cluster.lockspace('s').whoHas('a'), cluster.openLockspace('t')])
+  await until(() => nodes.stalled.length > 1)
+  await cluster.close()
+  const closed = { reason: { reason: 'asked' } }
+  expect(await calls).toMatchObject([closed, closed])
+})

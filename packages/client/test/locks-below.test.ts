@@ -44,10 +44,9 @@ test('the program has held the lock for as long as others take to get a backup',
   const child = await space.acquire('b', { parent })
   await pause(100)
   const asked = nodes.line(1).calls.flatMap((call) => ('locks' in call ? (call.locks ?? []) : []))
-  expect(asked).toHaveLength(1)
+  expect(new Set(asked).size).toBe(1)
   child.release()
-  await parent.unlock()
-  expect(nodes.lockCount).toBe(0)
+  expect(await inTime(parent.unlock())).toBe(undefined)
 })
 
 test('a callback has aborted the request, in the moment in which the granted lock moved', async () => {

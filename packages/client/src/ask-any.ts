@@ -15,7 +15,7 @@ export interface Answered {
 const SESSIONS_MAX = 5
 
 /**
- * Makes a call that may be repeated: again when the session ends or the cluster changes before the answer. Rejects like
+ * Makes a call, and repeats it when the session ends or the cluster changes before the answer. Rejects like
  * `any`, or like the call.
  */
 export async function inAny<Result>(

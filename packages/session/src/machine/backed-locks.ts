@@ -78,9 +78,9 @@ export class BackedLocks {
   }
 
   /**
-   * Calls also wait when the node of this session has failed, because it may be the master. Then the program needs its
-   * backups most. So the second node gets the blame only when this node has renewed its promise since. The pong
-   * after the first look may still tell of a renewal before the failure.
+   * True when calls wait for the second node while the first node still renews its promise. Without renewals the first
+   * node may be a failed master, and the program needs its backups. The first pong does not count, because it may
+   * report a renewal from before the failure.
    */
   #isSecondStuck(): boolean {
     const until = this.#services.trust.promisedUntil

@@ -1,4 +1,4 @@
-/** The things that a program does with the public calls of the client library. Each job has one top lock at most. */
+/** The things that a program does with the public calls of the client library. */
 import type { AcquireOptions, Cluster, Lock, LockMode, Lockspace } from '@holdfast/client'
 import { leaderElection, requestAll, semaphore } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'

@@ -104,7 +104,7 @@ export class Ledger {
     this.note(program, what, String(error))
     const { mayLose, connectionMs } = this.#world.options
     // The connection may end between the unlock that writes a value and its answer.
-    const isInDoubt = connectionMs !== undefined && String(error).includes('it is not known')
+    const isInDoubt = connectionMs !== undefined && LockLostError.is(error) && error.mayHaveWritten
     if (mayLose !== 'nothing' || isInDoubt) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }

@@ -22,12 +22,22 @@ test('numbers of sessions rise and are never used again', () => {
 test('a session that is gone is told to the machine once, and hears nothing more', () => {
   const { desk, inputs } = deskWith()
   const heard: SessionEvent[] = []
-  const session = desk.open({ label: 'a' }, (event) => heard.push(event))
+  const session = desk.open({ label: 'a' }, (events) => heard.push(...events))
   desk.gone(session)
   desk.gone(session)
-  desk.deliver(session, { kind: 'closed', reason: 'asked' })
+  desk.deliver(session, [{ kind: 'closed', reason: 'asked' }])
   expect(inputs.map(({ kind }) => kind)).toEqual(['session-opened', 'session-gone'])
   expect(heard).toEqual([])
+})
+
+test('`closed` is the last event, whatever comes with it or after it', () => {
+  const { desk } = deskWith()
+  const heard: SessionEvent[] = []
+  const session = desk.open({ label: 'a' }, (events) => heard.push(...events))
+  const closed = { kind: 'closed', reason: 'asked' } as const
+  desk.deliver(session, [{ kind: 'moving' }, closed, { kind: 'moving' }])
+  desk.deliver(session, [{ kind: 'moving' }])
+  expect(heard).toEqual([{ kind: 'moving' }, closed])
 })
 
 test('an abandoned session stays open for the machine, and takes no room once it is closed', () => {
@@ -35,7 +45,7 @@ test('an abandoned session stays open for the machine, and takes no room once it
   const session = desk.open({ label: 'a' }, () => undefined)
   desk.abandon(session)
   expect([inputs.length, desk.size()]).toEqual([1, 1])
-  desk.deliver(session, { kind: 'closed', reason: 'session-expired' })
+  desk.deliver(session, [{ kind: 'closed', reason: 'session-expired' }])
   expect(desk.size()).toBe(0)
 })
 
@@ -53,9 +63,9 @@ test('a session with too many calls is asked to wait, and not turned away', () =
 test('whoever comes when the node has stopped is told so', async () => {
   const { desk } = deskWith()
   const heard: SessionEvent[] = []
-  desk.open({ label: 'a' }, (event) => heard.push(event))
+  desk.open({ label: 'a' }, (events) => heard.push(...events))
   desk.closeAll()
-  desk.open({ label: 'b' }, (event) => heard.push(event))
+  desk.open({ label: 'b' }, (events) => heard.push(...events))
   await Promise.resolve()
   const closed = { kind: 'closed', reason: 'node-stopped' }
   expect(heard).toEqual([closed, closed])

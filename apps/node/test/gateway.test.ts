@@ -208,8 +208,8 @@ function fakeGateway(result: SendResult): FakeGateway {
   let frames: ChannelEvents | undefined
   const gateway = createGateway({
     desk: {
-      open: (_, onEvent) => {
-        deliver = onEvent
+      open: (_, onEvents) => {
+        deliver = (event) => onEvents([event])
         return 1
       },
       call: () => undefined,

@@ -99,7 +99,10 @@ class ClientChannel implements Reader {
     this.#reader = createCallReader({ frameBytesMax })
     const { remote, from } = channel
     const owner = { label: remote.node, ...(from === undefined ? {} : { from }) }
-    this.#session = desk.open(owner, (event) => this.#send(event), {
+    const onEvents = (events: readonly SessionEvent[]): void => {
+      for (const event of events) this.#send(event)
+    }
+    this.#session = desk.open(owner, onEvents, {
       pause: () => this.#wait('calls', true),
       resume: () => this.#wait('calls', false),
     })
@@ -141,7 +144,7 @@ class ClientChannel implements Reader {
     const { desk } = this.#options
     const { sessionCallsMax } = this.#options.limits
     this.#watch.onCall(call)
-    if (uncounted.includes(call.kind)) {
+    if (uncounted.has(call.kind)) {
       desk.call(this.#session, call)
       return
     }
@@ -221,13 +224,13 @@ class ClientChannel implements Reader {
 }
 
 /** Calls that the client makes by itself, and that have no answer. */
-const uncounted: readonly SessionCall['kind'][] = [
+const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'ping',
   'close',
   'introduce',
   'ticket',
   'give-up',
-] satisfies readonly OwnCall['kind'][]
+])
 
 /** True for the one event that ends a call. Pongs and the end of the session do not count. */
 function endsCall(event: SessionEvent): boolean {

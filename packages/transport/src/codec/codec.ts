@@ -106,6 +106,7 @@ function encodeShared(encoder: Encoder, value: unknown): Uint8Array {
 function withOwnBytes(value: unknown): unknown {
   if (value instanceof Uint8Array) return value.length === 0 ? NO_BYTES : new Uint8Array(value)
   if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(withOwnBytes)
   const fields = value as Record<string, unknown>
   for (const key in fields) {
     const field = fields[key]

@@ -21,7 +21,10 @@ export type NodeEvent =
       readonly usedMiB: number
       readonly ofMiB: number
     }
-  /** Nodes vote that this node's options do not list. With an empty folder, it could found a cluster without them. */
+  /**
+   * The cluster has voters that this node's options do not list. With an empty folder, this node could found a second
+   * cluster.
+   */
   | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
   /** A fact of the machine. */
   | NodeFact

@@ -58,7 +58,7 @@ interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
   readonly timeoutMs: Millis
 }
 
-/** The node ends a wait first when it can, because it knows who has the lock. */
+/** The client's own time limit ends so much later, in ms. So the node usually ends the wait, and can name the holder. */
 const LATER_MS = 100
 
 /** The node counts the time limit only while it can grant. A program wants its answer in any case. */

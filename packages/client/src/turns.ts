@@ -1,10 +1,7 @@
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 import { offAbort, onAbort } from './on-abort.ts'
 
-/**
- * A task that has taken so long keeps its place only while other tasks end. When none does, all of them may wait
- * for a node that never answers, and the next task begins.
- */
+/** When no task has ended for so long, the next one begins. The running tasks may wait for a node that never answers. */
 const TURN_MS = 500
 
 /** Limits how many tasks run at a time. The others wait in a queue. */

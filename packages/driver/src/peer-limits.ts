@@ -36,5 +36,5 @@ export const PEER_LIMITS: PeerLimits = {
   peersMax: 1_024,
 }
 
-/** How often the directory checks its peers, in ms: a tenth of the shortest limit. */
+/** How often the directory checks its peers, in ms: a fifth of the shortest limit. */
 export const SWEEP_MS: Millis = 50

@@ -47,7 +47,7 @@ interface TableOptions {
   readonly loneLocks?: boolean
 }
 
-/** The parts that work from the installation of a view until its trees are open. */
+/** The state of takeovers. Some of that state outlasts `open`, until a later view or message ends it. */
 interface TakeoverParts {
   readonly current: CurrentTakeovers
   readonly master: MasterTakeover

@@ -52,7 +52,7 @@ export type MessageBody =
       readonly active: Epoch
       /** The sender's ballot. Present while the sender leads. */
       readonly leading?: Ballot
-      /** Members and voters that the sender does not hear. */
+      /** Members that the sender does not hear. */
       readonly suspects: readonly NodeName[]
       /** The sender's health score: 0 when it runs on time, up to 8 when it often runs late. */
       readonly health: number

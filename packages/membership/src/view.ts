@@ -161,7 +161,7 @@ function electorateText(view: View): string {
   return String([view.tieBreaker, ...voters.sort()])
 }
 
-/** The number of a first voter. The first settings of the nodes found no cluster without it. */
+/** The number of the first member of the first view. The leader sends that node heartbeats even while it is absent. */
 export const FOUNDER_ID = 1
 
 export function byNode(a: { readonly node: NodeName }, b: { readonly node: NodeName }): number {

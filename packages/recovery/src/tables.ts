@@ -20,10 +20,7 @@ export interface RecoveryMember {
   readonly id: NodeId
   /** The epoch of the view that admitted this start of the node. Another value means another process. */
   readonly joined: Epoch
-  /**
-   * True when the member may master resources and keep a part of the directory. False while it hands over,
-   * and for witnesses.
-   */
+  /** True when the member may master resources and keep a part of the directory. False while it leaves. */
   readonly eligible: boolean
   /** The member's share of the resources, relative to the other members. Only the tables use it. */
   readonly weight: number
@@ -67,7 +64,7 @@ export interface LockTables {
   transfers(): Portion
   /** Sends pending calls again, each to the node that answers for it now. */
   resume(): Rest
-  /** Takes one record of the installed view. Taking it twice changes nothing. */
+  /** Takes one record, once. The record may be from an older view (R5). */
   accept(from: NodeId, record: unknown): void
   /** The view is active: frees the locks of lost members on resources that did not move. */
   activate(now: Instant): Rest

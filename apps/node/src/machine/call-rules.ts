@@ -4,12 +4,12 @@ import type { SessionCall } from '@holdfast/session'
 
 type Query = Extract<SessionCall, { readonly kind: 'query' }>
 
-/** A program may write a value, or unlock a persistent lock, and close its session without waiting for the answer. */
+/** True for a call that counts after its session has ended, because a program may close without awaiting the answer. */
 export function countsAfterEnd({ kind }: EngineCall): boolean {
   return ['unlock', 'convert', 'cancel', 'leave-space', 'purge'].includes(kind)
 }
 
-/** A session may need a lock below one that it has already, to finish its work. */
+/** True for a call that a leaving node refuses. A session may still need a lock below its own, to finish its work. */
 export function isForThoseWhoStay(call: EngineCall): boolean {
   return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
 }

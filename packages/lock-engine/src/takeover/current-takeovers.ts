@@ -2,23 +2,23 @@ import type { Epoch } from '@holdfast/primitives'
 import { type ResourceKey, rootOf } from '../resource-key.ts'
 import type { ViewChange } from './rule.ts'
 
-/** The takeovers by this node that still count, and those among them whose transfers it waits for. */
+/** Tells which takeovers a newer view has superseded, and for which ones this node still accepts transfers. */
 export class CurrentTakeovers {
   #change: ViewChange | undefined
   /** The view in which this node last opened what it took over. */
   #opened: Epoch = 0
   /**
-   * Views that were installed since, without those that were superseded. A view that this node skipped is
-   * not here: it was not active before this node installed a newer one.
+   * The views that this node has installed since `#opened`, without superseded ones. A skipped view is not here,
+   * because it was not active before this node installed a newer one.
    */
   readonly #views = new Set<Epoch>()
-  /** Trees that notes have taken away since, and the last view that did so. */
+  /** Trees that notes have moved away from this node since `#opened`, each with the last view that did so. */
   readonly #takenAway = new Map<ResourceKey, Epoch>()
 
   install(change: ViewChange): void {
     const { epoch, settled } = change.view
     this.#change = change
-    // A takeover ends here if this view does not know that its view was active, opened or not.
+    // The new view supersedes each takeover after `settled`, even one that this node has opened.
     this.#opened = Math.min(this.#opened, settled)
     for (const view of this.#views) {
       if (view > settled || view <= this.#opened) this.#views.delete(view)

@@ -19,7 +19,7 @@ export class HolderTakeover {
   readonly #table: HolderTable
   /** Resources that got a new master in the installed view. */
   #moved: KnownResource[] = []
-  /** Repeated in each view, until the takeovers that they belong to are known to count. */
+  /** The holder repeats these records in each view, until their takeover is settled. */
   #finalWrites: readonly Transfer[] = []
 
   constructor(engine: Services, table: HolderTable) {

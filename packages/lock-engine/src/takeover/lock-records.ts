@@ -32,7 +32,7 @@ export function entryOf(resource: KnownResource, change: ViewChange): readonly T
   return [entryFor(to, key, mastery, change.view.epoch)]
 }
 
-/** The writes of unlocks in flight. Their locks end here, because no master can be asked about them. */
+/** What the unlocks in flight write, for locks without a certain master. The holder ends these locks in `resume`. */
 export function finalWritesOf(resource: KnownResource, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
   for (const lock of resource.unsent) {
@@ -48,7 +48,7 @@ export function finalWritesOf(resource: KnownResource, change: ViewChange): read
   return transfers
 }
 
-/** Repeats the records of views that were never active: the nodes that got them have lost the takeover. */
+/** Repeats the records of superseded takeovers, because their receivers have dropped them. */
 export function finalWritesAgain(
   writes: readonly Transfer[],
   { view, goal }: ViewChange,

@@ -19,7 +19,7 @@ import { acceptLock, type FinalWrite, settleTakenOver } from './rebuild.ts'
 import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
-/** The name of the lock that this one has adopted. That one must not write the value any more. */
+/** The key of the orphan that the copy has adopted. That orphan must not write the value block any more. */
 function formerName({ survival }: MasterCopy): string | undefined {
   const from = survival?.adopted?.from
   return from && lockKey(from)
@@ -134,7 +134,7 @@ export class MasterTakeover {
     }
   }
 
-  /** Returns the tree, if this record makes it known that the tree is taken over. */
+  /** Returns the key of the root when the record has created the tree, so that the directory can enter it. */
   accept(from: NodeId, record: TransferRecord): ResourceKey | undefined {
     const { trees, copies } = this.#table
     const { key, takenOver } = record

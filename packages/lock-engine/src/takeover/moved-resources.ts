@@ -39,9 +39,8 @@ function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
 }
 
 /**
- * Decides for a lock without a certain master. A lock that is being given up stays with the master that was
- * asked, and waits for the answer. Only when that master no longer has the resource, the lock does not wait.
- * Any other lock is asked for again.
+ * True when the holder must ask anew for a lock without a certain master. A granted lock here is being unlocked. Such
+ * a lock waits for the master that was asked, unless the takeover rule moves the resource.
  */
 function mustAskAgain(
   { granted, resource, sentTo, sentFor }: HeldLock,
@@ -62,8 +61,8 @@ export function isConfirmed({ granted, pending, cancel, unlock }: HeldLock): boo
 }
 
 /**
- * The lock belongs to the new master from now on. This counts as a new attempt: a resource may move back to
- * its own master, which could still answer the last one.
+ * The holder listens only to the new master from now on. The holder counts a new attempt, because a resource may move
+ * back to its own master, which could still answer the last attempt.
  */
 function settleAt(lock: HeldLock, { master, takenOver }: Mastery): void {
   lock.sentTo = master

@@ -1,4 +1,4 @@
-/** Facts that a master needs only because it took a resource over. They go when nothing depends on them any more. */
+/** Facts that a master needs only because it took a resource over. `settleTakenOver` drops most of them. */
 import type { LockId } from '../lock-id.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ConversionInFlight, UnlockInFlight, WriterRecord } from './transfer.ts'

@@ -1,8 +1,8 @@
 /**
  * The value block after a change of master.
  *
- * A living former master hands it over. Only a value with a higher number is newer: a holder wrote it while
- * it gave way, after the former master had stopped to listen.
+ * A living former master hands it over. A holder's value counts instead if its sequence number is higher: the
+ * holder wrote it in a down-conversion that the former master did not get.
  *
  * After the loss of the master, the holders' values decide. While a lock in CW, PR, PW or EX has all of the
  * resource, nobody else can write. So its value is the current one, if no holder knows a higher number. Other
@@ -38,7 +38,7 @@ function excludesWriters(copy: MasterCopy): boolean {
   return rankOf(granted) > rankOf('CR') && isAlone(copy)
 }
 
-/** True when no other lock can have a conflicting mode on any part of the resource. */
+/** True for a lock on all of the resource without an explicit owner. Not the flag `alone`, and not a lone lock. */
 export function isAlone({ range, owner }: MasterCopy): boolean {
   return range === undefined && owner === undefined
 }
@@ -60,7 +60,7 @@ function handedOverValue(resource: Resource, newest: ValueBlock): ValueBlock | u
   if (handedOver === undefined) return undefined
   const { value, writers } = handedOver
   if (newest.sequence > value.sequence) return newest
-  // A holder that did not have the value has marked it not valid while it gave way.
+  // A holder that never read the value has marked it not valid in a down-conversion.
   if (known > value.sequence) return { ...value, valid: false, sequence: known }
   const reported = new Set([...resource.allCopies()].map(lockKey))
   // A writer that nobody reports was lost, before or after the former master went.

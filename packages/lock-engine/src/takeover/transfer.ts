@@ -128,7 +128,7 @@ export interface ConversionInFlight {
 export interface UnlockInFlight {
   readonly value?: Uint8Array
   readonly invalidate: boolean
-  /** A backup goes back. It spoils the value only if its first lock has gone. */
+  /** The lock is a backup. Its unlock changes the value block only when its partner (`twin`) has gone. */
   readonly isBackup?: boolean
 }
 

@@ -79,7 +79,7 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
   send(state, from.node, { kind: 'pre-vote-granted', ballot: message.ballot })
 }
 
-/** Such a process never hears the member of its name. As a leader it would evict that member, and take its place. */
+/** True for a second process with the name of a live member. As a leader, that process would evict the member. */
 function hasNameOfLiveMember({ memory, members }: State, from: ProcessId): boolean {
   const isHeard = members.heardForMs(from.node) > 0 && !members.isSuspect(from.node)
   return isHeard && memberOf(memory.view, from.node)?.incarnation !== from.incarnation

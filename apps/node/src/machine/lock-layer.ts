@@ -131,9 +131,10 @@ export class LockLayer {
   }
 
   #recoveryDeadline(): Instant | undefined {
+    if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
-    if (!this.recovery.isBusy()) return this.links.isCrowded ? undefined : this.links.patiently(at)
-    return this.#node.isActing() ? at : undefined // N1
+    if (this.recovery.isBusy()) return at
+    return this.links.isCrowded ? undefined : this.links.patiently(at)
   }
 
   tick(now: Instant): void {

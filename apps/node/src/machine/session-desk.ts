@@ -375,7 +375,8 @@ export class SessionDesk {
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
     const { self, engine, outbox } = this.#context
     if (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined) {
-      const reason = `node ${self} is leaving the cluster: connect to another node`
+      const state = this.#isDrained ? 'drained' : 'leaving the cluster'
+      const reason = `node ${self} is ${state}: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
     } else if (this.#context.takesCalls() && this.isAbreast(now)) {
       engine.handle({ kind: 'call', session, call }, now)

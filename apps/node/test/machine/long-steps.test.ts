@@ -63,6 +63,26 @@ function finishStep(cluster: SlowCluster): void {
   cluster.run(200)
 }
 
+/** True between the steps of a recovery, while the node still has entries for directory nodes. */
+function isSending({ recovery }: NodeMachine): boolean {
+  return !recovery.isBusy() && recovery.deadline() !== undefined
+}
+
+test('a node whose lease has ended does not go on with its recovery', () => {
+  class StallingCluster extends SlowCluster {
+    protected override dueAt(machine: NodeMachine): number | undefined {
+      return isSending(machine) ? undefined : super.dueAt(machine)
+    }
+  }
+  const cluster = new StallingCluster()
+  cluster.hold('n1')
+  const n1 = cluster.machine('n1')
+  cluster.crash('n5')
+  cluster.runUntil(() => isSending(n1))
+  for (let tick = 0; tick < 100; tick += 1) n1.handle({ kind: 'tick' }, cluster.now + 60_000 + tick)
+  expect([n1.membership.mayContinue(cluster.now + 60_000), isSending(n1)]).toEqual([false, true])
+})
+
 describe('during a long step of recovery', () => {
   test('the node keeps its authority for longer than a lease, and a call waits for the end', () => {
     const { cluster, session } = inStep()

@@ -5,14 +5,12 @@
  * lock moves to another session, its state tells the outcome of only one of them. So the next conversion waits here for
  * that answer, and so do all calls behind it.
  */
-import { isDown, whileConverting } from '@holdfast/lock-engine/rules'
+import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/rules'
 import type { CompletionEvent, LockCall } from '@holdfast/session'
 import type { Session } from './session/session.ts'
 
 type Settle = (completion: CompletionEvent) => void
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
-/** A mode and a range. */
-export type Claim = ReturnType<typeof whileConverting>
 
 /** The lock that is converted. */
 export interface ConvertedLock {

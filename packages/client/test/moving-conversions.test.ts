@@ -56,6 +56,18 @@ describe('a conversion right behind a down-conversion', () => {
   })
 })
 
+test('a conversion from PW to EX whose answer was lost still reads the value, and writes none', async () => {
+  await using play = await twoPrograms()
+  const { nodes, mine } = play
+  const lock = await mine.acquire('a', { mode: 'PW', useValue: true })
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'completion'
+  const terms = { alternateCW: true, useValue: true, value: bytes('only for CW') }
+  const converting = lock.handle.convert('EX', terms)
+  await until(() => nodes.stalled.length > 0)
+  nodes.breakOff(nodes.line(0))
+  expect(await converting).toMatchObject({ outcome: 'granted', mode: 'EX', value: { sequence: 0 } })
+})
+
 test('a conversion that was demoted before a move says so', async () => {
   await using play = await twoPrograms()
   const { nodes, mine, theirs } = play

@@ -44,7 +44,7 @@ export function givesUp(from: Claim, to: Claim): boolean {
  * blocked modes the holder was notified of, and the master notifies it again.
  */
 export function forgetsWhatItBlocks(
-  from: { readonly mode: LockMode | undefined; readonly range: LockRange | undefined },
+  from: { readonly mode: LockMode | undefined; readonly range?: LockRange | undefined },
   to: Claim,
 ): boolean {
   return from.mode !== to.mode || !isSame(from.range, to.range)

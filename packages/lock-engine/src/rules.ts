@@ -1,8 +1,8 @@
 /** Rules that the client needs too. */
-export { forgetsWhatItBlocks, isDown, waitingTerms } from './conversion.ts'
+export { type Claim, forgetsWhatItBlocks, isDown, waitingTerms } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
 export { isPlainCall } from './lone/plain-calls.ts'
 export { changedSince } from './queries/changed-since.ts'
-export { overlaps } from './ranges/range.ts'
+export { isSame as isSameRange, overlaps } from './ranges/range.ts'
 export { whileConverting } from './while-converting.ts'

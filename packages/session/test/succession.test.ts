@@ -1,7 +1,7 @@
 /** A session that continues another one: after a broken connection, and when the node leaves. */
 import { describe, expect, test } from 'vitest'
-import type { SessionOutput } from '../src/index.ts'
-import type { LockCall, SessionEvent } from '../src/messages.ts'
+import type { LockListener, SessionOutput } from '../src/index.ts'
+import type { LockCall, LockMode, SessionEvent } from '../src/messages.ts'
 import { type Bench, kinds, readyBench, worth } from './session-bench.ts'
 
 const ticket = 'a-ticket-of-this-test'
@@ -170,10 +170,15 @@ test('calls on a tree keep their order, whatever the order in which its locks co
 })
 
 describe('a call whose answer was lost', () => {
-  function play(make: (former: Bench, lock: number) => LockCall, event?: Partial<SessionEvent>) {
+  function play(
+    make: (former: Bench, lock: number) => LockCall,
+    event?: Partial<SessionEvent>,
+    before: LockMode = 'EX',
+  ) {
     const { former, next, held } = pair()
-    const call = make(former, held.lock)
-    former.put(call)
+    const listener = { claim: { mode: before } } as LockListener
+    former.machine.handle({ kind: 'call', call: make(former, held.lock), listener }, 3)
+    former.machine.drain()
     former.disconnect(10)
     const asked = callOf(next.continue(former, 20), 'continue')
     const there = event === undefined ? [] : next.event(inherited(held.lock, event), 30)
@@ -189,6 +194,32 @@ describe('a call whose answer was lost', () => {
     expect(ends(outputs)).toEqual(['granted 4'])
   })
 
+  const mayWrite = { mode: 'EX', alternateCW: true, useValue: true, value: new Uint8Array(1) }
+
+  test.each([
+    ['EX', undefined],
+    ['CW', true],
+  ])('a conversion from PW that got %s is not carried out a second time', (mode, alternate) => {
+    const outputs = play((former, lock) => convert(former, lock, mayWrite), { mode } as never, 'PW')
+    const completions = outputs.flatMap((one) => (one.kind === 'settled' ? [one.completion] : []))
+    expect(completions.map((one) => [one.outcome, one.mode, one.alternate])).toEqual([
+      ['granted', mode, alternate],
+    ])
+    expect(kinds(outputs)).not.toContain('send convert')
+  })
+
+  test('a conversion that has demoted its lock is made again without its value', () => {
+    const terms = { ...mayWrite, demote: true }
+    const outputs = play(
+      (former, lock) => convert(former, lock, terms),
+      { mode: 'NL' } as never,
+      'PW',
+    )
+    const sent = outputs.flatMap((output) => (output.kind === 'send' ? [output.call] : []))
+    expect(sent).toMatchObject([{ kind: 'convert', mode: 'EX', useValue: true }])
+    expect(sent[0]).not.toHaveProperty('value')
+  })
+
   test.each([{ invalidate: true }, { persistent: true }])(
     'a conversion to the same mode with %j is made again',
     (terms) => {
@@ -202,11 +233,10 @@ describe('a call whose answer was lost', () => {
   })
 
   test('a conversion that may only lack its value is made again without terms of waiting', () => {
-    const range = { start: 6n, end: 7n }
-    const terms = { mode: 'EX', range, useValue: true, value: new Uint8Array(1) }
+    const terms = { mode: 'EX', useValue: true, value: new Uint8Array(1) }
     const outputs = play(
       (former, lock) => convert(former, lock, { ...terms, queueFair: true, atHead: true }),
-      { range } as never,
+      {},
     )
     const sent = outputs.flatMap((output) => (output.kind === 'send' ? [output.call] : []))
     expect(sent).toMatchObject([{ ...terms, queueFair: false }])

@@ -53,14 +53,14 @@ export class Backups {
   }
 
   /** Asks for backups of locks of another session. */
-  ask({ claim }: FormerSession, locks: readonly number[]): void {
-    if (claim === undefined) return
+  ask({ credentials }: FormerSession, locks: readonly number[]): void {
+    if (credentials === undefined) return
     this.wereAsked = true
     for (let at = 0; at < locks.length; at += BACKUPS_MAX) {
       const call = this.#services.nextNumber()
       const some = locks.slice(at, at + BACKUPS_MAX)
       this.#asked.set(call, new Set(some))
-      this.#services.send({ kind: 'continue', call, ...claim, locks: some })
+      this.#services.send({ kind: 'continue', call, ...credentials, locks: some })
     }
   }
 

@@ -1,9 +1,11 @@
 /** A lock has come from a former session, with calls that have no answer. The state of the lock shows which were done. */
-import { waitingTerms } from '@holdfast/lock-engine/rules'
-import type { LockCall, LockRange } from '../messages.ts'
+import { type Claim, isSameRange, waitingTerms } from '@holdfast/lock-engine/rules'
+import type { LockCall, LockMode } from '../messages.ts'
 import type { AskedOfLock, CompletionEvent, Event, SessionOutput } from './session-words.ts'
 
 type Settled = Extract<SessionOutput, { readonly kind: 'settled' }>
+type Convert = Extract<LockCall, { readonly kind: 'convert' }>
+type NewLock = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 
 /** For each call its end, or the call to make again. */
 export function resumed(
@@ -11,31 +13,33 @@ export function resumed(
   state: Event<'inherited'>,
 ): readonly (Settled | AskedOfLock)[] {
   const first = calls.find(({ call }) => call.kind === 'convert')
+  const before = calls.map(({ call }) => call).find(isNew) ?? first?.listener?.claim
   return calls.map((asked) => {
+    const { call } = asked
+    if (isNew(call)) return { kind: 'settled', asked, completion: grantOf(call, state) }
     // The state tells nothing about a conversion behind another one.
-    if (asked.call.kind === 'convert' && asked !== first) return asked
-    const completion = outcomeBy(asked.call, state)
-    if (completion !== undefined) return { kind: 'settled', asked, completion }
-    return { ...asked, call: repeated(asked.call, state) }
+    if (call.kind !== 'convert' || asked !== first) return asked
+    return before !== undefined && isDone(call, before, state)
+      ? { kind: 'settled', asked, completion: grantOf(call, state) }
+      : { ...asked, call: repeated(call, state) }
   })
 }
 
-/**
- * The completion of a call whose answer was lost, as the present state of the lock shows it. `undefined`
- * when the call has to be made again.
- */
-function outcomeBy(
-  call: LockCall,
+function isNew(call: LockCall): call is NewLock {
+  return call.kind === 'request' || call.kind === 'adopt'
+}
+
+function grantOf(
+  call: NewLock | Convert,
   { lock, mode, token, range, value }: Event<'inherited'>,
-): CompletionEvent | undefined {
-  const isNew = call.kind === 'request' || call.kind === 'adopt'
-  if (!isNew && !(call.kind === 'convert' && isDone(call, mode, range))) return undefined
+): CompletionEvent {
   return {
     kind: 'completion',
     call: call.call,
     lock,
     outcome: 'granted',
     mode,
+    ...(call.kind !== 'adopt' && isAlternate(call, mode) ? { alternate: true } : {}),
     ...(token === undefined ? {} : { token }),
     ...(range === undefined ? {} : { range }),
     ...(value === undefined || !call.useValue ? {} : { value }),
@@ -43,33 +47,34 @@ function outcomeBy(
 }
 
 /**
- * The call to make again for a lock that has come. A conversion that may be done already does not wait, and the node
- * would refuse terms of waiting.
+ * True when the lock has changed as the conversion asked, so that a repeat would convert it a second time. An
+ * unchanged lock shows nothing, because a conversion may change only the value or the terms. A repeat does no harm then.
  */
-function repeated(call: LockCall, { mode, range }: Event<'inherited'>): LockCall {
-  if (call.kind !== 'convert' || !hasAsked(call, mode, range)) return call
-  const plain = { ...call, queueFair: false }
-  for (const term of waitingTerms) delete plain[term]
-  return plain
+function isDone(call: Convert, before: Claim, now: Claim): boolean {
+  if (now.mode === before.mode && isSameRange(now.range, before.range)) return false
+  return hasRange(call, now) && (now.mode === call.mode || isAlternate(call, now.mode))
 }
 
-type Convert = Extract<LockCall, { readonly kind: 'convert' }>
-
-/**
- * True when the conversion was certainly carried out. A lock may have had its mode and range before the call, which
- * then changes only its value or its terms. So the call is certain only when its use of the value needs another
- * earlier mode.
- */
-function isDone(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  const writes = call.value !== undefined || call.invalidate === true
-  const isWriter = mode === 'EX' || mode === 'PW'
-  return hasAsked(call, mode, range) && (isWriter ? call.useValue && !writes : writes)
+function isAlternate(call: Pick<Convert, 'alternatePR' | 'alternateCW'>, mode: LockMode): boolean {
+  return (
+    (mode === 'PR' && call.alternatePR === true) || (mode === 'CW' && call.alternateCW === true)
+  )
 }
 
-function hasAsked(call: Convert, mode: string, range: LockRange | undefined): boolean {
-  return call.mode === mode && (call.range === undefined || isEqual(call.range, range))
+/** The conversion to make again, without the terms that the node would refuse for the lock as it is now. */
+function repeated(call: Convert, now: Claim): Convert {
+  const again = { ...call }
+  // The former session has demoted the lock, and a demoted conversion writes nothing.
+  if (call.demote === true && now.mode === 'NL') {
+    delete again.value
+    delete again.invalidate
+  }
+  if (now.mode !== call.mode || !hasRange(call, now)) return again
+  // A conversion to the present mode and range never waits.
+  for (const term of waitingTerms) delete again[term]
+  return { ...again, queueFair: false }
 }
 
-function isEqual(a: LockRange, b: LockRange | undefined): boolean {
-  return b !== undefined && a.start === b.start && a.end === b.end
+function hasRange({ range }: Convert, now: Claim): boolean {
+  return range === undefined || isSameRange(range, now.range)
 }

@@ -174,7 +174,9 @@ class OwnedSession implements SessionMachine {
     if (this.#unanswered <= UNANSWERED_MAX) return false
     if (this.#held.size > 0) return this.#succession.outlives
     return (
-      this.#pending.size > 0 && now >= this.#trust.until && this.#succession.claim !== undefined
+      this.#pending.size > 0 &&
+      now >= this.#trust.until &&
+      this.#succession.credentials !== undefined
     )
   }
 

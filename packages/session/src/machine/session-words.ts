@@ -1,5 +1,6 @@
 /** The inputs and outputs of a session machine. */
 
+import type { Claim } from '@holdfast/lock-engine/rules'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import type { LockCall, LockMode, PlainCall, SessionCall, SessionEvent } from '../messages.ts'
@@ -21,6 +22,8 @@ export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked'
 export interface LockListener {
   /** True for a lock below another one. */
   readonly isBelow?: boolean
+  /** The mode and the range by the last completion. They show whether a conversion without an answer was done. */
+  readonly claim?: Claim
   /** The lock blocks a request in this mode. */
   heardBlocking(wanted: LockMode): void
   /** The program has unlocked the lock, or a lock above it. */
@@ -57,7 +60,7 @@ export interface MovedLock {
 }
 
 /** Proves to a node that the next session may take the locks of a former one. */
-export interface Claim {
+export interface Credentials {
   readonly session: string
   readonly ticket: string
 }
@@ -67,7 +70,7 @@ export interface FormerSession {
   /** True when the session has asked for backups of the locks of another one. */
   readonly hadBackups: boolean
   /** `undefined` when no other session can continue this one. */
-  readonly claim: Claim | undefined
+  readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */
   readonly freedBy: SessionEnd | undefined
   /** True while the node of the session may have locks that the next session has not taken. */

@@ -34,8 +34,8 @@ import { MovingLocks } from './moving-locks.ts'
 import type { SentCall } from './outgoing.ts'
 import type {
   Asked,
-  Claim,
   CompletionEvent,
+  Credentials,
   Event,
   FormerSession,
   LockListener,
@@ -175,7 +175,7 @@ export class Succession implements FormerSession {
     return this.#backups.wereAsked
   }
 
-  get claim(): Claim | undefined {
+  get credentials(): Credentials | undefined {
     if (this.#session === undefined || this.#survival === undefined) return undefined
     return { session: this.#session, ticket: this.#survival.ticket }
   }
@@ -321,8 +321,8 @@ export class Succession implements FormerSession {
   }
 
   #continue(former: FormerSession, now: Instant): void {
-    const { claim } = former
-    if (claim === undefined) return
+    const { credentials } = former
+    if (credentials === undefined) return
     // A session with backups must stop the former one at once. Otherwise a lock there could get another mode.
     const mayWait = former.freedBy === undefined && !this.hadBackups
     if (mayWait && now >= this.#services.trust.until) {
@@ -336,7 +336,7 @@ export class Succession implements FormerSession {
     for (const { calls } of former.takeIndependent()) {
       for (const asked of calls) this.#take(asked, now)
     }
-    const call = { kind: 'continue', call: this.#services.nextNumber(), ...claim } as const
+    const call = { kind: 'continue', call: this.#services.nextNumber(), ...credentials } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
       // Its requests go first, too: the node may not have freed their locks yet.

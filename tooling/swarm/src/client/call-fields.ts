@@ -1,5 +1,13 @@
 /** Fields of a call, from the options that a client gives. */
+import type { LockCall, PlainCall, SessionInput } from '@holdfast/session'
 import type { ClientLock, RequestOptions } from './contract.ts'
+
+/** The session needs the lock's state before a conversion, in case the answer is lost. */
+export function inputOf(call: LockCall | PlainCall, lock: ClientLock | undefined): SessionInput {
+  if (call.kind !== 'convert') return { kind: 'call', call } as SessionInput
+  const listener = { claim: { mode: lock?.granted, range: lock?.range } }
+  return { kind: 'call', call, listener } as SessionInput
+}
 
 export function numberOf(parent: ClientLock | undefined): { readonly parent?: number } {
   return parent === undefined ? {} : { parent: parent.lock }

@@ -3,9 +3,9 @@
  * says until when the client may trust its locks. `lock-book.ts` keeps what the client believes of each lock.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { Answer, LockCall, PlainCall, SessionInput, SessionOutput } from '@holdfast/session'
+import type { Answer, LockCall, PlainCall, SessionOutput } from '@holdfast/session'
 import type { PurgeScope } from '../facts.ts'
-import { keepsOrder, numberOf } from './call-fields.ts'
+import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type { Completion } from './completion.ts'
 import type {
   AdoptOptions,
@@ -398,6 +398,6 @@ class VirtualClient implements Client {
   }
 
   #send(call: LockCall | PlainCall, lock?: ClientLock): void {
-    this.#sessions.homeOf(lock)?.put({ kind: 'call', call } as SessionInput)
+    this.#sessions.homeOf(lock)?.put(inputOf(call, lock))
   }
 }

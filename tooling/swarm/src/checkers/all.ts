@@ -7,6 +7,7 @@ import { createCompatibleGrants } from './compatible-grants.ts'
 import { createDeadlocks } from './deadlocks.ts'
 import { createFairOrder } from './fair-order.ts'
 import { createLockspaces } from './lockspaces.ts'
+import { createMovedLocks } from './moved-locks.ts'
 import { createNoActAfterEviction } from './no-act-after-eviction.ts'
 import { createOneCompletion } from './one-completion.ts'
 import { createOnePower } from './one-power.ts'
@@ -43,6 +44,7 @@ export function createCheckers(
     createValueBlock(),
     createOneCompletion(),
     createTrees(),
+    createMovedLocks(),
     createDeadlocks(world),
     createOwnDeadlocks(locks),
     createTimeLimits(world.timing),

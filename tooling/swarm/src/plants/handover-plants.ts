@@ -27,7 +27,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'lock.pending !== undefined || lock.cancel !== undefined',
     replace: 'false',
     note: 'a lock is handed over while its master still has to hear of a conversion',
-    schedule: 'broken-moves',
+    schedule: 'late-conversions',
   },
   {
     name: 'broken-connection-frees-locks',
@@ -82,7 +82,7 @@ export const handoverPlants: readonly Bug[] = [
     find: ' && held.ask >= (former.ask ?? 0)',
     replace: '',
     note: 'a backup gets the mode that its lock had before a down-conversion',
-    schedule: 'broken-moves',
+    schedule: 'late-conversions',
   },
   {
     name: 'moved-lock-becomes-orphan',
@@ -98,7 +98,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'partner.granted === granted &&\n    isSame(partner.range, range)',
     replace: 'true',
     note: 'a value stays valid after its writer is lost, because a backup in an earlier mode is left',
-    schedule: 'moves-in-faults',
+    schedule: 'late-conversions',
   },
   {
     name: 'trust-of-the-next-session',

@@ -75,13 +75,32 @@ export const brokenMoves: Schedule = inRounds({
     return { ...world, workload, connectionMs: promiseMs, faultMs: 20 * promiseMs }
   },
   promises: 2,
-  round(stage) {
-    const { promiseMs, random, world } = stage
-    const healsAt = world.simulation.now + promiseMs * random.pick([0.5, 1, 1.5])
-    const from = random.pick(stage.others())
-    const to = random.pick(stage.others(from))
-    stage.loseLink({ from, to, until: () => world.simulation.now > healsAt })
+  round: delayLink,
+})
+
+/**
+ * Workers go up and down with few locks, and write values. Their messages to a master are late, while connections
+ * break and sessions end. So locks move, and get backups, before the master knows their present mode.
+ */
+export const lateConversions: Schedule = inRounds({
+  name: 'late-conversions',
+  prepare(options) {
+    const world = brokenMoves.prepare(options)
+    const { promiseMs } = options.timing
+    const modes = ['CR', 'PR', 'PW', 'EX'] as const
+    const values = { useValueShare: 100, writeShare: 90, notifyShare: 100, giveWayShare: 0 }
+    const plain = { rangeShare: 0, ownerShare: 0, noQueueShare: 50, closeShare: 3 }
+    const names = { spaces: ['a'], hotNames: 6, hotShare: 100, locksMax: 3 }
+    const pace = { convertShare: 90, thinkMs: promiseMs / 8, holdMs: promiseMs / 2 }
+    const terms = { ...world.workload.terms, keep: 0, tellHolders: 100 }
+    const workload = { ...world.workload, ...values, ...plain, ...names, ...pace, modes, terms }
+    const clients = options.clients.map((client, place) => {
+      return { ...client, kind: place === 0 ? 'keeper' : 'worker', place } as const
+    })
+    return { ...world, workload, clients }
   },
+  promises: 1.5,
+  round: delayLink,
 })
 
 /** The connections of clients break often, in a world with its own nodes, network and faults. */
@@ -107,6 +126,15 @@ function withMovingClients(options: SwarmOptions): SwarmOptions {
     ...staged(options, voters(3)),
     workload: { ...workload, terms, opened: undefined, holdMs: 2 * timing.promiseMs, hotShare: 90 },
   }
+}
+
+/** The lock messages of one node to another one are lost for a while, and then sent again. */
+function delayLink(stage: Stage): void {
+  const { promiseMs, random, world } = stage
+  const healsAt = world.simulation.now + promiseMs * random.pick([0.5, 1, 1.5])
+  const from = random.pick(stage.others())
+  const to = random.pick(stage.others(from))
+  stage.loseLink({ from, to, until: () => world.simulation.now > healsAt })
 }
 
 function whenDrained(stage: Stage, leader: WorldNode, action: (drained: WorldNode) => void): void {

@@ -20,6 +20,7 @@ import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import {
   brokenMoves,
+  lateConversions,
   movesInFaults,
   nextNodeFails,
   oneNodeFails,
@@ -90,6 +91,7 @@ export const schedules: readonly Schedule[] = [
   movesInFaults,
   rollingRestarts,
   oneNodeFails,
+  lateConversions,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -20,7 +20,7 @@ const { callback, flag, limit, millis, pem, text, whole } = option
 const isName = worded('1 to 64 characters of a-z A-Z 0-9 . _ -', isNodeName)
 const isPlace = isShape<HttpOptions>({}, { host: text, port: whole(0, 65_535) })
 
-export const isTls: Check = isShape<NodeTls>({ cert: pem, key: pem }, { ca: pem })
+export const isTls: Check<NodeTls> = isShape<NodeTls>({ cert: pem, key: pem }, { ca: pem })
 
 const isOwnTiming = isShape<MembershipTiming>(
   {
@@ -58,7 +58,7 @@ const isLimits = isShape<NonNullable<NodeOptions['limits']>>(
   },
 )
 
-export const isNodeOptions: Check = isShape<NodeOptions>(
+export const isNodeOptions: Check<NodeOptions> = isShape<NodeOptions>(
   { name: isName },
   {
     cluster: isName,

@@ -1,6 +1,6 @@
-import type { ClientLimits } from '@holdfast/client'
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
+import type { ClientLimits } from '@holdfast/session'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import type { NodeEvent } from './events.ts'
 import type { GatewayLimits } from './gateway/gateway.ts'

@@ -1,9 +1,8 @@
 import type { Millis } from '@holdfast/primitives'
-import type { SessionCall } from '@holdfast/session'
+import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
 import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask } from '@holdfast/transport/timers'
-import type { SessionPort, SessionPortEvents } from './session-port.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
 const CALLS_AT_ONCE = 1_024

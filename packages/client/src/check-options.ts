@@ -7,7 +7,7 @@ export function assertOptions(check: Check, options: unknown, whose: string): vo
   if (faults.length > 0) throw new TypeError(faults.join('; '))
 }
 
-export const isSignal: Check = worded('an AbortSignal', isAbortSignal)
+export const isSignal: Check<AbortSignal> = worded('an AbortSignal', isAbortSignal)
 
 /** Throws `TypeError` when the options are none, as in `acquire('order/42', 'PR')`. */
 export function assertObject(options: unknown, whose: string, example: string): void {

@@ -31,7 +31,7 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   readonly follow?: boolean
 }
 
-export const isConnectOptions: Check = isShape<ConnectOptions>(
+export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
   {},
   {
     cluster: option.text,

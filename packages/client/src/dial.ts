@@ -1,6 +1,7 @@
 /** Connects to an address, and makes a port for a session. */
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
+import type { SessionPort } from '@holdfast/session'
 import { SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
 import { delay, performance } from '@holdfast/transport/timers'
 import {
@@ -13,7 +14,6 @@ import {
 import { createChannelPort } from './channel-port.ts'
 import { type ConnectAttempt, ConnectError } from './errors.ts'
 import { firstToAnswer } from './first-to-answer.ts'
-import type { SessionPort } from './session-port.ts'
 import { Turns } from './turns.ts'
 
 export interface DialOptions {

@@ -1,7 +1,7 @@
 import type { Millis } from '@holdfast/primitives'
+import type { SessionPort } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import type { ConnectAttempt } from './errors.ts'
-import type { SessionPort } from './session-port.ts'
 
 /** Dials one address. Rejects with the reason of the signal when that aborts. */
 type DialOne = (signal: AbortSignal) => Promise<SessionPort | ConnectAttempt>

@@ -25,6 +25,8 @@ export type {
   RefusalCode,
   ResourceName,
   SessionEnd,
+  SessionPort,
+  SessionPortEvents,
   SessionReport,
   SpaceAttributes,
   ValueBlock,
@@ -88,6 +90,5 @@ export type {
 } from './request-options.ts'
 export type { SessionClock } from './session/session-driver.ts'
 export type { ClusterOptions, LeavingNode } from './session-keeper.ts'
-export type { SessionPort, SessionPortEvents } from './session-port.ts'
 export type { ValueReading, ValueType } from './values.ts'
 export { bytes, counter, json } from './values.ts'

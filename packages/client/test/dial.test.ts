@@ -2,6 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
+import type { SessionPort } from '@holdfast/session'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
 import {
   type AdmissionLimits,
@@ -11,7 +12,6 @@ import {
 } from '@holdfast/transport-ws'
 import { afterEach, expect, test } from 'vitest'
 import { createPortOpener, type DialOptions } from '../src/dial.ts'
-import type { SessionPort } from '../src/session-port.ts'
 
 const token = 'the-token-of-all-clients'
 const open: { close(): unknown }[] = []

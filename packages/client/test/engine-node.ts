@@ -5,10 +5,9 @@
 import { once } from 'node:events'
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
 import { type Cluster, createCluster } from '../src/cluster.ts'
 import { ConnectError } from '../src/errors.ts'
-import type { SessionPort, SessionPortEvents } from '../src/session-port.ts'
 
 export interface EngineNode {
   /** A program of its own. */

@@ -1,5 +1,4 @@
-import type { SessionCall, SessionEvent } from '@holdfast/session'
-import type { SessionPort, SessionPortEvents } from '../src/session-port.ts'
+import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
 
 /** One end of a session, played by a test. Answers opening, pings and nothing else by itself. */
 export interface FakeNode {

@@ -1,5 +1,11 @@
-import type { LockCall, SessionCall, SessionEvent, ValueBlock } from '@holdfast/session'
-import type { SessionPort, SessionPortEvents } from '../src/session-port.ts'
+import type {
+  LockCall,
+  SessionCall,
+  SessionEvent,
+  SessionPort,
+  SessionPortEvents,
+  ValueBlock,
+} from '@holdfast/session'
 
 /** A node that grants all it is asked for, so that an example runs; it keeps values, but no order. */
 export interface GenerousNode {

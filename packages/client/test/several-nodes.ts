@@ -3,10 +3,9 @@
  * node the next session is on, and what each node does.
  */
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
 import { type Cluster, createCluster } from '../src/cluster.ts'
 import type { ClusterOptions } from '../src/session-keeper.ts'
-import type { SessionPort, SessionPortEvents } from '../src/session-port.ts'
 
 export interface Line {
   readonly session: number

@@ -198,12 +198,12 @@ export interface Adopted {
 /** A message about one lock between its holder, its master and the directory node. */
 export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage
 
-export const isMode: Check = isOneOf(lockModes)
-export const isValue: Check = isBytes(valueBytesMax)
-export const isOwner: Check = isText(ownerLengthMax)
-export const isPriority: Check = isUint(priorityMax)
+export const isMode: Check<LockMode> = isOneOf(lockModes)
+export const isValue: Check<Uint8Array> = isBytes(valueBytesMax)
+export const isOwner: Check<string> = isText(ownerLengthMax)
+export const isPriority: Check<number> = isUint(priorityMax)
 const number = isUint()
-const isCounter: Check = isUint(counterMax)
+const isCounter: Check<number> = isUint(counterMax)
 export const wordsLengthMax = 4_096
 
 const [terms, optionalTerms]: Shape<Terms> = [
@@ -213,7 +213,7 @@ const [terms, optionalTerms]: Shape<Terms> = [
 export const termShape: Shape<Terms> = [terms, optionalTerms]
 
 const holder = { lock: number, takenOver: number, ask: number }
-export const isLockId: Check = hasShape<LockId>({ holder: number, lock: number }, {})
+export const isLockId: Check<LockId> = hasShape<LockId>({ holder: number, lock: number }, {})
 
 const isFormer = hasShape<FormerLock>(
   { holder: number, lock: number, joined: number },

@@ -48,7 +48,7 @@ const isEnvelope = hasShape<Envelope>(
   { clusterId: isId, storageId: isId },
 )
 
-const arePeers = isListOf(isNodeName, MEMBERS_MAX + VOTERS_MAX)
+const arePeers = isListOf<string>(isNodeName, MEMBERS_MAX + VOTERS_MAX)
 const isLength = isUpTo(7_200_000)
 
 const isPromise = hasShape<Outstanding['members'][number]>(

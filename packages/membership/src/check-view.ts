@@ -34,29 +34,29 @@ import { checkTiming, LENGTH_MAX, type MembershipTiming, RHO_MAX } from './timin
 import type { FormerTiming, Ghost, View, ViewMember, ViewNote, ViewVoter } from './view.ts'
 
 /** Accepts what `check` accepts, if it also keeps the rule. */
-function keeping<Value>(check: Check, rule: (value: Value) => boolean): Check {
+function keeping<Value>(check: Check<Value>, rule: (value: Value) => boolean): Check<Value> {
   return (value) => check(value) && rule(value as Value)
 }
 
 /** A whole number from 1 to `max`. */
-const isCount = (max?: number): Check => keeping(isUint(max), (count: number) => count > 0)
-const isNumber: Check = (value) => Number.isFinite(value)
+const isCount = (max?: number): Check<number> => keeping(isUint(max), (count: number) => count > 0)
+const isNumber: Check<number> = (value) => Number.isFinite(value)
 
 /** A number from 0 to `max`, fractions allowed. */
-export const isUpTo = (max: number): Check =>
+export const isUpTo = (max: number): Check<number> =>
   keeping(isNumber, (value: number) => value >= 0 && value <= max)
 
 /** A text of 1 to `lengthMax` characters. */
-export const isFilled = (lengthMax: number): Check =>
+export const isFilled = (lengthMax: number): Check<string> =>
   keeping(isText(lengthMax), (text: string) => text !== '')
 
-export const isEpoch: Check = isUint(ROUND_MAX)
-export const isAddress: Check = isText(ADDRESS_LENGTH_MAX)
-export const isVotes: Check = isUint(VOTES_MAX)
-export const isWeight: Check = isUint(WEIGHT_MAX)
-export const isProtocol: Check = isCount(1_000_000)
-export const isId: Check = isFilled(64)
-export const isBallot: Check = hasShape<Ballot>(
+export const isEpoch: Check<number> = isUint(ROUND_MAX)
+export const isAddress: Check<string> = isText(ADDRESS_LENGTH_MAX)
+export const isVotes: Check<number> = isUint(VOTES_MAX)
+export const isWeight: Check<number> = isUint(WEIGHT_MAX)
+export const isProtocol: Check<number> = isCount(1_000_000)
+export const isId: Check<string> = isFilled(64)
+export const isBallot: Check<Ballot> = hasShape<Ballot>(
   { round: isCount(ROUND_MAX), node: isNodeName },
   { incarnation: isIncarnation },
 )
@@ -116,14 +116,17 @@ const isFormer = hasShape<FormerTiming>(
 const isNote = keeping(isFilled(NOTE_LENGTH_MAX), (text: string) => text.isWellFormed())
 
 /** The notes that one member may propose at once. A view may have no more characters than that in total. */
-export const areNotes: Check = keeping(isListOf(isNote, NOTES_MAX), fitsTogether)
+export const areNotes: Check<readonly string[]> = keeping(isListOf(isNote, NOTES_MAX), fitsTogether)
 
 function fitsTogether(texts: readonly string[]): boolean {
   return texts.reduce((sum, text) => sum + text.length, 0) <= NOTES_LENGTH_MAX
 }
 
 /** A list in which no node comes twice. */
-function isListOfNodes(check: Check, lengthMax: number): Check {
+function isListOfNodes<Item extends { readonly node: string }>(
+  check: Check<Item>,
+  lengthMax: number,
+): Check<Item[]> {
   return keeping(
     isListOf(check, lengthMax),
     (items: readonly Pick<Ghost, 'node'>[]) =>
@@ -141,7 +144,7 @@ function hasItsNotes({ epoch, settled, notes }: View): boolean {
   return fitsTogether(notes.map(({ text }) => text))
 }
 
-export const isView: Check = keeping(
+export const isView: Check<View> = keeping(
   hasShape<View>(
     {
       clusterId: isId,
@@ -165,4 +168,7 @@ export const isView: Check = keeping(
   (view: View) => view.voters.length > 0 && hasItsNotes(view),
 )
 
-export const isAccepted: Check = hasShape<AcceptedView>({ ballot: isBallot, view: isView }, {})
+export const isAccepted: Check<AcceptedView> = hasShape<AcceptedView>(
+  { ballot: isBallot, view: isView },
+  {},
+)

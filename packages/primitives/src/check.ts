@@ -1,49 +1,53 @@
 /**
  * Checks of values from outside. A check answers yes or no, and creates nothing. `shape.ts` builds the checks
- * of whole messages from these.
+ * of whole messages from these. `Value` is the type of each value that the check accepts.
  */
-export type Check = (value: unknown) => boolean
+export interface Check<Value = unknown> {
+  (value: unknown): boolean
+  /** Never set. The compiler compares this type with that of the field which the check is for. */
+  readonly accepts?: Value
+}
 
 /** Accepts a string up to a length, in UTF-16 units. */
 export const isText =
-  (lengthMax: number): Check =>
+  (lengthMax: number): Check<string> =>
   (value) =>
     typeof value === 'string' && value.length <= lengthMax
 
 /** A whole number from 0 to `max` (default 2^53 - 1). */
 export const isUint =
-  (max: number = Number.MAX_SAFE_INTEGER): Check =>
+  (max: number = Number.MAX_SAFE_INTEGER): Check<number> =>
   (value) =>
     typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 && value <= max
 
 /** Accepts `true` and `false`. */
-export const isFlag: Check = (value) => typeof value === 'boolean'
+export const isFlag: Check<boolean> = (value) => typeof value === 'boolean'
 
 /** Accepts bytes up to a length. */
 export const isBytes =
-  (lengthMax: number): Check =>
+  (lengthMax: number): Check<Uint8Array> =>
   (value) =>
     value instanceof Uint8Array && value.length <= lengthMax
 
 /** Accepts a `bigint` from 0 to 2^63 - 1. */
-export const isToken: Check = (value) =>
+export const isToken: Check<bigint> = (value) =>
   typeof value === 'bigint' && BigInt.asUintN(63, value) === value
 
 /** Accepts the allowed values. */
 export const isOneOf =
-  (allowed: readonly unknown[]): Check =>
+  <const Value>(allowed: readonly Value[]): Check<Value> =>
   (value) =>
-    allowed.includes(value)
+    allowed.includes(value as Value)
 
 /** Accepts `undefined`, and what `check` accepts. */
 export const isOptional =
-  (check: Check): Check =>
+  <Value>(check: Check<Value>): Check<Value | undefined> =>
   (value) =>
     value === undefined || check(value)
 
 /** Accepts a list up to a length, when `check` accepts each of its items. */
 export const isListOf =
-  (check: Check, lengthMax: number): Check =>
+  <Value>(check: Check<Value>, lengthMax: number): Check<Value[]> =>
   (value) =>
     Array.isArray(value) && value.length <= lengthMax && value.every(check)
 

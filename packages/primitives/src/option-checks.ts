@@ -4,10 +4,15 @@ import { worded } from './shape.ts'
 
 /** The checks of common options, by the type of their value. */
 export const option: {
-  readonly [Type in 'flag' | 'text' | 'millis' | 'limit' | 'callback' | 'pem']: Check
-} & {
+  readonly flag: Check<boolean>
+  readonly text: Check<string>
+  readonly millis: Check<number>
+  readonly limit: Check<number>
+  /** Accepts any function, because no check can see its parameters. */
+  readonly callback: Check<never>
+  readonly pem: Check<never>
   /** Accepts a whole number in this range, both ends included. */
-  whole(least: number, most: number): Check
+  whole(least: number, most: number): Check<number>
 } = {
   flag: worded('true or false', isFlag),
   text: worded('a text', (value) => typeof value === 'string'),

@@ -2,7 +2,7 @@
 import type { Check } from './check.ts'
 import { defined } from './defined.ts'
 import { nearestName } from './nearest-name.ts'
-import { askedBy, type FieldChecks, fieldsOf, type Shape, type Shapes } from './shape.ts'
+import { type AnyShape, askedBy, type FieldChecks, fieldsOf, type Shapes } from './shape.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
@@ -16,7 +16,7 @@ const SHOWN_MAX = 64
 export function faultIn<Union extends { readonly kind: string }>(
   shapes: Shapes<Union>,
 ): (value: Union) => string {
-  const variants = new Map(Object.entries<Shape<never>>(shapes))
+  const variants = new Map(Object.entries<AnyShape>(shapes))
   return (value) => {
     const { kind, ...fields } = value
     const shape = variants.get(kind)

@@ -1,6 +1,6 @@
 /**
  * Checks of records that the compiler compares with their type. It reports a missing or unknown field, variant
- * or word, and an optional field that the check requires.
+ * or word, an optional field that the check requires, and the check of another type.
  */
 import { type Check, hasFields, isOneOf, isOptional, isRecordOf, isVariantOf } from './check.ts'
 
@@ -8,9 +8,9 @@ type OptionalKey<Type> = keyof {
   [Key in keyof Type as Partial<Pick<Type, Key>> extends Pick<Type, Key> ? Key : never]: true
 }
 
-type Fields<Keys extends PropertyKey> = { readonly [Key in Keys]: Check }
-type Required<Type> = Fields<Exclude<keyof Type, OptionalKey<Type>>>
-type Optional<Type> = Fields<OptionalKey<Type>>
+type Fields<Type, Keys> = { readonly [Key in Keys & keyof Type]: Check<Type[Key]> }
+type Required<Type> = Fields<Type, Exclude<keyof Type, OptionalKey<Type>>>
+type Optional<Type> = Fields<Type, OptionalKey<Type>>
 
 /** The fields of one variant: the required ones and the optional ones. */
 export type Shape<Type> = readonly [required: Required<Type>, optional: Optional<Type>]
@@ -27,6 +27,9 @@ export type Shapes<Union extends { readonly kind: string }> = {
 
 /** Checks by field name. A field is optional if its check accepts `undefined`. */
 export type FieldChecks = Readonly<Record<string, Check>>
+
+/** The shape of any type. */
+export type AnyShape = readonly [required: FieldChecks, optional: FieldChecks]
 
 /** What a check asks for. */
 interface Asked {
@@ -47,36 +50,36 @@ export function askedBy(check: Check): Asked | undefined {
 }
 
 /** The check, with words for what it asks for. */
-export function worded(words: string, check: Check): Check {
+export function worded<Value = never>(words: string, check: Check<Value>): Check<Value> {
   // The copy gets the words, because the same check may have other words elsewhere.
-  const own: Check = (value) => check(value)
+  const own: Check<Value> = (value) => check(value)
   asked.set(own, { words })
   return own
 }
 
 /** The check, for a value that no message may show, such as a token. */
-export function secret(check: Check): Check {
-  const own: Check = (value) => check(value)
+export function secret<Value>(check: Check<Value>): Check<Value> {
+  const own: Check<Value> = (value) => check(value)
   asked.set(own, { ...asked.get(check), isSecret: true })
   return own
 }
 
 /** The checks of all fields of a shape, the optional ones included. */
-export function fieldsOf([required, optional]: Shape<never>): FieldChecks {
+export function fieldsOf([required, optional]: AnyShape): FieldChecks {
   return { ...required, ...mapFields(optional, isAbsentOr) }
 }
 
 /** An object with exactly these fields. */
-export function isShape<Type>(required: Required<Type>, optional: Optional<Type>): Check {
+export function isShape<Type>(required: Required<Type>, optional: Optional<Type>): Check<Type> {
   const fields = fieldsOf([required, optional])
   const check = isRecordOf(fields)
   asked.set(check, { fields })
-  return check
+  return check as Check<Type>
 }
 
 /** A list of any length, whose faults name the wrong item. For options: a message needs `isListOf`. */
-export function isEach(item: Check): Check {
-  const check: Check = (value) => Array.isArray(value) && Array.from(value).every(item)
+export function isEach<Value>(item: Check<Value>): Check<Value[]> {
+  const check: Check<Value[]> = (value) => Array.isArray(value) && Array.from(value).every(item)
   asked.set(check, { words: 'a list', item })
   return check
 }
@@ -85,22 +88,26 @@ export function isEach(item: Check): Check {
  * An object with at least these fields. For messages of other releases, which may have fields that this one
  * does not know.
  */
-export function hasShape<Type>(required: Required<Type>, optional: Optional<Type>): Check {
-  return hasFields(fieldsOf([required, optional]))
+export function hasShape<Type>(required: Required<Type>, optional: Optional<Type>): Check<Type> {
+  return hasFields(fieldsOf([required, optional])) as Check<Type>
 }
 
 /** A union whose variants differ by `kind`, each with exactly its fields. */
-export function isUnion<Union extends { readonly kind: string }>(shapes: Shapes<Union>): Check {
-  return unionOf(shapes, isRecordOf)
+export function isUnion<Union extends { readonly kind: string }>(
+  shapes: Shapes<Union>,
+): Check<Union> {
+  return unionOf(shapes, isRecordOf) as Check<Union>
 }
 
 /** The same for messages of other releases, as with `hasShape`. */
-export function isOpenUnion<Union extends { readonly kind: string }>(shapes: Shapes<Union>): Check {
-  return unionOf(shapes, hasFields)
+export function isOpenUnion<Union extends { readonly kind: string }>(
+  shapes: Shapes<Union>,
+): Check<Union> {
+  return unionOf(shapes, hasFields) as Check<Union>
 }
 
 function unionOf(
-  shapes: Readonly<Record<string, Shape<never>>>,
+  shapes: Readonly<Record<string, AnyShape>>,
   withFields: (fields: FieldChecks) => Check,
 ): Check {
   // `isVariantOf` has checked the kind already.
@@ -109,8 +116,8 @@ function unionOf(
 }
 
 /** A check for one of the words of a type. */
-export function isWord<Word extends string>(words: Readonly<Record<Word, true>>): Check {
-  const list = Object.keys(words)
+export function isWord<Word extends string>(words: Readonly<Record<Word, true>>): Check<Word> {
+  const list = Object.keys(words) as Word[]
   return worded(list.join(' or '), isOneOf(list))
 }
 

@@ -38,6 +38,8 @@ describe('a shape', () => {
       isShape<Point>({}, { x: isUint(), shown: isFlag }),
       // @ts-expect-error a field is of no use
       isShape<Point>({ x: isUint(), y: isUint() }, { shown: isFlag }),
+      // @ts-expect-error a field has the check of another type
+      isShape<Point>({ x: isFlag }, { shown: isFlag }),
       // @ts-expect-error a variant is missing
       isUnion<Move>({ stop: [{ at: isUint() }, {}] }),
       // @ts-expect-error a word is missing
@@ -45,6 +47,6 @@ describe('a shape', () => {
       // @ts-expect-error a word is of no use
       isWord<'a' | 'b'>({ a: true, b: true, c: true }),
     ]
-    expect(shapes).toHaveLength(8)
+    expect(shapes).toHaveLength(9)
   })
 })

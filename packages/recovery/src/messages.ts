@@ -16,7 +16,7 @@ export type RecoveryMessage =
 export const transferRecordsMax = 8
 
 const isEpoch = isUint()
-const isRecords: Check = (value) =>
+const isRecords: Check<unknown[]> = (value) =>
   Array.isArray(value) && value.length >= 1 && value.length <= transferRecordsMax
 
 const isMessage = isOpenUnion<RecoveryMessage>({

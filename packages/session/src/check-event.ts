@@ -99,7 +99,7 @@ const isValueBlock = isShape<ValueBlock>(
 
 const isQueue = isWord<LockReport['queue']>({ granted: true, converting: true, waiting: true })
 
-const isProgram: Check = isShape<Program>(
+const isProgram: Check<Program> = isShape<Program>(
   { name: isProgramName },
   { host: isHost, pid: isUint(), from: isName },
 )
@@ -200,7 +200,7 @@ const isEnding = isWord<Ending>({
 
 const isNodeList = isListOf(isUint(), 1_024)
 /** A lease of zero would make the client ping without a pause. */
-const isLease: Check = (value) => isMillis(value) && (value as number) >= 1
+const isLease: Check<number> = (value) => isMillis(value) && (value as number) >= 1
 
 const check = isUnion<SessionEvent>({
   opened: [{ session: isName, leaseMs: isLease, node: isName }, {}],

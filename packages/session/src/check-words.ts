@@ -11,16 +11,16 @@ import * as plain from '@holdfast/primitives'
 import { isShape, isWord, type Shape, worded } from '@holdfast/primitives'
 import type { LockMode, LockRange, ResourceName, SpaceAttributes } from './messages.ts'
 
-export const isFlag: Check = worded('true or false', plain.isFlag)
-export const isCount: Check = worded('a whole number from 0', plain.isUint())
+export const isFlag: Check<boolean> = worded('true or false', plain.isFlag)
+export const isCount: Check<number> = worded('a whole number from 0', plain.isUint())
 
 /** A lone surrogate, half a character, cannot be sent. */
-export function isSendableText(lengthMax: number, words: string): Check {
+export function isSendableText(lengthMax: number, words: string): Check<string> {
   const isText = plain.isText(lengthMax)
   return worded(words, (value) => isText(value) && (value as string).isWellFormed())
 }
 
-export const isMode: Check = isWord<LockMode>({
+export const isMode: Check<LockMode> = isWord<LockMode>({
   NL: true,
   CR: true,
   CW: true,
@@ -29,26 +29,29 @@ export const isMode: Check = isWord<LockMode>({
   EX: true,
 })
 
-export const isName: Check = isSendableText(512, 'a name of 1 to 255 bytes')
-export const isProgramName: Check = isSendableText(64, 'a name of 1 to 64 characters')
-export const isHost: Check = isSendableText(64, 'the name of a host, 64 characters at most')
-export const isValue: Check = worded('a Uint8Array of 1,024 bytes at most', plain.isBytes(4_096))
+export const isName: Check<string> = isSendableText(512, 'a name of 1 to 255 bytes')
+export const isProgramName: Check<string> = isSendableText(64, 'a name of 1 to 64 characters')
+export const isHost: Check<string> = isSendableText(64, 'the name of a host, 64 characters at most')
+export const isValue: Check<Uint8Array> = worded(
+  'a Uint8Array of 1,024 bytes at most',
+  plain.isBytes(4_096),
+)
 
-export const isResource: Check = isShape<ResourceName>(
+export const isResource: Check<ResourceName> = isShape<ResourceName>(
   { space: isName, name: isName },
   { path: worded('a list of 15 names at most', plain.isListOf(isName, 64)) },
 )
 
 /** A bigint is sent in 64 bits, so a larger one would arrive as another number. */
-const isPlace: Check = worded(
+const isPlace: Check<bigint> = worded(
   'a bigint from 0 to 2^64 - 1',
   (value) => typeof value === 'bigint' && value >= 0n && value < 1n << 64n,
 )
 
-export const isRange: Check = isShape<LockRange>({ start: isPlace, end: isPlace }, {})
+export const isRange: Check<LockRange> = isShape<LockRange>({ start: isPlace, end: isPlace }, {})
 
 /** A length of time in ms, 0 or more. Fractions are allowed. */
-export const isMillis: Check = worded(
+export const isMillis: Check<number> = worded(
   'a number of ms, 0 or more',
   (value) => Number.isFinite(value) && (value as number) >= 0,
 )

@@ -56,4 +56,5 @@ export type {
   WitnessReport,
 } from './messages.ts'
 export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './messages.ts'
+export type { PlainRequest, SessionPort, SessionPortEvents } from './port.ts'
 export { visible, wordsOfProgram } from './program-words.ts'

@@ -40,7 +40,7 @@ export function clientLimits(given: Partial<ClientLimits> = {}): ClientLimits {
 }
 
 /** Checks the limits that a program gives. */
-export const isClientLimits: Check = isShape<Partial<ClientLimits>>(
+export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<ClientLimits>>(
   {},
   {
     pendingCallsMax: option.limit,

@@ -6,7 +6,7 @@
  * Every program takes the locks in the order of their names' bytes. So two calls never wait for each other, in
  * whatever order their names are given.
  */
-import { isShape, option } from '@holdfast/primitives'
+import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import { assertOptions, assertWork, isSignal } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
@@ -21,7 +21,8 @@ export interface AcquireAllOptions extends WaitOptions {
 
 const isAllOptions = isShape<AcquireAllOptions>(
   {},
-  { mode: option.text, signal: isSignal, timeoutMs: isTimeLeft },
+  // The session refuses a text that is no mode, and names the modes.
+  { mode: option.text as Check<LockMode>, signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 export interface LockSet extends AsyncDisposable {

@@ -7,13 +7,13 @@ import type { AcquireOptions } from '../request-options.ts'
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
 
 /** A limit that has passed is no mistake: a free lock is still granted. */
-export const isTimeLeft: Check = worded(
+export const isTimeLeft: Check<number> = worded(
   'a number of ms',
   (value) => typeof value === 'number' && !Number.isNaN(value),
 )
 
 /** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
-export const isWaitOptions: Check = isShape<WaitOptions>(
+export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(
   {},
   { signal: isSignal, timeoutMs: isTimeLeft },
 )

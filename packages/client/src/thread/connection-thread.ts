@@ -6,11 +6,11 @@
  *                      ◄─ news ────  stand-in
  */
 import { parentPort } from 'node:worker_threads'
+import type { SessionPort } from '@holdfast/session'
 import { type SessionEvent, StandIn, type StandInNews } from '@holdfast/session'
 import { clearInterval, queueMicrotask, setInterval, sharedNow } from '@holdfast/transport/timers'
 import { dialPatiently } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
-import type { SessionPort } from '../session-port.ts'
 import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-words.ts'
 
 async function connect(order: DialOrder): Promise<void> {

@@ -1,9 +1,8 @@
 /** The program's end of a connection in another thread. `connection-thread.ts` is the other end. */
 import { receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionCall, StandInNews } from '@holdfast/session'
+import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
-import type { SessionPort, SessionPortEvents } from '../session-port.ts'
 import type { DialOrder, FromThread, ToThread } from './thread-words.ts'
 
 /** So long the last calls may take to the socket. They take far less than a millisecond as a rule. */

@@ -174,7 +174,7 @@ const isTold = hasShape<ToldLock>(
   },
 )
 
-const isLimit: Check = (value) => value !== 0 && isUint(pageLocksMax)(value)
+const isLimit: Check<number> = (value) => value !== 0 && isUint(pageLocksMax)(value)
 
 const isMessage = isOpenUnion<QueryMessage>({
   'query-ask': [{ ask: number, filter: isFilter, limit: isLimit }, { scan: number }],

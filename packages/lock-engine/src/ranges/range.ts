@@ -1,5 +1,5 @@
 /** Parts of a resource. `undefined` stands for all of it: 0 to 2^64 - 1. */
-import { type Check, isRecordOf } from '@holdfast/primitives'
+import { type Check, isShape } from '@holdfast/primitives'
 import type { LockRange } from '../messages.ts'
 
 type Part = LockRange | undefined
@@ -54,10 +54,11 @@ export function rangeFault(range: Part): string | undefined {
   return undefined
 }
 
-const isUnit: Check = (value) => typeof value === 'bigint' && value >= 0n && value <= lastUnit
-const hasUnits = isRecordOf({ start: isUnit, end: isUnit })
+const isUnit: Check<bigint> = (value) =>
+  typeof value === 'bigint' && value >= 0n && value <= lastUnit
+const hasUnits = isShape<LockRange>({ start: isUnit, end: isUnit }, {})
 
-export const isRange: Check = (value) =>
+export const isRange: Check<LockRange> = (value) =>
   hasUnits(value) && (value as LockRange).start <= (value as LockRange).end
 
 /** A copy of a range that comes from a session or goes to one, because the session may change its own. */

@@ -1,4 +1,11 @@
-import { type Epoch, earliestOf, type Instant } from '@holdfast/primitives'
+import {
+  type Epoch,
+  earliestOf,
+  hasShape,
+  type Instant,
+  isListOf,
+  isUint,
+} from '@holdfast/primitives'
 import { linkLimits } from './limits.ts'
 import type { Link, LinkLimits, LinkSegment, Sequenced } from './link.ts'
 import { Receiver } from './receiver.ts'
@@ -67,19 +74,21 @@ class LinkEnd implements Link {
   }
 }
 
-/** A segment comes from a peer, so its types are checked here. */
-function isSegment(value: unknown): value is LinkSegment {
-  if (typeof value !== 'object' || value === null) return false
-  const { ack, first, messages } = value as Partial<LinkSegment>
-  if (!Number.isSafeInteger(ack) || (ack as number) < 0) return false
-  if (!Number.isSafeInteger(first) || (first as number) < 1) return false
-  if (!Array.isArray(messages)) return false
-  if (!Number.isSafeInteger((first as number) + messages.length)) return false
-  return messages.every(isSequenced)
-}
+const hasSegmentFields = hasShape<LinkSegment>(
+  {
+    ack: isUint(),
+    first: isUint(),
+    // The receiver of a message checks it.
+    messages: isListOf(
+      hasShape<Sequenced>({ epoch: isUint(), message: () => true }, {}),
+      Number.POSITIVE_INFINITY,
+    ),
+  },
+  {},
+)
 
-function isSequenced(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false
-  const { epoch } = value as { epoch?: unknown }
-  return Number.isSafeInteger(epoch) && (epoch as number) >= 0
+/** A segment comes from a peer, so the link checks it. Its messages have the numbers from 1 to 2^53 - 1. */
+function isSegment(segment: LinkSegment): boolean {
+  if (!hasSegmentFields(segment)) return false
+  return segment.first >= 1 && Number.isSafeInteger(segment.first + segment.messages.length)
 }

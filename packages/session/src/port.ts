@@ -1,5 +1,6 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, StandInNews } from '@holdfast/session'
+import type { StandInNews } from './machine/session-words.ts'
+import type { SessionCall, SessionEvent } from './messages.ts'
 
 /** The fields of a request that a node can grant within the call. */
 export type PlainRequest = Pick<

@@ -129,6 +129,8 @@ export class TablesGraph implements WaitGraph {
       if (!lines.has(resource)) {
         lines.set(resource, line)
         yield* line.read(resource)
+        // A long queue takes several turns, so the call may have been granted meanwhile.
+        if (!isWaitSeen(copy)) continue
       }
       const crowd = yield* crowds.blockersOf(copy)
       const own = crowd.ownOf(copy)

@@ -69,6 +69,24 @@ describe('calls queued before a call', () => {
     expect(told / waits).toBeLessThan(20)
   })
 
+  test('may be granted between two turns in which the search reads their queue', () => {
+    for (let turns = 1; turns <= 8; turns += 1) {
+      const world = new World()
+      const session = world.session(1)
+      const writer = world.request(session, 'hot', 'EX')
+      const readers = Array.from({ length: 1_200 }, () =>
+        world.request(session, 'hot', 'PR', { owner: 'reader' }),
+      )
+      for (let turn = 0; turn < turns; turn += 1) {
+        world.cluster.now += 1_000
+        world.cluster.goOn(session.process)
+      }
+      world.unlock(writer)
+      world.pass(1_000)
+      expect(new Set(readers.flatMap(outcomes))).toEqual(new Set(['granted PR']))
+    }
+  })
+
   // The cycle goes by the order of the queue alone. When the calls between are not looked at, no way leads by them.
   test.each([false, true])(
     'are on a cycle however far ahead, also when those between do not count: %s',

@@ -4,10 +4,9 @@
  */
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
-import type { Terms } from '../lock-messages.ts'
 import { isCompatible } from '../lock-mode.ts'
 import { isBlocking } from '../master/grant-test.ts'
-import type { MasterCopy } from '../master/resource.ts'
+import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isOfSession } from '../master/self-wait.ts'
 import type { Blocker, Party } from './graph.ts'
 import { blockerOf, isBlockSeen, partyOf } from './seen.ts'
@@ -40,7 +39,7 @@ export class Crowd {
 export class Crowds {
   readonly #shared = new Map<string, Crowd>();
 
-  *blockersOf(waiter: MasterCopy): Generator<undefined, Crowd> {
+  *blockersOf(waiter: WantingCopy): Generator<undefined, Crowd> {
     const want = nameOfWant(waiter)
     const known = want === undefined ? undefined : this.#shared.get(want)
     if (known !== undefined) return known
@@ -63,8 +62,8 @@ export class Crowds {
   }
 }
 
-function blockingParts({ resource, wanted }: MasterCopy): readonly MasterCopy[] {
-  const { mode, range } = wanted as Terms
+function blockingParts({ resource, wanted }: WantingCopy): readonly MasterCopy[] {
+  const { mode, range } = wanted
   const found: MasterCopy[] = []
   resource.held.somePart(mode, range, (holder) => {
     found.push(holder)
@@ -74,21 +73,21 @@ function blockingParts({ resource, wanted }: MasterCopy): readonly MasterCopy[] 
 }
 
 /** The same key for calls that the same holders block; `undefined` when the call needs a crowd of its own. */
-function nameOfWant({ resource, wanted, granted = 'NL', owner }: MasterCopy): string | undefined {
-  const { mode, range } = wanted as Terms
-  const isLikeOthers = owner === undefined && alternateOf(wanted as Terms) === undefined
+function nameOfWant({ resource, wanted, granted = 'NL', owner }: WantingCopy): string | undefined {
+  const { mode, range } = wanted
+  const isLikeOthers = owner === undefined && alternateOf(wanted) === undefined
   if (!isLikeOthers || !isCompatible(granted, mode)) return undefined
   return `${mode} ${range?.start}-${range?.end} ${resource.key}`
 }
 
 /** A granted lock that is a party of its own waits for nothing, so it is on no cycle. */
-function isCounted(holder: MasterCopy, waiter: MasterCopy): boolean {
+function isCounted(holder: MasterCopy, waiter: WantingCopy): boolean {
   if (holder.queue === 'granted' && has(holder.traits, flag.alone)) return false
   return isBlockSeen(holder) && isBlocking(holder, waiter) && blocksAlternate(holder, waiter)
 }
 
 /** False when the call can get its alternate mode beside this holder. */
-function blocksAlternate({ granted = 'NL' }: MasterCopy, { wanted }: MasterCopy): boolean {
-  const alternate = wanted && alternateOf(wanted)
+function blocksAlternate({ granted = 'NL' }: MasterCopy, { wanted }: WantingCopy): boolean {
+  const alternate = alternateOf(wanted)
   return alternate === undefined || !isCompatible(granted, alternate)
 }

@@ -1,7 +1,7 @@
 /** Decides which locks and calls the search takes into account, and names them. */
 import { flag, has } from '../flags.ts'
 import { deadlockMsDefault } from '../limits.ts'
-import type { MasterCopy } from '../master/resource.ts'
+import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isGhost } from '../master/survival.ts'
 import type { Blocker, Party } from './graph.ts'
 
@@ -11,7 +11,8 @@ export function partyOf({ owner, holder, session, sessionLock, traits }: MasterC
 }
 
 /** True when the call is queued and counts as waiting. */
-export function isWaitSeen({ placed, wanted, resource }: MasterCopy): boolean {
+export function isWaitSeen(copy: MasterCopy): copy is WantingCopy {
+  const { placed, wanted, resource } = copy
   if (!placed || wanted === undefined || resource.tree.state !== 'open') return false
   const { flags, deadlockMs = deadlockMsDefault } = wanted
   return deadlockMs !== 0 && !has(flags, flag.noDeadlockWait)

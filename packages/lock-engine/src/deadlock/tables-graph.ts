@@ -8,7 +8,7 @@ import { deadlockMsDefault } from '../limits.ts'
 import type { LockId } from '../lock-id.ts'
 import { wordsLengthMax } from '../lock-messages.ts'
 import type { MasterTable } from '../master/master-table.ts'
-import type { MasterCopy, Resource } from '../master/resource.ts'
+import type { MasterCopy, Resource, WantingCopy } from '../master/resource.ts'
 import { wordsOfOwnLock } from '../master/self-wait.ts'
 import { showKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
@@ -143,9 +143,9 @@ export class TablesGraph implements WaitGraph {
     }
   }
 
-  #waitOf(copy: MasterCopy): Wait {
+  #waitOf(copy: WantingCopy): Wait {
     const { holder, lock, version, priority, wanted, resource, since } = copy
-    const words = `${wanted?.mode} on ${showKey(resource.key)}`.slice(0, waitWordsMax)
+    const words = `${wanted.mode} on ${showKey(resource.key)}`.slice(0, waitWordsMax)
     const waitedMs = Math.max(0, Math.floor(this.#engine.now) - Math.floor(since))
     const isDue = this.#engine.now - since >= (deadlockMsOf(copy) ?? Number.POSITIVE_INFINITY)
     return { holder, lock, version, party: partyOf(copy), priority, waitedMs, isDue, words }

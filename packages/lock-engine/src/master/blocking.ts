@@ -6,7 +6,7 @@ import type { Master } from '../services.ts'
 import { isFriend } from './claims.ts'
 import { isBlocking } from './grant-test.ts'
 import type { CrowdCall } from './notices.ts'
-import type { MasterCopy, Resource } from './resource.ts'
+import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isGhost } from './survival.ts'
 
 /**
@@ -105,9 +105,8 @@ function highestBlocked(copy: MasterCopy): LockMode | undefined {
  * Notifies the holders that block a denied call (`tellHolders`), converting ones included. A holder is
  * notified of a mode once, unless its own mode or range changes.
  */
-export function notifyBlockers(master: Master, waiter: MasterCopy): void {
+export function notifyBlockers(master: Master, waiter: WantingCopy): void {
   const { resource, wanted } = waiter
-  if (wanted === undefined) return
   const { mode, range } = wanted
   const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
   if (listening.length === crowdMin)
@@ -130,9 +129,9 @@ function notifyOfTry(master: Master, copy: MasterCopy, mode: LockMode): void {
  * never get a lock that is kept and not used. Looks at the first `selfWaitLookMax` holders. A kept lock has
  * all of its resource.
  */
-export function notifyKeepers(master: Master, { resource, wanted }: MasterCopy): void {
+export function notifyKeepers(master: Master, { resource, wanted }: WantingCopy): void {
   const { listeners } = resource.notices
-  if (wanted === undefined || listeners === undefined) return
+  if (listeners === undefined) return
   let looksLeft = master.limits.selfWaitLookMax
   for (const other of conflictsWith(wanted.mode)) {
     for (const copy of listeners.whole(other)) {

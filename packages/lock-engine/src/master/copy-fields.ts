@@ -1,6 +1,7 @@
 /**
  * The fields of a lock at its master. A node may have millions of these locks, so an ordinary one is one flat
- * object. The interfaces say when each field means something. Rare facts are in two parts that are usually absent.
+ * object. Rare facts are in two parts that are usually absent. Code that needs a granted mode or a call asks for
+ * a lock that is `Holding` or `Wanting`. Each queue of a resource has locks of such a type.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../lock-id.ts'
@@ -25,7 +26,7 @@ interface Identity extends LockId {
   ask: number
 }
 
-/** While the lock is granted or converting. */
+/** A lock that is not `Holding` has none of these. */
 interface Grant {
   granted: LockMode | undefined
   /** The granted part of the resource; `undefined`: all of it. */
@@ -37,9 +38,10 @@ interface Grant {
   notifiedOfTry: LockMode | undefined
 }
 
-/** While a request or a conversion is queued. */
-interface QueuedCall {
+/** From a request or a conversion to its answer. */
+interface Call {
   wanted: Terms | undefined
+  /** The place of the call in its queue. */
   order: number
   /** The conversion has made the lock go down to NL. */
   demoted: boolean
@@ -60,4 +62,26 @@ interface TakenOver {
   rebuilt: RebuiltLock | undefined
 }
 
-export interface CopyFields extends Identity, Grant, QueuedCall, Place, TakenOver, Survivor {}
+export interface CopyFields extends Identity, Grant, Call, Place, TakenOver, Survivor {}
+
+/** The lock is granted or converting. */
+export interface Holding {
+  readonly granted: LockMode
+}
+
+/** A request or a conversion of the lock is being judged, or is queued. */
+export interface Wanting {
+  readonly wanted: Terms
+}
+
+export function isWanting<Copy extends CopyFields>(copy: Copy): copy is Copy & Wanting {
+  return copy.wanted !== undefined
+}
+
+/** Begins a request or a conversion of a lock that is in no queue. */
+export function beginCall<Copy extends CopyFields>(
+  copy: Copy,
+  wanted: Terms,
+): asserts copy is Copy & Wanting {
+  copy.wanted = wanted
+}

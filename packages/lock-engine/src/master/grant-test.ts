@@ -1,11 +1,11 @@
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
-import type { Terms } from '../lock-messages.ts'
 import { isCompatible, type LockMode } from '../lock-mode.ts'
 import { overlaps } from '../ranges/range.ts'
 import { showKey } from '../resource-key.ts'
 import { isFriend } from './claims.ts'
-import type { MasterCopy, Resource } from './resource.ts'
+import { isWanting } from './copy-fields.ts'
+import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 
 export type Occasion =
   | 'new'
@@ -19,8 +19,8 @@ export function grantableMode(
   copy: MasterCopy,
   occasion: Occasion,
 ): LockMode | undefined {
+  if (!isWanting(copy)) return undefined
   const { wanted } = copy
-  if (wanted === undefined) return undefined
   if (canBeGranted(resource, copy, wanted.mode, occasion)) return wanted.mode
   const alternate = alternateOf(wanted)
   if (alternate === undefined) return undefined
@@ -36,11 +36,11 @@ export function grantableMode(
  */
 function canBeGranted(
   resource: Resource,
-  copy: MasterCopy,
+  copy: WantingCopy,
   mode: LockMode,
   occasion: Occasion,
 ): boolean {
-  const { flags, range } = copy.wanted as Terms
+  const { flags, range } = copy.wanted
   // NL conflicts with nothing. Callers use `expedite` with NL only, but a faulty peer may not.
   if (has(flags, flag.expedite) && mode === 'NL') return true
 
@@ -70,9 +70,9 @@ function canBeGranted(
  *
  * `conversion_deadlock_detect` of Linux fs/dlm does the same, but does not look at `atHead` and `anyOrder`.
  */
-export function isConversionDeadlock(resource: Resource, copy: MasterCopy): boolean {
+export function isConversionDeadlock(resource: Resource, copy: WantingCopy): boolean {
   const { granted, range, wanted } = copy
-  if (granted === undefined || wanted === undefined) return false
+  if (granted === undefined) return false
   if (!resource.conversions.conflict(copy, granted, range)) return false
   if (!has(wanted.flags, flag.atHead | flag.anyOrder)) return true
   for (const other of resource.converting) {
@@ -85,7 +85,7 @@ export function isConversionDeadlock(resource: Resource, copy: MasterCopy): bool
 export function wordsOfConversionDeadlock(resource: Resource, copy: MasterCopy): string {
   const ahead = resource.converting.find((other) => isBlocking(copy, other))
   const name = showKey(resource.key)
-  if (ahead?.wanted === undefined) return `a conversion on ${name} is ahead and waits for this lock`
+  if (ahead === undefined) return `a conversion on ${name} is ahead and waits for this lock`
   const { holder, session, sessionLock, wanted } = ahead
   return `lock ${sessionLock} of n${holder}/${session} is ahead and waits for ${wanted.mode} on ${name}, where this lock has ${copy.granted}`
 }

@@ -8,6 +8,7 @@ import type { Master } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
+import { beginCall } from './copy-fields.ts'
 import {
   grantableMode,
   isBlocking,
@@ -35,7 +36,7 @@ import {
 } from './granting.ts'
 import { newCopy } from './new-copy.ts'
 import { anybody } from './orphans.ts'
-import type { Freed, MasterCopy, Resource } from './resource.ts'
+import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
 import { isGhost, noteSurvival } from './survival.ts'
 
@@ -68,17 +69,17 @@ export function copyOf(
   resource: Resource,
   holder: NodeId,
   fields: RequestFields,
-): MasterCopy {
+): WantingCopy {
   const copy = newCopy(resource, holder, fields, master.now)
-  copy.wanted = fields
+  beginCall(copy, fields)
   return copy
 }
 
 /** Denies a call that cannot be granted now, if it must not be queued or would wait for ever. */
-function isRefused(master: Master, copy: MasterCopy): boolean {
+function isRefused(master: Master, copy: WantingCopy): boolean {
   const denial = whyRefused(master, copy)
   if (denial === undefined) return false
-  const { flags } = copy.wanted as Terms
+  const { flags } = copy.wanted
   if (denial.why === 'busy') {
     if (has(flags, flag.tellHolders)) notifyBlockers(master, copy)
     else notifyKeepers(master, copy)
@@ -87,8 +88,8 @@ function isRefused(master: Master, copy: MasterCopy): boolean {
   return true
 }
 
-function whyRefused(master: Master, copy: MasterCopy): Denial | undefined {
-  const { flags } = copy.wanted as Terms
+function whyRefused(master: Master, copy: WantingCopy): Denial | undefined {
+  const { flags } = copy.wanted
   if (has(flags, flag.noQueue)) return { why: 'busy' }
   if (has(flags, flag.noDeadlockWait)) return undefined
   // This looks at some holders only. The deadlock search looks at all when the call has waited for long.
@@ -122,7 +123,7 @@ export function convert(master: Master, copy: MasterCopy, message: Convert): voi
     return
   }
   resource.remove(copy)
-  copy.wanted = wanted
+  beginCall(copy, wanted)
   if (grantIfNew(master, copy)) return
   if (has(wanted.flags, flag.noQueue) || !isConversionDeadlock(resource, copy)) {
     queueConversion(master, copy)
@@ -154,7 +155,7 @@ function grantIfNew(master: Master, copy: MasterCopy): boolean {
   return true
 }
 
-function queueConversion(master: Master, copy: MasterCopy): void {
+function queueConversion(master: Master, copy: WantingCopy): void {
   if (isRefused(master, copy)) pass(master, copy.resource, ['nothing'])
   else enqueue(master, copy, 'converting')
 }
@@ -166,7 +167,7 @@ function askToGiveWay(master: Master, { queue, wanted, traits, holder, lock }: M
 }
 
 /** Takes the lock down to NL, grants other conversions, and tests this one again. */
-function demote(master: Master, copy: MasterCopy): void {
+function demote(master: Master, copy: WantingCopy): void {
   const { resource, wanted, range } = copy
   copy.demoted = true
   copy.token = undefined
@@ -174,7 +175,7 @@ function demote(master: Master, copy: MasterCopy): void {
   const freed: Freed[] = [range]
   grantConversions(master, resource, freed, 'queued')
   resource.remove(copy)
-  copy.wanted = wanted
+  beginCall(copy, wanted)
   const mode = grantableMode(resource, copy, 'new')
   if (mode !== undefined) grant(master, copy, mode)
   else if (!isRefused(master, copy)) enqueue(master, copy, 'converting')
@@ -195,9 +196,9 @@ function convertDown(master: Master, copy: MasterCopy, wanted: Terms): void {
   pass(master, resource, [range])
 }
 
-function enqueue(master: Master, copy: MasterCopy, queue: 'converting' | 'waiting'): void {
+function enqueue(master: Master, copy: WantingCopy, queue: 'converting' | 'waiting'): void {
   const { resource } = copy
-  const wanted = copy.wanted as Terms
+  const wanted = copy.wanted
   const place = has(wanted.flags, flag.atHead) ? 'head' : 'tail'
   takeTerms(copy, wanted)
   copy.queue = queue
@@ -223,7 +224,7 @@ function judgeBehind(master: Master, head: MasterCopy): readonly Freed[] {
   master.looked(head.resource.converting.size)
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
-    const { flags } = copy.wanted as Terms
+    const { flags } = copy.wanted
     if (!isStuck || has(flags, flag.anyOrder)) continue
     if (has(flags, flag.demote)) freed.push(demoteQueued(master, copy))
     else if (has(flags, flag.noDeadlockWait)) askToGiveWay(master, copy)

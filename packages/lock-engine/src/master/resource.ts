@@ -9,7 +9,7 @@ import { SmallSet } from '../small-set.ts'
 import type { RebuiltResource } from '../takeover/rebuilt.ts'
 import { emptyValue } from '../value-block.ts'
 import { Claims } from './claims.ts'
-import type { CopyFields } from './copy-fields.ts'
+import type { CopyFields, Holding, Wanting } from './copy-fields.ts'
 import { Notices } from './notices.ts'
 import { Orphans } from './orphans.ts'
 import { isOrphan } from './survival.ts'
@@ -19,9 +19,12 @@ export interface MasterCopy extends CopyFields {
   readonly resource: Resource
   /** The other lock of a program that has a backup: see `backups.ts`. */
   partner: MasterCopy | undefined
-  before: MasterCopy | undefined
-  behind: MasterCopy | undefined
+  before: this | undefined
+  behind: this | undefined
 }
+
+export type WantingCopy = MasterCopy & Wanting
+export type HoldingCopy = MasterCopy & Holding
 
 /** The part of a resource on which a lock gave something up: `undefined` is all of it. */
 export type Freed = LockRange | undefined | 'nothing'
@@ -90,10 +93,10 @@ export class Resource {
   readonly tree: Tree
   value: ValueBlock = emptyValue
   /** Locks that are granted all of the resource, and locks that are granted a part of it. */
-  readonly granted: Queue<MasterCopy> = new Queue()
-  readonly parts: Queue<MasterCopy> = new Queue()
-  readonly converting: Queue<MasterCopy> = new Queue()
-  readonly waiting: Queue<MasterCopy> = new Queue()
+  readonly granted: Queue<HoldingCopy> = new Queue()
+  readonly parts: Queue<HoldingCopy> = new Queue()
+  readonly converting: Queue<HoldingCopy & Wanting> = new Queue()
+  readonly waiting: Queue<WantingCopy> = new Queue()
   nextPlace: number = firstPlace
   headPlace: number = firstPlace - 1
   /** The granted modes and ranges of all locks, converting ones included. */
@@ -138,7 +141,7 @@ export class Resource {
   }
 
   /** All locks that hold something, except those that are granted a part: `held` finds them. */
-  *wholeHolders(): Iterable<MasterCopy> {
+  *wholeHolders(): Iterable<HoldingCopy> {
     yield* this.granted
     yield* this.converting
   }

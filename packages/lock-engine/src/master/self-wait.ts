@@ -1,8 +1,7 @@
 import { flag, has } from '../flags.ts'
-import type { Terms } from '../lock-messages.ts'
 import { showKey } from '../resource-key.ts'
 import { isBlocking } from './grant-test.ts'
-import type { MasterCopy } from './resource.ts'
+import type { MasterCopy, WantingCopy } from './resource.ts'
 import { isOrphan } from './survival.ts'
 
 /**
@@ -10,21 +9,21 @@ import { isOrphan } from './survival.ts'
  * and locks with an explicit owner do not count. `lookMax` limits the looks at holders of all of the resource,
  * and again at holders of parts.
  */
-export function ownBlockingLock(waiter: MasterCopy, lookMax: number): string | undefined {
+export function ownBlockingLock(waiter: WantingCopy, lookMax: number): string | undefined {
   if (!isOfSession(waiter)) return undefined
   const own = findOwn(waiter, lookMax)
   return own === undefined ? undefined : wordsOfOwnLock(waiter, own)
 }
 
-export function wordsOfOwnLock(waiter: MasterCopy, own: MasterCopy): string {
-  const { mode } = waiter.wanted as Terms
+export function wordsOfOwnLock(waiter: WantingCopy, own: MasterCopy): string {
+  const { mode } = waiter.wanted
   const name = showKey(waiter.resource.key)
   return `the session waits for ${mode} on ${name}, which its own lock ${own.sessionLock} holds in ${own.granted}`
 }
 
-function findOwn(waiter: MasterCopy, lookMax: number): MasterCopy | undefined {
+function findOwn(waiter: WantingCopy, lookMax: number): MasterCopy | undefined {
   const { resource, wanted } = waiter
-  const { mode, range } = wanted as Terms
+  const { mode, range } = wanted
   let found: MasterCopy | undefined
   let looked = 0
   /** Returns true to stop the search. */

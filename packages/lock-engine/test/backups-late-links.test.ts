@@ -1,25 +1,18 @@
 /** A program goes on with its backup through later sessions, while single links are late. */
 import { describe, expect, test } from 'vitest'
-import type { Process } from './harness/cluster.ts'
-import { TICKET, ticketed } from './harness/tickets.ts'
-import { bytesOf, textOf, World } from './harness/world.ts'
+import { allBut } from './harness/cluster.ts'
+import { read, TICKET, ticketed } from './harness/tickets.ts'
+import { bytesOf, World } from './harness/world.ts'
 
 const MASTER = 6
 const NEW = { outcome: 'granted', valid: true, text: 'new' }
 
-/** Accepts all links but this one. */
-function without(from: number, to: number): (one: Process, other: Process) => boolean {
-  return (one, other) => one.id !== from || other.id !== to
-}
-
 /** Node 1 has the lock, and node 2 its backup. The value is `old`. */
 function backedUp(mode: 'EX' | 'NL' = 'EX') {
   const world = new World({ nodes: 6 })
-  world.request(world.session(MASTER), 'a', 'NL')
-  world.settle()
+  world.hold(world.session(MASTER), 'a', 'NL')
   const first = ticketed(world, 1)
-  const lock = world.request(first, 'a', 'EX', { useValue: true })
-  world.settle()
+  const lock = world.hold(first, 'a', 'EX', { useValue: true })
   world.convert(lock, 'NL', { useValue: true, value: bytesOf('old') })
   world.convert(lock, mode, { useValue: true })
   world.settle()
@@ -30,18 +23,11 @@ function backedUp(mode: 'EX' | 'NL' = 'EX') {
   return { world, first, second, lock }
 }
 
-function read(world: World): unknown {
-  const reader = world.request(world.session(MASTER), 'a', 'PR', { useValue: true })
-  world.settle()
-  const { outcome, value } = reader.completions[0] ?? {}
-  return { outcome, valid: value?.valid, text: textOf(value?.bytes) }
-}
-
 test.each([false, true])(
   'an unlock does not overtake the write before it (node 1 is dead: %s)',
   (isDead) => {
     const { world, first, second, lock } = backedUp()
-    const late = without(1, MASTER)
+    const late = allBut(`1>${MASTER}`)
     if (isDead) world.halt(1)
     else world.close(first)
     const third = ticketed(world, 3)
@@ -61,14 +47,14 @@ test.each([false, true])(
     world.cluster.settle(late)
     world.settle()
     if (isDead) world.changeView()
-    expect(read(world)).toEqual(NEW)
+    expect(read(world, MASTER)).toEqual(NEW)
   },
 )
 
 describe('when the master hears late that a third session has the backup', () => {
   function play() {
     const { world, first, second } = backedUp()
-    const late = without(3, MASTER)
+    const late = allBut(`3>${MASTER}`)
     const [third, fourth] = [ticketed(world, 3), ticketed(world, 4)]
     world.continue(third, second, TICKET)
     while (third.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
@@ -95,7 +81,7 @@ describe('when the master hears late that a third session has the backup', () =>
     const other = world.request(world.session(MASTER), 'a', 'EX')
     world.settle()
     world.continue(ticketed(world, 5), fourth, TICKET)
-    world.cluster.settle(without(4, 5))
+    world.cluster.settle(allBut('4>5'))
     expect(other.completions).toEqual([])
   })
 })
@@ -108,27 +94,24 @@ test('an old backup in NL does not keep the value of a dead writer valid', () =>
   world.cluster.cut(world.node(1))
   world.kill(1)
   world.close(second)
-  expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
+  expect(read(world, MASTER)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
 test('a writer that is lost while its backup goes back spoils the value', () => {
   const { world, first, second, lock } = backedUp()
   world.call(second, { kind: 'unlock', lock: lock.number })
   world.close(first)
-  world.cluster.settle(without(2, MASTER))
-  expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
+  world.cluster.settle(allBut(`2>${MASTER}`))
+  expect(read(world, MASTER)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
 test('a backup that goes back while its master leaves does not spoil the value', () => {
   const { world, second, lock } = backedUp()
-  world.request(world.session(5), 'a', 'NL')
-  world.settle()
+  world.hold(world.session(5), 'a', 'NL')
   world.call(second, { kind: 'unlock', lock: lock.number })
   world.changeView({ leaving: [MASTER] })
   world.unlock(lock)
-  const reader = world.request(world.session(5), 'a', 'PR', { useValue: true })
-  world.settle()
-  expect(reader.completions[0]?.value).toMatchObject({ valid: true, bytes: bytesOf('old') })
+  expect(read(world, 5)).toMatchObject({ valid: true, text: 'old' })
 })
 
 test('a backup that waited for an unlock is not made after the move has begun', () => {
@@ -136,11 +119,11 @@ test('a backup that waited for an unlock is not made after the move has begun', 
   world.call(second, { kind: 'unlock', lock: lock.number })
   for (const locks of [[lock.number], undefined]) {
     world.continue(second, first, TICKET, locks)
-    world.cluster.settle(without(MASTER, 2))
+    world.cluster.settle(allBut(`${MASTER}>2`))
   }
-  world.cluster.settle(without(1, MASTER))
+  world.cluster.settle(allBut(`1>${MASTER}`))
   world.call(second, { kind: 'unlock', lock: lock.number, value: bytesOf('new') })
-  world.cluster.settle(without(1, MASTER))
+  world.cluster.settle(allBut(`1>${MASTER}`))
   world.settle()
-  expect(read(world)).toEqual(NEW)
+  expect(read(world, MASTER)).toEqual(NEW)
 })

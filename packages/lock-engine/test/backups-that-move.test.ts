@@ -2,18 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { noteOf } from '../src/remastering/move.ts'
 import { keyOf } from '../src/resource-key.ts'
-import { TICKET, ticketed } from './harness/tickets.ts'
+import { type Play, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, type Session, World } from './harness/world.ts'
 
 const SECOND = 'the ticket of the second session'
 const ALL = [1, 2, 3, 4]
-
-interface Play {
-  readonly world: World
-  readonly main: Session
-  readonly lock: Held
-  readonly second: Session
-}
 
 /**
  * Node `master` masters the name. Node 1 has the lock in EX, with the valid value `old`, and node 2 has its backup.
@@ -21,11 +14,9 @@ interface Play {
  */
 function backedUp(master: number, { hasBelow = false, isBackup = true } = {}): Play {
   const world = new World({ nodes: 4 })
-  world.request(world.session(master), 'a', 'NL')
-  world.settle()
+  world.hold(world.session(master), 'a', 'NL')
   const main = ticketed(world, 1, TICKET)
-  const lock = world.request(main, 'a', 'EX', { useValue: true })
-  world.settle()
+  const lock = world.hold(main, 'a', 'EX', { useValue: true })
   world.convert(lock, 'PR', { useValue: true, value: bytesOf('old') })
   world.settle()
   world.convert(lock, 'EX', { useValue: true })

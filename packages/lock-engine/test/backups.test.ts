@@ -1,24 +1,15 @@
 /** A backup of a lock, in another session of the same program: the program keeps the lock when either node dies. */
 import { describe, expect, test } from 'vitest'
-import type { Process } from './harness/cluster.ts'
-import { TICKET, ticketed } from './harness/tickets.ts'
-import { bytesOf, type Held, lastOutcome, outcomes, type Session, World } from './harness/world.ts'
-
-interface Play {
-  readonly world: World
-  readonly main: Session
-  readonly lock: Held
-  readonly second: Session
-}
+import { allBut } from './harness/cluster.ts'
+import { type Play, read, TICKET, ticketed } from './harness/tickets.ts'
+import { bytesOf, lastOutcome, outcomes, World } from './harness/world.ts'
 
 /** Node `master` masters the resource, node 1 has the lock, and node 2 its backup. */
 function backUp(master: number, mode: 'EX' | 'PR' | 'CR' = 'EX'): Play {
   const world = new World({ nodes: 4 })
-  const first = world.request(world.session(master), 'a', 'NL')
-  world.settle()
+  const first = world.hold(world.session(master), 'a', 'NL')
   const main = ticketed(world, 1)
-  const lock = world.request(main, 'a', mode, { useValue: true })
-  world.settle()
+  const lock = world.hold(main, 'a', mode, { useValue: true })
   if (mode === 'EX') {
     world.convert(lock, 'PR', { useValue: true, value: bytesOf('new') })
     world.settle()
@@ -108,7 +99,7 @@ test('the backup of a lock stays one when a third session gets the lock', () => 
   world.continue(third, main, TICKET)
   world.settle()
   expect([main.closed, third.inherited.size]).toEqual([true, 1])
-  for (const { engine } of world.cluster.processes) engine.checkInvariants()
+  world.checkInvariants()
   const waiter = world.request(world.session(1), 'a', 'EX')
   for (const session of [second, third]) {
     expect(outcomes(waiter)).toEqual([])
@@ -124,15 +115,14 @@ test('that backup still does not block its lock when the master has died, too', 
   world.continue(third, main, TICKET)
   world.settle()
   world.kill(3)
-  for (const { state, engine } of world.cluster.processes)
-    if (state === 'up') engine.checkInvariants()
+  world.checkInvariants()
   expect(world.ask(third).map((listed) => listed.lock)).toEqual([lock.number])
 })
 
 test('a program goes on with a backup that its master has not granted yet', () => {
   const { world, main, lock, second } = withoutBackup()
   world.continue(second, main, TICKET, [lock.number])
-  world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+  world.cluster.settle(allBut('2>3'))
   world.continue(second, main, TICKET)
   world.settle()
   const [held] = second.process.engine.held()
@@ -141,7 +131,7 @@ test('a program goes on with a backup that its master has not granted yet', () =
 
 test('a move ends only after a backup has come whose first lock is gone already', () => {
   const { world, main, lock, second } = withoutBackup()
-  const isNoGrant = (from: Process, to: Process): boolean => !(from.id === 3 && to.id === 2)
+  const isNoGrant = allBut('3>2')
   world.continue(second, main, TICKET, [lock.number])
   world.cluster.settle(isNoGrant)
   const call = world.continue(second, main, TICKET)
@@ -156,7 +146,7 @@ test('a lock moves to a session that is just giving its backup back', () => {
   second.inherited.clear()
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number })
   world.continue(second, main, TICKET)
-  world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+  world.cluster.settle(allBut('2>3'))
   world.settle()
   expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'EX' })
 })
@@ -165,7 +155,7 @@ test('a lock gets no backup while its down-conversion is on its way to the maste
   const { world, main, lock, second } = withoutBackup()
   world.convert(lock, 'PR')
   world.continue(second, main, TICKET, [lock.number])
-  world.cluster.settle((from, to) => !(from.id === 1 && to.id === 3))
+  world.cluster.settle(allBut('1>3'))
   world.settle()
   expect(second.inherited.size).toBe(0)
   world.continue(second, main, TICKET, [lock.number])
@@ -189,9 +179,7 @@ test('a writer that is lost spoils the value, although a backup in its earlier m
   expect(lastOutcome(lock)).toBe('granted')
   world.close(main)
   world.settle()
-  const reader = world.request(world.session(4), 'a', 'PR', { useValue: true })
-  world.settle()
-  expect(reader.completions[0]).toMatchObject({ outcome: 'granted', value: { valid: false } })
+  expect(read(world, 4)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
 test('there is no backup without the ticket, of a persistent lock, or of one below another', () => {
@@ -199,8 +187,7 @@ test('there is no backup without the ticket, of a persistent lock, or of one bel
   const persistent = world.request(main, 'b', 'PR', { persistent: true })
   const above = world.request(main, 'c', 'PR')
   world.settle()
-  const below = world.request(main, 'd', 'PR', { parent: above })
-  world.settle()
+  const below = world.hold(main, 'd', 'PR', { parent: above })
   const heir = world.session(4)
   world.continue(heir, main, 'a guess of somebody else', [lock.number])
   world.continue(heir, main, TICKET, [persistent.number, above.number, below.number, 77])
@@ -208,27 +195,20 @@ test('there is no backup without the ticket, of a persistent lock, or of one bel
   expect([...heir.inherited.keys()]).toEqual([above.number])
 })
 
-function masterAt(world: World, id: number): void {
-  world.request(world.session(id), 'a', 'NL')
-  world.settle()
-}
-
 /** Node 3 masters the resource, node 1 has the lock, and the session on node 2 has nothing yet. */
 function withoutBackup(): Play {
   const world = new World({ nodes: 4 })
-  masterAt(world, 3)
+  world.hold(world.session(3), 'a', 'NL')
   const main = ticketed(world, 1)
-  const lock = world.request(main, 'a', 'EX')
-  world.settle()
+  const lock = world.hold(main, 'a', 'EX')
   return { world, main, lock, second: world.session(2) }
 }
 
 function written(options: { owner?: string } = {}): Play {
   const world = new World({ nodes: 4 })
-  masterAt(world, 3)
+  world.hold(world.session(3), 'a', 'NL')
   const main = ticketed(world, 1)
-  const lock = world.request(main, 'a', 'PR', { useValue: true, ...options })
-  world.settle()
+  const lock = world.hold(main, 'a', 'PR', { useValue: true, ...options })
   world.convert(lock, 'EX', { useValue: true })
   world.settle()
   world.convert(lock, 'PR', { useValue: true, value: bytesOf('old') })
@@ -242,26 +222,19 @@ function written(options: { owner?: string } = {}): Play {
   return { world, main, lock, second }
 }
 
-function read(world: World): unknown {
-  const reader = world.request(world.session(4), 'a', 'PR', { useValue: true })
-  world.settle()
-  const { outcome, value } = reader.completions[0] ?? {}
-  return { outcome, valid: value?.valid, text: value && new TextDecoder().decode(value.bytes) }
-}
-
 describe.each([true, false])('backup: %s', (isBackup) => {
   test('a restarted node has the same id: nobody gets a lock of its new programs', () => {
     const { world, main, lock, second } = withoutBackup()
     world.continue(second, main, TICKET, isBackup ? [lock.number] : undefined)
-    world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+    world.cluster.settle(allBut('2>3'))
     world.halt(1)
     world.boot(1)
     const view = world.propose()
     world.installAll(view)
     world.activateAll(view)
-    world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+    world.cluster.settle(allBut('2>3'))
     const other = world.request(world.session(1), 'a', 'EX')
-    world.cluster.settle((from, to) => !(from.id === 2 && to.id === 3))
+    world.cluster.settle(allBut('2>3'))
     const before = outcomes(other)
     world.settle()
     expect([before, outcomes(other)]).toEqual([['granted EX'], ['granted EX']])
@@ -280,7 +253,7 @@ test('a third session that continues the second one gets the lock', () => {
 
 test('two calls for backups that are under way together both end', () => {
   const world = new World({ nodes: 4 })
-  masterAt(world, 3)
+  world.hold(world.session(3), 'a', 'NL')
   const main = ticketed(world, 1)
   const locks = ['a', 'b', 'c'].map((name) => world.request(main, name, 'EX'))
   world.settle()
@@ -313,7 +286,7 @@ test.each([true, false])(
     world.close(main)
     world.settle()
     if (isBackup) giveBack(true)
-    expect(read(world)).toMatchObject({ outcome: 'granted', valid: false })
+    expect(read(world, 4)).toMatchObject({ outcome: 'granted', valid: false })
   },
 )
 
@@ -324,7 +297,7 @@ test('a value that was written through the backup stays valid when the ghost of 
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
   world.settle()
   world.changeView()
-  expect(read(world)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
+  expect(read(world, 4)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
 })
 
 test('an unlock through the backup waits until the first node has let go, so others find the lock free', () => {
@@ -335,18 +308,18 @@ test('an unlock through the backup waits until the first node has let go, so oth
   expect(second.completions.get(99)).toBe(undefined)
   world.settle()
   expect(second.completions.get(99)?.outcome).toBe('unlocked')
-  expect(read(world)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
+  expect(read(world, 4)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
 })
 
 test('a value that was written through the backup stays valid when the first session is over', () => {
   const { world, main, lock, second } = written()
   world.continue(second, main, TICKET)
   world.call(second, { kind: 'unlock', call: 99, lock: lock.number, value: bytesOf('new') })
-  world.cluster.settle((from, to) => !(from.id === 3 && to.id === 2))
+  world.cluster.settle(allBut('3>2'))
   world.settle()
   expect(main.closed).toBe(true)
   expect(second.inherited.size).toBe(1)
-  expect(read(world)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
+  expect(read(world, 4)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
 })
 
 test.each([true, false])(
@@ -362,15 +335,14 @@ test.each([true, false])(
     world.settle()
     world.call(heir, { kind: 'unlock', call: 199, lock: lock.number })
     world.settle()
-    expect(read(world)).toEqual({ outcome: 'granted', valid: true, text: 'old' })
+    expect(read(world, 4)).toEqual({ outcome: 'granted', valid: true, text: 'old' })
   },
 )
 
 test('both locks survive their master', () => {
   const { world, lock, second } = written()
   world.kill(3)
-  for (const { state, engine } of world.cluster.processes)
-    if (state === 'up') engine.checkInvariants()
+  world.checkInvariants()
   const waiter = world.request(world.session(4), 'a', 'EX', { useValue: true })
   world.settle()
   expect(outcomes(waiter)).toEqual([])
@@ -386,8 +358,7 @@ test('a program that converts its first lock down breaks no invariant', () => {
   const { world, lock } = written()
   world.convert(lock, 'PR')
   world.settle()
-  for (const { engine } of world.cluster.processes) engine.checkInvariants()
+  world.checkInvariants()
   world.kill(3)
-  for (const { state, engine } of world.cluster.processes)
-    if (state === 'up') engine.checkInvariants()
+  world.checkInvariants()
 })

@@ -1,16 +1,14 @@
 import { expect, test } from 'vitest'
 import { createLockEngine, isLockMessage, type LockMessage } from '../src/index.ts'
 import { nameIndexedBy } from './harness/directory-node.ts'
+import { openFirstView } from './harness/first-view.ts'
 import { World } from './harness/world.ts'
 import { Race } from './races/race.ts'
 
 test('a name that keeps moving is asked for a few times at once, then after a pause', () => {
   const engine = createLockEngine({ limits: { lookupsAtOnce: 3, lookupPauseMs: 50 } })
   const members = [1, 2].map((id) => ({ id, joined: 1, eligible: true, weight: 1 }))
-  engine.install({ epoch: 1, settled: 0, self: 1, members, notes: [] }, 0)
-  engine.resume()
-  engine.activate(0)
-  engine.open(0)
+  openFirstView(engine, members)
   const name = nameIndexedBy(2, 2)
   engine.handle({ kind: 'session-opened', session: 1, label: 's' }, 0)
   const asked = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
@@ -71,8 +69,7 @@ test('only so many masters are remembered without a lock on their names', () => 
   const session = world.session(2)
   const use = (name: string): number => {
     lookups = 0
-    const lock = world.request(session, name, 'CR')
-    world.settle()
+    const lock = world.hold(session, name, 'CR')
     world.unlock(lock)
     world.settle()
     return lookups
@@ -86,8 +83,7 @@ test('calls that have ended are not waited for: nothing is due once they are gon
   const world = new World({ nodes: 2 })
   const [holder, waiter] = [world.session(1), world.session(2)]
   const name = nameIndexedBy(1, 2)
-  world.request(holder, name, 'EX')
-  world.settle()
+  world.hold(holder, name, 'EX')
   const day = 86_400_000
   for (let call = 0; call < 3; call += 1) {
     const waiting = world.request(waiter, name, 'EX', { timeoutMs: day })

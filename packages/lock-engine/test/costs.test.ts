@@ -11,6 +11,7 @@ import {
 } from '../src/index.ts'
 import type { LockMode } from '../src/lock-mode.ts'
 import { keyOf } from '../src/resource-key.ts'
+import { openFirstView } from './harness/first-view.ts'
 import { visitsOf } from './harness/visits.ts'
 import { nameIndexedBy, Race } from './races/race.ts'
 
@@ -20,11 +21,7 @@ class Alone {
   #calls = 0
 
   constructor() {
-    const self = { id: 1, joined: 1, eligible: true, weight: 1 }
-    this.#engine.install({ epoch: 1, settled: 0, self: 1, members: [self], notes: [] }, 0)
-    this.#engine.resume()
-    this.#engine.activate(0)
-    this.#engine.open(0)
+    openFirstView(this.#engine)
     for (const session of [1, 2, 3]) {
       this.give({ kind: 'session-opened', session, label: `${session}` })
     }
@@ -154,12 +151,9 @@ describe('a lock whose master has given the name up', () => {
     const name = nameIndexedBy([[1, 2], 1])
     const race = new Race({ nodes: [1, 2], name })
     // Node 2 learns the master.
-    race.request(1, 1, 'NL')
-    race.settle()
-    race.request(2, 1, 'NL')
-    race.settle()
-    race.unlock(2, 1)
-    race.settle()
+    race.hold(1, 1, 'NL')
+    race.hold(2, 1, 'NL')
+    race.release(2, 1)
     const { engine } = race.node(2)
     const resource = { space: 's', name }
     const plain = { mode: 'NL', noQueue: false, useValue: false, notify: false } as const
@@ -204,10 +198,7 @@ describe('a tree that is given away', () => {
   function visitsToGive(trees: number): number {
     const engine = createLockEngine({ limits: { portion: 1e9 } })
     const members = [member(1), member(2), member(3)]
-    engine.install({ epoch: 1, settled: 0, self: 1, members, notes: [] }, 0)
-    engine.resume()
-    engine.activate(0)
-    engine.open(0)
+    openFirstView(engine, members)
     engine.handle({ kind: 'session-opened', session: 1, label: 's' }, 0)
     for (let lock = 1; lock <= trees; lock += 1) {
       const resource = { space: 's', name: `${lock}` }

@@ -1,6 +1,7 @@
 /** A session that continues another one: what it gets, who else gets nothing, and what a change of view does to it. */
 import { describe, expect, test } from 'vitest'
-import { TICKET, ticketed } from './harness/tickets.ts'
+import { allBut } from './harness/cluster.ts'
+import { read, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, lastOutcome, outcomes, type Session, World } from './harness/world.ts'
 
 /** The locks that a session continues with, as `number mode`. */
@@ -25,8 +26,7 @@ describe.each([
     const used = from === 2 ? world.request(other, 'a', 'NL') : undefined
     world.settle()
     const former = ticketed(world, from)
-    const lock = world.request(former, 'a', 'EX', { owner: 'job 7' })
-    world.settle()
+    const lock = world.hold(former, 'a', 'EX', { owner: 'job 7' })
     const waiter = world.request(other, 'a', 'PR')
     world.settle()
     expect([used === undefined, lastOutcome(lock)]).toEqual([from !== 2, 'granted'])
@@ -81,22 +81,18 @@ test('what the former session waited for is withdrawn, and a conversion leaves w
 
 test('a down-conversion on its way comes first, with the value that it writes', () => {
   const world = new World({ nodes: 3 })
-  world.request(world.session(3), 'a', 'NL')
-  world.settle()
+  world.hold(world.session(3), 'a', 'NL')
   const former = ticketed(world, 1)
-  const lock = world.request(former, 'a', 'EX', { useValue: true })
-  world.settle()
+  const lock = world.hold(former, 'a', 'EX', { useValue: true })
   world.convert(lock, 'PR', { useValue: true, value: bytesOf('new') })
   const heir = world.session(2)
   world.continue(heir, former, TICKET)
   // The master hears of the conversion after everything else that can be delivered.
-  world.cluster.settle((from, to) => !(from.id === 1 && to.id === 3))
+  world.cluster.settle(allBut('1>3'))
   expect(inherited(heir)).toEqual([])
   world.settle()
   expect(inherited(heir)).toEqual(['1 PR'])
-  const reader = world.request(world.session(3), 'a', 'PR', { useValue: true })
-  world.settle()
-  expect(reader.completions[0]?.value).toMatchObject({ valid: true, bytes: bytesOf('new') })
+  expect(read(world, 3)).toMatchObject({ valid: true, text: 'new' })
 })
 
 test.each([1, 2])('a tree keeps its shape on node %i, also when each step takes a turn', (node) => {
@@ -118,11 +114,9 @@ test.each([1, 2])('a tree keeps its shape on node %i, also when each step takes 
 test('a change of view at any moment loses no lock and lets nobody else in', () => {
   for (let steps = 0; steps < 50; steps += 1) {
     const world = new World({ nodes: 4, seed: steps })
-    world.request(world.session(steps % 2 === 0 ? 4 : 3), 'a', 'NL')
-    world.settle()
+    world.hold(world.session(steps % 2 === 0 ? 4 : 3), 'a', 'NL')
     const former = ticketed(world, 1)
-    world.request(former, 'a', 'EX')
-    world.settle()
+    world.hold(former, 'a', 'EX')
     const waiter = world.request(world.session(3), 'a', 'PR')
     world.settle()
     const heir = world.session(2)
@@ -136,17 +130,14 @@ test('a change of view at any moment loses no lock and lets nobody else in', () 
     world.call(heir, { kind: 'unlock', call: 9, lock: 1 })
     world.settle()
     expect([steps, lastOutcome(waiter)]).toEqual([steps, 'granted'])
-    for (const { engine, state } of world.cluster.processes) {
-      if (state === 'up') engine.checkInvariants()
-    }
+    world.checkInvariants()
   }
 })
 
 test('the locks of a node that dies meanwhile are lost, or the heir has them: never both', () => {
   for (let steps = 0; steps < 40; steps += 1) {
     const world = new World({ nodes: 3, seed: steps })
-    world.request(world.session(3), 'a', 'NL')
-    world.settle()
+    world.hold(world.session(3), 'a', 'NL')
     const former = ticketed(world, 1)
     world.request(former, 'a', 'EX')
     const heir = world.session(2)
@@ -168,10 +159,8 @@ test('a program whose new session breaks as well continues both, with the tree a
   for (let steps = 0; steps < 60; steps += 1) {
     const world = new World({ nodes: 3, seed: steps })
     const first = ticketed(world, 1)
-    const top = world.request(first, 'a', 'EX')
-    world.settle()
-    world.request(first, 'b', 'PR', { parent: top })
-    world.settle()
+    const top = world.hold(first, 'a', 'EX')
+    world.hold(first, 'b', 'PR', { parent: top })
     const second = ticketed(world, 2)
     world.continue(second, first, TICKET)
     for (let step = 0; step < steps; step += 1) world.cluster.deliverOne()
@@ -190,8 +179,7 @@ test('the question of an earlier session comes late, and frees nothing', () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const world = new World({ nodes: 3, seed })
     const first = ticketed(world, 1)
-    world.request(first, 'a', 'EX')
-    world.settle()
+    world.hold(first, 'a', 'EX')
     const waiter = world.request(world.session(1), 'a', 'EX')
     world.settle()
     const second = ticketed(world, 2)
@@ -230,11 +218,9 @@ test('persistent locks that have moved leave no orphans, although their session 
 test('a list has a lock once while it moves', () => {
   const world = new World({ nodes: 3 })
   const master = world.session(3)
-  world.request(master, 'a', 'NL')
-  world.settle()
+  world.hold(master, 'a', 'NL')
   const [former, heir] = [ticketed(world, 1), world.session(2)]
-  world.request(former, 'a', 'EX')
-  world.settle()
+  world.hold(former, 'a', 'EX')
   world.continue(heir, former, TICKET)
   while (heir.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
   const call = world.query(master, { scope: 'node' })
@@ -246,11 +232,9 @@ test('a list has a lock once while it moves', () => {
 
 test('a request that is queued and then granted before its cancel goes to the heir (F2)', () => {
   const world = new World({ nodes: 2 })
-  world.request(world.session(2), 'a', 'NL')
-  world.settle()
+  world.hold(world.session(2), 'a', 'NL')
   const [former, heir] = [ticketed(world, 1), world.session(1)]
-  const first = world.request(world.session(1), 'a', 'EX')
-  world.settle()
+  const first = world.hold(world.session(1), 'a', 'EX')
   const second = world.request(former, 'a', 'EX')
   world.unlock(first)
   handOver(world, heir, former)

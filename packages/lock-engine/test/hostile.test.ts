@@ -88,8 +88,7 @@ test('what is well-formed and makes no sense never throws and never breaks the t
 
 test('expedite is for NL only, in requests, conversions and records of peers too', () => {
   const world = new World({ nodes: 2 })
-  const holder = world.request(world.session(1), 'r', 'EX')
-  world.settle()
+  const holder = world.hold(world.session(1), 'r', 'EX')
   const { engine } = world.node(1)
   const resource = { space: 'test', name: 'r' }
   const place = { key: keyOf(resource), session: 1, takenOver: 0, flags: flag.expedite }
@@ -108,10 +107,8 @@ test('expedite is for NL only, in requests, conversions and records of peers too
 
 test('a lock whose session lives is ended by no master that says somebody has adopted it', () => {
   const world = new World({ nodes: 2 })
-  const anchor = world.request(world.session(2), 'r', 'NL')
-  world.settle()
-  const lock = world.request(world.session(1), 'r', 'EX')
-  world.settle()
+  const anchor = world.hold(world.session(2), 'r', 'NL')
+  const lock = world.hold(world.session(1), 'r', 'EX')
   const message = { kind: 'adopted', lock: 1 }
   world.cluster.give(world.node(1), { kind: 'received', from: 2, epoch: 1, message })
   world.settle()

@@ -36,10 +36,8 @@ describe('what a master reports', () => {
 
 test('a holder relies on no more than CR while it goes from PR to CW', () => {
   const world = new World({ nodes: 2 })
-  world.request(world.session(1), 'r', 'NL')
-  world.settle()
-  const lock = world.request(world.session(2), 'r', 'PR')
-  world.settle()
+  world.hold(world.session(1), 'r', 'NL')
+  const lock = world.hold(world.session(2), 'r', 'PR')
   const modeNow = (): unknown => world.node(2).engine.held()[0]?.granted
   expect(modeNow()).toBe('PR')
   world.convert(lock, 'CW')
@@ -53,8 +51,7 @@ test('a node is idle when nobody holds, waits or masters there', () => {
   const name = nameIndexedBy(1, 2)
   const idle = (): readonly boolean[] => [1, 2].map((id) => world.node(id).engine.idle)
   expect(idle()).toEqual([true, true])
-  const lock = world.request(world.session(2), name, 'EX')
-  world.settle()
+  const lock = world.hold(world.session(2), name, 'EX')
   expect(idle()[1]).toBe(false)
   world.unlock(lock)
   world.settle()
@@ -66,8 +63,7 @@ test('a node is idle when nobody holds, waits or masters there', () => {
 test('twenty thousand waiters are granted by one unlock, on any node', () => {
   for (const node of [1, 2]) {
     const world = new World({ nodes: 2 })
-    const holder = world.request(world.session(1), 'r', 'EX')
-    world.settle()
+    const holder = world.hold(world.session(1), 'r', 'EX')
     const session = world.session(node)
     for (let count = 0; count < 20_000; count += 1) world.request(session, 'r', 'PR')
     world.settle()
@@ -90,8 +86,7 @@ test('a name that is taken, given up and retired over and over is granted each t
   const world = new World({ nodes: 3 })
   const name = nameIndexedBy(3, 3)
   for (let round = 0; round < 200; round += 1) {
-    const lock = world.request(world.session(1 + (round % 3)), name, 'EX')
-    world.settle()
+    const lock = world.hold(world.session(1 + (round % 3)), name, 'EX')
     expect(outcomes(lock)).toEqual(['granted EX'])
     world.unlock(lock)
     world.settle()

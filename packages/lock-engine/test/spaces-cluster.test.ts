@@ -1,6 +1,7 @@
 /** Lockspaces over the lock tables of several nodes: races, deaths and views. */
 import { describe, expect, test } from 'vitest'
 import { defaultAttributes } from '../src/spaces/attributes.ts'
+import { allBut } from './harness/cluster.ts'
 import { SpacesCluster } from './spaces/spaces-cluster.ts'
 
 const small = { valueBytes: 16, deadlockMs: 0, mastering: 'hash' } as const
@@ -120,9 +121,9 @@ describe('the last node leaves', () => {
     // 2 has all of it, for nothing, while 3 waits: 3 must not read what 1 wrote.
     world.leave(1)
     world.open(2, { create: 'existing' })
-    world.cluster.settle((from, to) => !(from.id === 1 && to.id === 2))
+    world.cluster.settle(allBut('1>2'))
     const call = world.open(3, { create: 'existing' })
-    world.cluster.settle((from, to) => !(from.id === 1 && to.id === 2))
+    world.cluster.settle(allBut('1>2'))
     expect(world.said(call)).toBeUndefined()
     world.cluster.settle()
     expect(world.said(call)).toBe('nobody has this lockspace open')

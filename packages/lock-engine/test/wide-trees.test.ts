@@ -1,6 +1,7 @@
 /** A tree with more resources, and locks, than the call of a function can have arguments. */
 import { expect, test } from 'vitest'
 import { createLockEngine, type EngineInput, type EngineMember } from '../src/index.ts'
+import { openFirstView } from './harness/first-view.ts'
 
 const width = 130_000
 const plain = { noQueue: false, useValue: false, notify: false }
@@ -14,10 +15,7 @@ test('a master can leave with it, and its locks can be unlocked by one call', ()
     engine.handle(input, 0)
     engine.drain()
   }
-  engine.install({ epoch: 1, settled: 0, self: 1, members: members(), notes: [] }, 0)
-  engine.resume()
-  engine.activate(0)
-  engine.open(0)
+  openFirstView(engine, members())
   give({ kind: 'session-opened', session: 1, label: 'wide' })
   for (let lock = 1; lock <= width + 1; lock += 1) {
     const resource = { space: 's', name: `${lock}` }

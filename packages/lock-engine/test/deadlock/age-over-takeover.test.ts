@@ -9,8 +9,7 @@ test('a call keeps its age when its resource moves to another master', () => {
   const moving = nameIndexedBy(3, 3, 2)
   const staying = nameIndexedBy(1, 3, 1)
   // Node 3 is the first to use `moving`, so its master.
-  const first = world.request(world.session(3), moving, 'NL')
-  world.settle()
+  const first = world.hold(world.session(3), moving, 'NL')
   void first
   const a = world.request(one, moving, 'EX', { owner: 'a' })
   const b = world.request(two, staying, 'EX', { owner: 'b' })
@@ -30,8 +29,7 @@ test('the young call loses, not the one whose resource has moved', () => {
   const [one, two] = [world.session(1), world.session(2)]
   const moving = nameIndexedBy(3, 3, 2)
   const staying = nameIndexedBy(1, 3, 1)
-  world.request(world.session(3), moving, 'NL')
-  world.settle()
+  world.hold(world.session(3), moving, 'NL')
   world.request(one, moving, 'EX', { owner: 'a' })
   world.request(two, staying, 'EX', { owner: 'b' })
   world.settle()

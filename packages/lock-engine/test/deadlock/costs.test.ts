@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { createLockEngine, type EngineOutput } from '../../src/index.ts'
 import type { LockMode } from '../../src/messages.ts'
+import { openFirstView } from '../harness/first-view.ts'
 
 /** The bound for one turn of the engine, from `search-limits.ts`. */
 const looksPerTurnMax = 1_000
@@ -24,11 +25,7 @@ interface Crowd {
 /** Starts one node with a session for each lock. Then half a minute passes without calls. */
 function costOf({ holders, holding, waiters, isBusy = false, isAlone = false }: Crowd): Cost {
   const engine = createLockEngine()
-  const self = { id: 1, joined: 1, eligible: true, weight: 1 }
-  engine.install({ epoch: 1, settled: 0, self: 1, members: [self], notes: [] }, 0)
-  engine.resume()
-  engine.activate(0)
-  engine.open(0)
+  openFirstView(engine)
   let calls = 0
   const request = (session: number, lock: number, name: string, mode: LockMode): void => {
     calls += 1

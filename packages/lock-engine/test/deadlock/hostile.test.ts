@@ -2,23 +2,20 @@ import type { Random } from '@holdfast/primitives'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import type { DeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
+import {
+  type Draw,
+  drawFlag,
+  drawList,
+  drawMessage,
+  drawRecord,
+  type Fields,
+} from '../harness/draws.ts'
 import { type BoardLock, callsOnCycles } from './board.ts'
 import { ring } from './rings.ts'
 import { SearchWorld } from './search-world.ts'
 
-type Draw = (random: Random) => unknown
-
 const drawUint: Draw = (random) => random.pick([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 63, 255])
 const drawText: Draw = (random) => random.pick(['1/1', '2/2', '=T', '3/3/7', '', 'x'.repeat(60)])
-const drawFlag: Draw = (random) => random.chance(1, 2)
-const drawList =
-  (draw: Draw): Draw =>
-  (random) =>
-    Array.from({ length: random.below(4) }, () => draw(random))
-const drawRecord =
-  (fields: Readonly<Record<string, Draw>>): Draw =>
-  (random) =>
-    Object.fromEntries(Object.entries(fields).map(([key, draw]) => [key, draw(random)]))
 
 const drawRef = drawRecord({ holder: drawUint, lock: drawUint })
 const drawVersion = drawRecord({ holder: drawUint, lock: drawUint, version: drawUint })
@@ -37,7 +34,7 @@ const drawWait = drawRecord({
   by: drawList(drawUint),
 })
 
-const kinds: Readonly<Record<DeadlockMessage['kind'], Readonly<Record<string, Draw>>>> = {
+const kinds: Readonly<Record<DeadlockMessage['kind'], Fields>> = {
   'deadlock-due': { parties: drawList(drawText), fresh: drawList(drawText) },
   'deadlock-looked': { cut: drawFlag },
   'deadlock-ask': {
@@ -62,14 +59,10 @@ const kinds: Readonly<Record<DeadlockMessage['kind'], Readonly<Record<string, Dr
   'deadlock-ended': { ask: drawUint, denied: drawFlag },
 }
 
-function drawMessage(random: Random): unknown {
-  const kind = random.pick(Object.keys(kinds)) as DeadlockMessage['kind']
-  return { kind, ...(drawRecord(kinds[kind])(random) as object) }
-}
-
 describe('well-formed messages that make no sense', () => {
   /** Everything that members may say, except orders of the searcher itself, which a liar has no say in. */
-  const nonsense = (random: Random): DeadlockMessage => drawMessage(random) as DeadlockMessage
+  const nonsense = (random: Random): DeadlockMessage =>
+    drawMessage(random, kinds) as DeadlockMessage
 
   test('never throw, and never end a call that is on no cycle', () => {
     for (let run = 0; run < 30; run += 1) {

@@ -13,17 +13,16 @@
  */
 import { usesFrom } from '../../src/fencing-tokens.ts'
 import type { LockCall } from '../../src/index.ts'
-import type { EngineEvent, LockMode, LockRange } from '../../src/messages.ts'
+import type { LockMode, LockRange } from '../../src/messages.ts'
 import type { Process } from '../harness/cluster.ts'
 import { classOf, mayWrite, valueCell } from '../harness/specification.ts'
-import { textOf } from '../harness/world.ts'
+import { type Completion, textOf } from '../harness/world.ts'
 import { type Claim, conflicts, isInside, isSamePart } from './claims.ts'
 import type { KnownCall, KnownLock, Orphan } from './known-lock.ts'
 import { mayHave, relied, wanted } from './reliance.ts'
 import { TokenStory } from './tokens.ts'
 import { ValueStory, type Write } from './value-story.ts'
 
-export type Completion = Extract<EngineEvent, { kind: 'completion' }>
 export type NewLockCall = Extract<LockCall, { kind: 'request' | 'adopt' }>
 type Convert = Extract<LockCall, { kind: 'convert' }>
 type Unlock = Extract<LockCall, { kind: 'unlock' }>

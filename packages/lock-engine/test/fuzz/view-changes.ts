@@ -9,7 +9,7 @@ import type { HeldReport } from '../../src/reports.ts'
 import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import type { View } from '../harness/view-chain.ts'
-import { type Session, World } from '../harness/world.ts'
+import { bytesOf, type Completion, type Session, World } from '../harness/world.ts'
 import { shorten } from '../model/shorten.ts'
 import { Calls, type Kind } from './calls.ts'
 import { checkHeld, leftBehind } from './held.ts'
@@ -17,7 +17,7 @@ import type { KnownLock } from './known-lock.ts'
 import { inWords, kindOf, type Life, type LifeOptions, stepsOf } from './life.ts'
 import { drawMoves, weightOf } from './moves.ts'
 import { aboveOf, depthOf } from './names.ts'
-import { type Completion, type NewLockCall, Promises } from './promises.ts'
+import { type NewLockCall, Promises } from './promises.ts'
 import { QueueOrder } from './queue-order.ts'
 
 /** Each step has randomness of its own, so that a life can be lived again with fewer steps. */
@@ -597,6 +597,6 @@ class Run {
   }
 
   #bytes(session: Session): Uint8Array {
-    return new TextEncoder().encode(`v${session.number}.${session.calls}`)
+    return bytesOf(`v${session.number}.${session.calls}`)
   }
 }

@@ -299,6 +299,11 @@ export class Cluster {
   }
 }
 
+/** Accepts every link but these. */
+export function allBut(...slow: readonly Link[]): (from: Process, to: Process) => boolean {
+  return (from, to) => !slow.includes(`${from.id}>${to.id}`)
+}
+
 function isReady({ from, to, parcels }: Channel): boolean {
   const head = parcels[0]
   if (head === undefined || to.state !== 'up' || from.state === 'cut') return false

@@ -1,8 +1,7 @@
 /** Random values: quite good messages, messages with something wrong, and anything at all. */
 import type { Random } from '@holdfast/primitives'
+import type { Draw, Fields } from './draws.ts'
 import { modes } from './specification.ts'
-
-type Draw = (random: Random) => unknown
 
 const uint: Draw = (random) => random.pick([0, 1, 2, 3, 4, 5, 17, 2 ** 32, 2 ** 53 - 1])
 const flag: Draw = (random) => random.chance(1, 2)
@@ -58,7 +57,7 @@ const listOf =
     Array.from({ length: random.pick([0, 0, 1, 2]) }, () => draw(random))
 
 const recordOf =
-  (fields: Readonly<Record<string, Draw>>): Draw =>
+  (fields: Fields): Draw =>
   (random) => {
     const record: Record<string, unknown> = {}
     for (const [key, draw] of Object.entries(fields)) {
@@ -117,7 +116,7 @@ const why: Draw = (random) =>
   random.pick(['busy', 'deadlock', 'tokens-used-up', 'no-orphan', 'other-orphan'])
 const words: Draw = (random) => random.pick(['a cycle', 'x'.repeat(4096), 'x'.repeat(4097)])
 
-const messages: Readonly<Record<string, Readonly<Record<string, Draw>>>> = {
+const messages: Readonly<Record<string, Fields>> = {
   lookup: request,
   'master-is': { lock, master: uint, takenOver },
   appointed: { lock, counter },
@@ -150,7 +149,7 @@ const messages: Readonly<Record<string, Readonly<Record<string, Draw>>>> = {
 
 const resource = { key, takenOver }
 
-const records: Readonly<Record<string, Readonly<Record<string, Draw>>>> = {
+const records: Readonly<Record<string, Fields>> = {
   lock: {
     ...resource,
     lock,
@@ -209,10 +208,7 @@ const anything: Draw = (random) =>
     Object.create(null),
   ])
 
-function drawFrom(
-  random: Random,
-  table: Readonly<Record<string, Readonly<Record<string, Draw>>>>,
-): unknown {
+function drawFrom(random: Random, table: Readonly<Record<string, Fields>>): unknown {
   if (random.chance(1, 20)) return anything(random)
   const kind = random.pick(Object.keys(table))
   const record = recordOf(table[kind] ?? {})(random) as Record<string, unknown>

@@ -219,6 +219,21 @@ export class World {
     return held
   }
 
+  /** Requests a lock and delivers everything. The lock must be granted. */
+  hold(session: Session, name: string, mode: LockMode, options: RequestOptions = {}): Held {
+    const held = this.request(session, name, mode, options)
+    this.settle()
+    if (lastOutcome(held) !== 'granted') throw new Error(`${mode} on ${name} is not granted`)
+    return held
+  }
+
+  /** Checks the tables of every process that is up. */
+  checkInvariants(): void {
+    for (const { engine, state } of this.cluster.processes) {
+      if (state === 'up') engine.checkInvariants()
+    }
+  }
+
   convert(held: Held, mode: LockMode, options: ConvertOptions = {}): void {
     const { noQueue = false, queueFair = false, useValue = false } = options
     const { session, number: lock } = held

@@ -22,8 +22,7 @@ const named = ({ node, session, lock, resource }: LockReport): string =>
 
 describe('a query over the cluster', () => {
   test('tells everything that a master knows of a lock', () => {
-    world.request(b, far, 'PR', { range: { start: 0n, end: 9n }, persistent: true })
-    world.settle()
+    world.hold(b, far, 'PR', { range: { start: 0n, end: 9n }, persistent: true })
     world.request(a, far, 'EX', { priority: 7, range: { start: 5n, end: 7n }, owner: 'tx' })
     world.settle()
     world.cluster.now += 1_000.5
@@ -196,12 +195,10 @@ describe('trees', () => {
   })
 
   test('keep that when another node takes them over', () => {
-    world.request(a, near, 'NL')
-    world.settle()
+    world.hold(a, near, 'NL')
     const table = world.request(b, near, 'CW')
     world.settle()
-    world.request(b, '1', 'EX', { parent: table })
-    world.settle()
+    world.hold(b, '1', 'EX', { parent: table })
     world.kill(1)
     const told = world.ask(b, { filter: { session: 'n2/2', details: true } })
     expect(told.map(({ parent, counts }) => [parent, counts?.locksBelow])).toEqual([
@@ -212,8 +209,7 @@ describe('trees', () => {
 })
 
 test('a lock that a session left behind is told as an orphan, with the session that it had', () => {
-  world.request(b, near, 'EX', { persistent: true })
-  world.settle()
+  world.hold(b, near, 'EX', { persistent: true })
   world.close(b)
   world.settle()
   expect(world.ask(a)).toMatchObject([
@@ -222,10 +218,8 @@ test('a lock that a session left behind is told as an orphan, with the session t
 })
 
 test('a lock of a lost node is told until it is freed', () => {
-  world.request(a, near, 'NL')
-  world.settle()
-  world.request(b, near, 'EX')
-  world.settle()
+  world.hold(a, near, 'NL')
+  world.hold(b, near, 'EX')
   world.halt(2)
   const view = world.propose()
   world.installAll(view)

@@ -1,17 +1,20 @@
-import type { Random } from '@holdfast/primitives'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import type { QueryMessage } from '../../src/queries/query-messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
+import {
+  type Draw,
+  drawFlag,
+  drawList,
+  drawMessage,
+  drawRecord,
+  type Fields,
+} from '../harness/draws.ts'
 import { World } from '../harness/world.ts'
 
 const goodKey = '\u0004test\u0001r'
 
-type Draw = (random: Random) => unknown
-type Fields = Readonly<Record<string, Draw>>
-
 const drawUint: Draw = (random) => random.pick([0, 1, 2, 3, 4, 255, 1_000])
-const drawFlag: Draw = (random) => random.chance(1, 2)
 const drawMode: Draw = (random) => random.pick(['NL', 'CR', 'CW', 'PR', 'PW', 'EX'])
 const drawQueue: Draw = (random) => random.pick(['granted', 'converting', 'waiting'])
 const drawRange: Draw = (random) =>
@@ -24,18 +27,6 @@ const maybe =
   (draw: Draw): Draw =>
   (random) =>
     random.chance(1, 3) ? draw(random) : undefined
-const drawList =
-  (draw: Draw): Draw =>
-  (random) =>
-    Array.from({ length: random.below(3) }, () => draw(random))
-const drawRecord =
-  (fields: Fields): Draw =>
-  (random) =>
-    Object.fromEntries(
-      Object.entries(fields)
-        .map(([field, draw]) => [field, draw(random)] as const)
-        .filter(([, value]) => value !== undefined),
-    )
 
 const named: Fields = { holder: drawUint, session: drawUint, lock: drawUint, queue: drawQueue }
 const drawName = drawRecord({ ...named, mode: drawMode, forMs: drawUint })
@@ -99,11 +90,6 @@ const kinds: Readonly<Record<QueryMessage['kind'], Fields>> = {
   'purge-told': { ask: drawUint, count: drawUint },
 }
 
-function drawMessage(random: Random): unknown {
-  const kind = random.pick(Object.keys(kinds)) as QueryMessage['kind']
-  return { kind, ...(drawRecord(kinds[kind])(random) as object) }
-}
-
 const name1 = nameIndexedBy(1, 3)
 
 describe('well-formed messages that make no sense', () => {
@@ -113,13 +99,11 @@ describe('well-formed messages that make no sense', () => {
       const random = createRandom(`query-nonsense-${run}`)
       const world = new World({ nodes: 3, limits: { queryLookMax: 20, scansMax: 4 } })
       const session = world.session(1)
-      for (let count = 0; count < 30; count += 1)
-        world.request(session, `${name1}${count % 5}`, 'PR')
-      world.settle()
+      for (let count = 0; count < 30; count += 1) world.hold(session, `${name1}${count % 5}`, 'PR')
       const { engine } = world.node(1)
       const before = engine.describe()
       for (let count = 0; count < 400; count += 1) {
-        const message = drawMessage(random)
+        const message = drawMessage(random, kinds)
         if (random.chance(1, 20)) world.query(session, { limit: 1 + random.below(10) })
         const input = { kind: 'received', from: 2 + random.below(2), epoch: 1, message } as const
         world.cluster.give(world.node(1), input)

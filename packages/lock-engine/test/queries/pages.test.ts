@@ -285,11 +285,9 @@ describe('a change of view', () => {
   test('leaves locks out before all is told again, and says so', () => {
     const world = new World({ nodes: 2 })
     const name = nameIndexedBy(1, 2)
-    world.request(world.session(1), name, 'NL')
-    world.settle()
+    world.hold(world.session(1), name, 'NL')
     const session = world.session(2)
-    world.request(session, name, 'PR')
-    world.settle()
+    world.hold(session, name, 'PR')
     world.halt(1)
     const view = world.propose()
     world.installAll(view)

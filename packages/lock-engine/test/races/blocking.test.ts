@@ -5,8 +5,7 @@ import { nameIndexedBy, Race } from './race.ts'
 test('a holder is told that it blocks others although the first message on it was dropped', () => {
   const name = nameIndexedBy([[1, 2, 3], 1], [[1, 2, 3, 4], 1])
   const race = new Race({ nodes: [1, 2, 3], later: [4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
 
   // Node 2 is granted PR and told that node 3 waits for EX; both messages are slow.
   const reader = race.request(2, 1, 'PR', { notify: true })
@@ -22,8 +21,7 @@ test('a holder is told that it blocks others although the first message on it wa
   expect(race.blocked).toEqual([{ node: 2, lock: 1, mode: 'EX' }])
 
   // So it can give way.
-  race.unlock(2, 1)
-  race.settle()
+  race.release(2, 1)
   expect(race.outcome(writer)).toBe('granted')
   expect(race.holders()).toEqual(['1 NL', '3 EX'])
 })
@@ -32,8 +30,7 @@ const low = { start: 0n, end: 9n }
 
 test('a holder that asks for the mode and range that it has is not told again', () => {
   const race = new Race({ nodes: [1, 2], name: nameIndexedBy([[1, 2], 1]) })
-  race.request(1, 1, 'EX', { notify: true, range: low })
-  race.settle()
+  race.hold(1, 1, 'EX', { notify: true, range: low })
   race.request(2, 1, 'EX', { range: low })
   race.settle()
   race.convert(1, 1, 'EX', { range: { ...low } })

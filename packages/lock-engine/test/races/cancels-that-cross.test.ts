@@ -8,8 +8,7 @@ const name = nameIndexedBy([all, 3], [[2, 3, 4], 3])
 /** Node 4 has a second conversion under way, while the time limit of its first crosses the grant. */
 function prepared(options: object = {}): { race: Race; second: number } {
   const race = new Race({ nodes: all, name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   race.request(3, 1, 'PR')
   race.request(4, 1, 'NL', options)
   race.settle()
@@ -45,8 +44,7 @@ test('what an orphan waits for is withdrawn for good', () => {
   const { race } = prepared({ persistent: true })
   race.close(4)
   race.settle()
-  race.unlock(3, 2)
-  race.settle()
+  race.release(3, 2)
   expect(race.copies()).toEqual(['1: 1 NL granted', '1: 4 PR granted'])
   race.change({ members: all, moves: [[1, 2]] })
   expect(race.copies().filter((line) => line.startsWith('2: 4 '))).toEqual(['2: 4 PR granted'])
@@ -54,8 +52,7 @@ test('what an orphan waits for is withdrawn for good', () => {
 
 test('a cancel call that crossed the grant is not carried out on the next call', () => {
   const race = new Race({ nodes: all, name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   race.request(3, 1, 'PR')
   race.request(4, 1, 'NL')
   race.settle()
@@ -75,8 +72,7 @@ test('a cancel call that crossed the grant is not carried out on the next call',
 
 test('a cancel that joins the end of a time limit has nothing to cancel: the call timed out', () => {
   const race = new Race({ nodes: [1, 2], name: nameIndexedBy([[1, 2], 1]) })
-  race.request(1, 1, 'EX')
-  race.settle()
+  race.hold(1, 1, 'EX')
   const waiter = race.request(2, 1, 'EX', { timeoutMs: 100 })
   race.settle()
   race.cluster.now += 100

@@ -7,8 +7,7 @@ function prepared(nodes: readonly number[] = [1, 2, 3]): Race {
   const others = nodes.filter((node) => node !== 1)
   const name = nameIndexedBy([nodes, 1], [others, 2])
   const race = new Race({ nodes, name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   return race
 }
 
@@ -92,17 +91,14 @@ test('a writer that wrote on its way to a lost alternate does not vouch for the 
   race.dieMute(1)
   race.change({ members: [2, 3, 4] })
   expect(race.value(converted)?.valid).toBe(false)
-  const reader = race.request(3, 2, 'PR', { useValue: true })
-  race.settle()
-  expect(race.value(reader)?.valid).toBe(false)
+  expect(race.read(3, 2, 'PR')?.valid).toBe(false)
 })
 
 test('a queued conversion stays queued, however often a living master hands it over', () => {
   const nodes = [1, 2, 3, 4, 5]
   const name = nameIndexedBy([nodes, 1], [[2, 3, 4, 5], 2], [[3, 4, 5], 3])
   const race = new Race({ nodes, name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   race.request(5, 1, 'PR', { range: high })
   race.request(4, 1, 'PW', { range: low })
   race.settle()

@@ -17,10 +17,7 @@ function prepared(counter: number): Race {
 
 test('an adoption for which no token is left is refused, and the orphan stays', () => {
   const race = prepared(counterMax - 1)
-  race.request(1, 1, 'EX', { persistent: true })
-  race.settle()
-  race.close(1)
-  race.settle()
+  race.leaveOrphan(1, 1, 'EX')
   const adopt = race.adopt(2, 1, 'EX')
   race.settle()
   expect(race.completion(adopt)).toMatchObject({ outcome: 'refused' })
@@ -38,8 +35,7 @@ test('a waiter for which no token is left is refused when its turn comes, and go
   race.request(1, 1, 'EX')
   const waiter = race.request(2, 1, 'EX')
   race.settle()
-  race.unlock(1, 1)
-  race.settle()
+  race.release(1, 1)
   expect(race.outcome(waiter)).toBe('refused')
   expect(race.node(1).engine.idle).toBe(true)
 })
@@ -98,10 +94,8 @@ test('when many tokens of a view are used up, the engine asks once for a new vie
   const name = nameIndexedBy([[1, 2], 1])
   const race = new Race({ nodes: [1, 2], name, limits: { tokensPerView: 3 } })
   const use = (node: number): void => {
-    race.request(node, 1, 'EX')
-    race.settle()
-    race.unlock(node, 1)
-    race.settle()
+    race.hold(node, 1, 'EX')
+    race.release(node, 1)
   }
   for (let time = 0; time < 2; time += 1) use(1)
   expect(race.proposed).toEqual([])
@@ -123,8 +117,7 @@ test.each([2 ** 23, 2 ** 31, 2 ** 32, 2 ** 34, eraMax])(
     const waiter = race.request(3, 1, 'EX')
     race.settle()
     expect(race.copies()).toEqual(['2: 1 EX granted', '2: 3 EX waiting'])
-    race.unlock(1, 1)
-    race.settle()
+    race.release(1, 1)
     expect(race.completion(held)?.token).toBe((BigInt(era - 1) << 28n) + 1n)
     expect(race.completion(waiter)?.token).toBe((BigInt(era) << 28n) + 1n)
   },

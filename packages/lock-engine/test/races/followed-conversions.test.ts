@@ -8,8 +8,7 @@ import { nameIndexedBy, Race } from './race.ts'
 function prepared(): Race {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 2])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   return race
 }
 

@@ -4,12 +4,9 @@ import { nameIndexedBy, Race } from './race.ts'
 /** Node 1 masters the name, and its only holder is dead: nobody else knows where it is. */
 function prepared(name: string): Race {
   const race = new Race({ nodes: [1, 2, 3, 4], later: [5], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(3, 1, 'EX')
-  race.settle()
-  race.unlock(1, 1)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(3, 1, 'EX')
+  race.release(1, 1)
   race.die(3)
   return race
 }

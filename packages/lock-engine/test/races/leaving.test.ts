@@ -9,9 +9,7 @@ test('a member that is leaving is not appointed master', () => {
   const request = race.request(3, 1, 'NL')
   race.change({ members: [1, 2, 3], leaving: [3] })
   expect(race.outcome(request)).toBe('granted')
-  const writer = race.request(1, 1, 'EX', { useValue: true })
-  race.settle()
-  expect(race.outcome(writer)).toBe('granted')
+  race.hold(1, 1, 'EX', { useValue: true })
   expect(race.copies()).toEqual(['2: 3 NL granted', '2: 1 EX granted'])
 
   // When it has gone, the value of the others is as valid as before.
@@ -20,19 +18,14 @@ test('a member that is leaving is not appointed master', () => {
   race.settle()
   race.die(3)
   race.change({ members: [1, 2] })
-  const reader = race.request(2, 1, 'PR', { useValue: true })
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'kept', valid: true })
+  expect(race.read(2, 1, 'PR')).toEqual({ text: 'kept', valid: true })
 })
 
 test('all members may leave at once without two of them holding a lock exclusively', () => {
   const name = nameIndexedBy([[1, 2, 3, 4], 2], [[4], 4], [[1, 2, 3], 2])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  const first = race.request(3, 1, 'EX')
-  race.settle()
-  expect(race.outcome(first)).toBe('granted')
+  race.hold(1, 1, 'NL')
+  race.hold(3, 1, 'EX')
 
   // In a view that never becomes active only node 4 stays. Node 1 gives the name up; node 3 does not
   // see that view.
@@ -48,7 +41,6 @@ test('all members may leave at once without two of them holding a lock exclusive
   expect(race.outcome(second)).toBeUndefined()
   expect(race.holders()).toEqual(['1 NL', '3 EX'])
 
-  race.unlock(3, 1)
-  race.settle()
+  race.release(3, 1)
   expect(race.outcome(second)).toBe('granted')
 })

@@ -5,10 +5,8 @@ import { nameIndexedBy, Race } from './race.ts'
 test('a subtree is unlocked at its master, also when the view changes before all is sent', () => {
   const name = nameIndexedBy([[1, 2], 1])
   const race = new Race({ nodes: [1, 2], name, limits: { portion: 1 } })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(2, 1, 'PW')
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(2, 1, 'PW')
   race.die(1)
   race.change({ members: [2] })
   race.request(2, 2, 'CW', { resource: { space: 's', name: 'a' }, parent: 1 })

@@ -5,14 +5,10 @@ import { nameIndexedBy, Race } from './race.ts'
 test('a cancel whose answer is lost with its master does not hold up the name', () => {
   const name = nameIndexedBy([[1, 2, 3, 4], 1])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  const writer = race.request(1, 1, 'EX')
-  race.settle()
-  expect(race.outcome(writer)).toBe('granted')
+  race.hold(1, 1, 'EX')
   // Node 2 gets to know the master.
-  race.request(2, 9, 'NL')
-  race.settle()
-  race.unlock(2, 9)
-  race.settle()
+  race.hold(2, 9, 'NL')
+  race.release(2, 9)
 
   // The request is denied; the answer to the cancel behind it does not come any more.
   const request = race.request(2, 1, 'PR', { noQueue: true })
@@ -34,19 +30,15 @@ test('a request to a remembered master is answered although that took the name o
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[1, 2, 4], 1])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
   // Node 1 masters the name; node 2 remembers that; then node 1 gives the unused name up.
-  race.request(1, 1, 'EX')
-  race.settle()
-  race.request(2, 9, 'NL')
-  race.settle()
+  race.hold(1, 1, 'EX')
+  race.hold(2, 9, 'NL')
   race.unlock(2, 9)
   race.unlock(1, 1)
   race.settle()
   race.cluster.pass(11_000)
 
   // Node 3 is the master now. It dies while node 2 asks node 1, which is to take over from it.
-  const next = race.request(3, 1, 'NL')
-  race.settle()
-  expect(race.outcome(next)).toBe('granted')
+  race.hold(3, 1, 'NL')
   const request = race.request(2, 1, 'PR')
   race.die(3)
   race.change({ members: [1, 2, 4] })
@@ -59,10 +51,8 @@ test('a request to a remembered master is answered although that took the name o
 test('the answer to an attempt that was given up does not count for a later call', () => {
   const name = nameIndexedBy([[1, 2, 3], 1], [[1, 2, 3, 4], 4])
   const race = new Race({ nodes: [1, 2, 3], later: [4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(3, 1, 'PR')
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(3, 1, 'PR')
 
   // Node 2 is granted PR, but the answer is slow.
   const request = race.request(2, 1, 'PR')
@@ -89,8 +79,7 @@ test('the answer to an attempt that was given up does not count for a later call
   race.settle()
   expect(race.outcome(conversion)).toBeUndefined()
   expect(race.holders()).toEqual(['1 NL', '2 PR', '3 PR'])
-  race.unlock(3, 1)
-  race.settle()
+  race.release(3, 1)
   expect(race.completion(conversion)).toMatchObject({ outcome: 'granted', mode: 'EX' })
   expect(race.completion(conversion)?.token).toBeTypeOf('bigint')
   expect(race.copies()).toEqual(['1: 1 NL granted', '1: 2 EX granted'])

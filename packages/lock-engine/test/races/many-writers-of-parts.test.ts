@@ -6,8 +6,7 @@ test.each([63, 64, 65])(
   'the value stays valid when the master leaves beside %d writers',
   (count) => {
     const race = new Race({ nodes: [1, 2, 3], name: nameIndexedBy([[1, 2, 3], 1], [[2, 3], 3]) })
-    race.request(1, 1, 'EX')
-    race.settle()
+    race.hold(1, 1, 'EX')
     race.convert(1, 1, 'NL', { writes: 'x' })
     race.settle()
     for (let lock = 1; lock <= count; lock += 1) {
@@ -15,8 +14,6 @@ test.each([63, 64, 65])(
     }
     race.settle()
     race.change({ members: [1, 2, 3], leaving: [1] })
-    const reader = race.request(3, 1, 'CR', { useValue: true })
-    race.settle()
-    expect(race.value(reader)).toEqual({ text: 'x', valid: true })
+    expect(race.read(3, 1, 'CR')).toEqual({ text: 'x', valid: true })
   },
 )

@@ -10,8 +10,7 @@ const move = [[1, 2]] as const
 /** Node 1 masters the name and holds it in NL. */
 function mastered(): Race {
   const race = new Race({ nodes: all, name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   expect(race.copies()).toEqual(['1: 1 NL granted'])
   return race
 }
@@ -33,8 +32,7 @@ describe('a tree moves', () => {
       '2: 2 EX waiting',
       '2: 1 PR waiting',
     ])
-    race.unlock(4, 1)
-    race.settle()
+    race.release(4, 1)
     expect(race.value(waiting)).toEqual({ text: '', valid: true })
     race.unlock(2, 1, { writes: 'new' })
     race.settle()
@@ -44,10 +42,8 @@ describe('a tree moves', () => {
 
   test('and the sole user pays two messages before it, and none after it', () => {
     const race = mastered()
-    race.request(2, 1, 'NL')
-    race.settle()
-    race.unlock(1, 1)
-    race.settle()
+    race.hold(2, 1, 'NL')
+    race.release(1, 1)
     const cost = (): number => {
       const before = race.cluster.sent
       race.convert(2, 1, 'EX')
@@ -100,8 +96,7 @@ describe('a tree moves', () => {
 
   test('to where the newest note sends it, when there are several', () => {
     const race = mastered()
-    race.request(3, 1, 'NL')
-    race.settle()
+    race.hold(3, 1, 'NL')
     race.install(race.nextView({ members: all, moves: move }), [1, 2, 4])
     race.settle()
     race.change({ members: all, moves: [[1, 4]], knowsLastActive: false })
@@ -110,10 +105,8 @@ describe('a tree moves', () => {
 
   test('and its new directory node hears of it, although only the old master is left to tell', () => {
     const race = mastered()
-    race.request(3, 1, 'EX')
-    race.settle()
-    race.unlock(1, 1)
-    race.settle()
+    race.hold(3, 1, 'EX')
+    race.release(1, 1)
     // Node 3 held the only lock and had the entry; from this view on node 4 indexes the name.
     race.die(3)
     race.change({ members: [1, 2, 4], moves: move })
@@ -138,8 +131,7 @@ describe('while a tree moves', () => {
   test('it stands still until all have told and the view is active, and nothing else does', () => {
     const race = mastered()
     const other = { space: 's', name: 'another' }
-    race.request(1, 9, 'NL', { resource: other })
-    race.settle()
+    race.hold(1, 9, 'NL', { resource: other })
     const view = race.nextView({ members: all, moves: move })
     race.install(view)
     const moving = race.request(1, 2, 'CW')
@@ -167,8 +159,7 @@ describe('while a tree moves', () => {
 
   test('who skips the view of the note moves it even when the new master cannot take it any more', () => {
     const race = mastered()
-    race.request(4, 1, 'EX')
-    race.settle()
+    race.hold(4, 1, 'EX')
     const skipped = race.nextView({ members: all, moves: move })
     race.install(skipped, [1, 2, 3])
     race.settle()
@@ -209,8 +200,7 @@ describe('a death at any step of a move loses no lock and grants none twice', ()
     const later = race.request(asker, 3, 'CR')
     race.settle()
     expect(race.outcome(later)).toBeUndefined()
-    race.unlock(4, 1)
-    race.settle()
+    race.release(4, 1)
     expect(race.outcome(later)).toBe('granted')
     expect(race.outcome(waiter)).toBe(dead === 1 ? undefined : 'granted')
     expect(new Set(everybody(race, members)).size).toBe(1)
@@ -256,28 +246,22 @@ describe('a move crosses', () => {
     const holds = (race: Race): void => void race.request(4, 1, 'EX')
     const { outcome, race } = crossing(holds, (before) => before.unlock(4, 1, { writes: 'last' }))
     expect(outcome).toBe('unlocked')
-    const reader = race.request(4, 2, 'PR', { useValue: true })
-    race.settle()
-    expect(race.value(reader)).toEqual({ text: 'last', valid: true })
+    expect(race.read(4, 2, 'PR')).toEqual({ text: 'last', valid: true })
   })
 
   test('an unlock whose answer was under way', () => {
     const race = mastered()
-    race.request(4, 1, 'EX')
-    race.settle()
+    race.hold(4, 1, 'EX')
     const unlock = race.unlock(4, 1, { writes: 'last' })
     race.settle('1>4')
     race.change({ members: all, moves: move })
     expect(race.outcome(unlock)).toBe('unlocked')
-    const reader = race.request(3, 1, 'PR', { useValue: true })
-    race.settle()
-    expect(race.value(reader)).toEqual({ text: 'last', valid: true })
+    expect(race.read(3, 1, 'PR')).toEqual({ text: 'last', valid: true })
   })
 
   test('a cancel', () => {
     const race = mastered()
-    race.request(2, 1, 'EX')
-    race.settle()
+    race.hold(2, 1, 'EX')
     const waiter = race.request(4, 1, 'PR')
     race.settle()
     const cancel = race.cancel(4, 1)
@@ -288,8 +272,7 @@ describe('a move crosses', () => {
 
   test('a retirement', () => {
     const race = mastered()
-    race.unlock(1, 1)
-    race.settle()
+    race.release(1, 1)
     race.cluster.now += 20_000
     race.cluster.give(race.node(1), { kind: 'tick' })
     race.change({ members: all, moves: move })
@@ -300,8 +283,7 @@ describe('a move crosses', () => {
   test('another change of its directory', () => {
     const later = nameIndexedBy([all, 3], [[1, 2, 4], 4])
     const race = new Race({ nodes: all, name: later })
-    race.request(1, 1, 'EX')
-    race.settle()
+    race.hold(1, 1, 'EX')
     // The directory node goes in the view that moves the name.
     race.die(3)
     race.change({ members: [1, 2, 4], moves: move })

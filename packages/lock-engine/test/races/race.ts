@@ -9,7 +9,7 @@ import type { LockRange } from '../../src/messages.ts'
 import { overlaps } from '../../src/ranges/range.ts'
 import { noteOf } from '../../src/remastering/move.ts'
 import { keyOf } from '../../src/resource-key.ts'
-import type { Cluster, Link, Process } from '../harness/cluster.ts'
+import { allBut, type Cluster, type Link, type Process } from '../harness/cluster.ts'
 import { type Indexing, namesIndexed } from '../harness/directory-node.ts'
 import type { View } from '../harness/view-chain.ts'
 import {
@@ -160,11 +160,42 @@ export class Race {
     return this.#sessions.get(id) as Session
   }
 
+  // --- calls without a race: each delivers everything ---------------------------------------------
+
+  /** Requests a lock, which must be granted. The first node that holds a name becomes its master. */
+  hold(id: NodeId, lock: number, mode: LockMode, options: Partial<Request> = {}): void {
+    this.#finish(this.request(id, lock, mode, options), 'granted')
+  }
+
+  release(id: NodeId, lock: number): void {
+    this.#finish(this.unlock(id, lock), 'unlocked')
+  }
+
+  /** Holds a persistent lock and ends its session, so that the lock becomes an orphan. */
+  leaveOrphan(id: NodeId, lock: number, mode: LockMode): void {
+    this.hold(id, lock, mode, { persistent: true })
+    this.close(id)
+    this.settle()
+  }
+
+  /** The value that a new lock gets with its grant. */
+  read(id: NodeId, lock: number, mode: LockMode, options: Partial<Request> = {}) {
+    const call = this.request(id, lock, mode, { useValue: true, ...options })
+    this.#finish(call, 'granted')
+    return this.value(call)
+  }
+
+  #finish(call: number, outcome: Completion['outcome']): void {
+    this.settle()
+    const end = this.outcome(call)
+    if (end !== outcome) throw new Error(`call ${call} is ${end ?? 'pending'}, not ${outcome}`)
+  }
+
   // --- what happens to messages and nodes --------------------------------------------------------
 
   /** Delivers everything, except what is on slow links. */
   settle(...slow: readonly Link[]): void {
-    this.cluster.settle((from, to) => !slow.includes(`${from.id}>${to.id}`))
+    this.cluster.settle(allBut(...slow))
   }
 
   /** Stops the node; what it has sent arrives. */

@@ -4,8 +4,7 @@ import { nameIndexedBy, Race } from './race.ts'
 
 test('what a lost master wrote keeps its number: the next write has a higher one', () => {
   const race = new Race({ nodes: [1, 2, 3], name: nameIndexedBy([[1, 2, 3], 1], [[2, 3], 2]) })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   race.request(2, 1, 'PW', { useValue: true })
   race.request(3, 1, 'CR', { useValue: true })
   race.settle()
@@ -31,10 +30,8 @@ test('what a lost master wrote keeps its number: the next write has a higher one
 
 test('a session that ends after its way down was carried out spoils nothing under the next writer', () => {
   const race = new Race({ nodes: [1, 2, 3], name: nameIndexedBy([[1, 2, 3], 1]) })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(2, 1, 'EX', { range: { start: 0n, end: 9n } })
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(2, 1, 'EX', { range: { start: 0n, end: 9n } })
   race.convert(2, 1, 'NL', { writes: 'x' })
   race.settle('1>2')
   const writer = race.request(3, 1, 'EX', { useValue: true })

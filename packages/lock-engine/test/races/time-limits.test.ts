@@ -4,8 +4,7 @@ import { nameIndexedBy, Race } from './race.ts'
 
 test('a time limit does not count while recovery runs, also on a node that hears nothing else', () => {
   const race = new Race({ nodes: [1, 2, 3], name: nameIndexedBy([[1, 2, 3], 1]) })
-  race.request(1, 1, 'EX')
-  race.settle()
+  race.hold(1, 1, 'EX')
   const waiter = race.request(2, 1, 'EX', { timeoutMs: 1_000 })
   race.settle()
   race.cluster.now = 100

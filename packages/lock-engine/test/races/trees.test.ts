@@ -6,12 +6,9 @@ const child = { resource: { space: 's', name: 'child' }, parent: 1 }
 
 test('a name below that ends and begins anew while its tree opens is there', () => {
   const race = new Race({ nodes: [1, 2], name: nameIndexedBy([[1, 2], 2], [[1], 1]) })
-  race.request(2, 1, 'NL')
-  race.settle()
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(1, 2, 'EX', child)
-  race.settle()
+  race.hold(2, 1, 'NL')
+  race.hold(1, 1, 'NL')
+  race.hold(1, 2, 'EX', child)
 
   // The master leaves; before the new one opens, the child is unlocked and asked for again.
   const view = race.nextView({ members: [1, 2], leaving: [2] })

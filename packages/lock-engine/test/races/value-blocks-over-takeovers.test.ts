@@ -10,8 +10,7 @@ const companies = ['alone on its node', 'beside another lock of its node'] as co
 test('a value is not valid when its writer dies in the view in which its master leaves', () => {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 4], 2])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   race.request(2, 1, 'NL', valued)
   race.request(3, 1, 'EX', valued)
   race.settle()
@@ -24,17 +23,14 @@ test('a value is not valid when its writer dies in the view in which its master 
   // The old master hands the value over, but node 3 may have meant to write another one.
   race.die(3)
   race.change({ members: [1, 2, 4], leaving: [1] })
-  const reader = race.request(4, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'first', valid: false })
+  expect(race.read(4, 1, 'PR')).toEqual({ text: 'first', valid: false })
   expect(race.holders()).toEqual(['1 NL', '2 NL', '4 PR'])
 })
 
 test.each(companies)('an unlock that a second master hears again writes once, %s', (company) => {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 4])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   if (company === 'beside another lock of its node') race.request(2, 2, 'NL')
   race.request(2, 1, 'EX', valued)
   race.settle()
@@ -52,24 +48,18 @@ test.each(companies)('an unlock that a second master hears again writes once, %s
   // Node 2 must tell the next master of its unlock again.
   race.change({ members: [1, 2, 3, 4], leaving: [1] })
   expect(race.outcome(unlock)).toBe('unlocked')
-  const reader = race.request(4, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'new', valid: true })
+  expect(race.read(4, 1, 'PR')).toEqual({ text: 'new', valid: true })
 })
 
 test.each(companies)('a reader that has unlocked does not vouch for its copy, %s', (company) => {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 4])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(3, 2, 'EX', valued)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(3, 2, 'EX', valued)
   race.convert(3, 2, 'NL', { writes: 'old' })
   race.settle()
   if (company === 'beside another lock of its node') race.request(2, 2, 'NL')
-  const reader = race.request(2, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'old', valid: true })
+  expect(race.read(2, 1, 'PR')).toEqual({ text: 'old', valid: true })
   const writer = race.request(3, 1, 'EX', valued)
   race.settle()
 
@@ -84,53 +74,41 @@ test.each(companies)('a reader that has unlocked does not vouch for its copy, %s
   race.change({ members: [2, 3, 4] })
 
   expect(race.outcome(unlock)).toBe('unlocked')
-  const next = race.request(4, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(next)?.valid).toBe(false)
+  expect(race.read(4, 1, 'PR')?.valid).toBe(false)
   expect(race.holders().filter((held) => !held.endsWith('NL'))).toEqual(['4 PR'])
 })
 
 test('a holder that took no copy of the value counts its writes as the master does', () => {
   const name = nameIndexedBy([[1, 2, 3, 4, 5], 1], [[2, 3, 4, 5], 2], [[3, 4, 5], 5])
   const race = new Race({ nodes: [1, 2, 3, 4, 5], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(4, 1, 'EX', valued)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(4, 1, 'EX', valued)
   for (const writes of ['a', 'b', 'c']) {
     race.convert(4, 1, 'EX', { writes })
     race.settle()
   }
-  race.unlock(4, 1)
-  race.settle()
-  race.request(3, 1, 'EX')
-  race.settle()
+  race.release(4, 1)
+  race.hold(3, 1, 'EX')
 
   // The new master learns from node 3 alone how often the value was written.
   race.die(1)
   race.change({ members: [2, 3, 4, 5] })
   race.convert(3, 1, 'NL', { writes: 'old' })
   race.settle()
-  const second = race.request(4, 2, 'EX', valued)
-  race.settle()
-  expect(race.value(second)).toEqual({ text: 'old', valid: true })
+  expect(race.read(4, 2, 'EX')).toEqual({ text: 'old', valid: true })
   race.unlock(4, 2, { writes: 'new' })
   race.settle()
 
   // Were the count of node 3 ahead, its copy would pass for the newer one now.
   race.change({ members: [2, 3, 4, 5], leaving: [2] })
-  const reader = race.request(4, 3, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'new', valid: true })
+  expect(race.read(4, 3, 'PR')).toEqual({ text: 'new', valid: true })
 })
 
 test('a value that was handed over is not valid when its writer died before it told of its lock', () => {
   const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 2], [[2, 4], 2])
   const race = new Race({ nodes: [1, 2, 3, 4], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(3, 1, 'EX', valued)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(3, 1, 'EX', valued)
   const write = race.convert(3, 1, 'EX', { writes: 'old' })
   race.settle()
   expect(race.outcome(write)).toBe('granted')
@@ -144,29 +122,22 @@ test('a value that was handed over is not valid when its writer died before it t
   race.settle()
   race.change({ members: [1, 2, 4], leaving: [1] })
 
-  const reader = race.request(4, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'old', valid: false })
+  expect(race.read(4, 1, 'PR')).toEqual({ text: 'old', valid: false })
 })
 
 test('a value that was marked not valid stays so when its master dies too', () => {
   const name = nameIndexedBy([[1, 2, 3, 4, 5], 1], [[2, 3, 5], 2], [[3, 5], 5])
   const race = new Race({ nodes: [1, 2, 3, 4, 5], name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(3, 1, 'EX', valued)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(3, 1, 'EX', valued)
   race.convert(3, 1, 'NL', { writes: 'first' })
   race.settle()
-  race.request(4, 1, 'EX', valued)
-  race.settle()
+  race.hold(4, 1, 'EX', valued)
 
   // A writer is lost: the value is not valid from now on.
   race.die(1, 4)
   race.change({ members: [2, 3, 5] })
-  const observer = race.request(5, 1, 'NL', valued)
-  race.settle()
-  expect(race.value(observer)).toEqual({ text: 'first', valid: false })
+  expect(race.read(5, 1, 'NL')).toEqual({ text: 'first', valid: false })
 
   // Node 3 reads again without the value, so its copy is still the one that was valid once.
   const again = race.convert(3, 1, 'PR')
@@ -174,21 +145,16 @@ test('a value that was marked not valid stays so when its master dies too', () =
   expect(race.outcome(again)).toBe('granted')
   race.die(2)
   race.change({ members: [3, 5] })
-  const reader = race.request(5, 2, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'first', valid: false })
+  expect(race.read(5, 2, 'PR')).toEqual({ text: 'first', valid: false })
 })
 
 /** Node 3 holds EX under master 1, and node 2 is to follow when node 1 leaves. */
 function raceOfWriter(company: (typeof companies)[number]): Race {
   const name = nameIndexedBy([[1, 2, 3], 1], [[2, 3], 2])
   const race = new Race({ nodes: [1, 2, 3], name })
-  race.request(1, 1, 'NL')
-  race.settle()
+  race.hold(1, 1, 'NL')
   if (company === 'beside another lock of its node') race.request(3, 2, 'NL')
-  const writer = race.request(3, 1, 'EX', valued)
-  race.settle()
-  expect(race.outcome(writer)).toBe('granted')
+  race.hold(3, 1, 'EX', valued)
   return race
 }
 
@@ -197,9 +163,7 @@ test.each(companies)('an unlock on its way to a master that leaves still writes,
   const unlock = race.unlock(3, 1, { writes: 'y' })
   race.change({ members: [1, 2, 3], leaving: [1] })
   expect(race.outcome(unlock)).toBe('unlocked')
-  const reader = race.request(2, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'y', valid: true })
+  expect(race.read(2, 1, 'PR')).toEqual({ text: 'y', valid: true })
 })
 
 test.each(companies)('an unlock writes after a write that it followed too late, %s', (company) => {
@@ -210,9 +174,7 @@ test.each(companies)('an unlock writes after a write that it followed too late, 
   const unlock = race.unlock(3, 1, { writes: 'y' })
   race.change({ members: [1, 2, 3], leaving: [1] })
   expect(race.outcome(unlock)).toBe('unlocked')
-  const reader = race.request(2, 1, 'PR', valued)
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'y', valid: true })
+  expect(race.read(2, 1, 'PR')).toEqual({ text: 'y', valid: true })
 })
 
 test.each(companies)(
@@ -220,8 +182,7 @@ test.each(companies)(
   (company) => {
     const name = nameIndexedBy([[1, 2, 3, 4], 1], [[2, 3, 4], 2], [[2, 3], 2])
     const race = new Race({ nodes: [1, 2, 3, 4], name })
-    race.request(1, 1, 'NL')
-    race.settle()
+    race.hold(1, 1, 'NL')
     if (company === 'beside another lock of its node') race.request(3, 2, 'NL')
     race.request(3, 1, 'EX', valued)
     race.settle()
@@ -235,9 +196,7 @@ test.each(companies)(
     race.die(4)
     race.change({ members: [1, 2, 3], leaving: [1] })
     expect(race.outcome(unlock)).toBe('unlocked')
-    const reader = race.request(2, 1, 'PR', valued)
-    race.settle()
-    expect(race.value(reader)).toEqual({ text: 'y', valid: true })
+    expect(race.read(2, 1, 'PR')).toEqual({ text: 'y', valid: true })
   },
 )
 
@@ -252,16 +211,12 @@ test('what was written on the way down is not lost with the lock when the master
   const unlock = race.unlock(2, 1)
   race.change({ members: [1, 2, 3], leaving: [1] })
   expect(race.outcome(unlock)).toBe('unlocked')
-  const reader = race.request(3, 1, 'PR', { useValue: true })
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'x', valid: true })
+  expect(race.read(3, 1, 'PR')).toEqual({ text: 'x', valid: true })
 })
 test('a value that is spoilt on the way down is not valid at the next master', () => {
   const race = new Race({ nodes: [1, 2], name: nameIndexedBy([[1, 2], 2]) })
-  race.request(2, 1, 'NL')
-  race.settle()
-  race.request(1, 1, 'PW')
-  race.settle()
+  race.hold(2, 1, 'NL')
+  race.hold(1, 1, 'PW')
   race.convert(1, 1, 'CR', { noQueue: true, invalidate: true })
   const up = race.convert(1, 1, 'PW', { useValue: true })
   race.unlock(2, 1)

@@ -8,10 +8,8 @@ const low = { start: 0n, end: 9n }
 
 function played(terms: object): Race {
   const race = new Race({ nodes: all, name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(4, 1, 'EX', terms)
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(4, 1, 'EX', terms)
   race.convert(4, 1, 'NL', { writes: 'x' })
   race.settle('1>4')
   const writer = race.request(3, 1, 'EX', { ...terms, useValue: true })
@@ -24,9 +22,7 @@ function played(terms: object): Race {
 }
 
 function read(race: Race): unknown {
-  const reader = race.request(3, 2, 'PR', { useValue: true })
-  race.settle()
-  return race.value(reader)
+  return race.read(3, 2, 'PR')
 }
 
 test('explicit owner, orderly move: the newer value stays', () => {
@@ -51,10 +47,8 @@ test('range, the master dies: the older value is not told valid', () => {
 /** Node 4 asks to widen what it has in EX, and writes 'x'. */
 function widening(): Race {
   const race = new Race({ nodes: all, name })
-  race.request(1, 1, 'NL')
-  race.settle()
-  race.request(4, 1, 'EX', { range: low, useValue: true })
-  race.settle()
+  race.hold(1, 1, 'NL')
+  race.hold(4, 1, 'EX', { range: low, useValue: true })
   race.convert(4, 1, 'EX', { range: { start: 0n, end: 19n }, writes: 'x' })
   return race
 }
@@ -75,9 +69,10 @@ test('a wider range, orderly leave: the newer value stays, and its writer is tol
   const race = widened()
   race.change({ members: all, leaving: [1] })
   expect(race.ranges()).toContain('4 EX 0-19')
-  const reader = race.request(3, 2, 'CR', { useValue: true, range: { start: 50n, end: 50n } })
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'y', valid: true })
+  expect(race.read(3, 2, 'CR', { range: { start: 50n, end: 50n } })).toEqual({
+    text: 'y',
+    valid: true,
+  })
 })
 
 test('a wider range, the master dies: the older value is not told valid', () => {
@@ -85,15 +80,17 @@ test('a wider range, the master dies: the older value is not told valid', () => 
   race.dieMute(1)
   race.change({ members: [2, 3, 4] })
   expect(race.ranges()).toContain('4 EX 0-19')
-  const reader = race.request(3, 2, 'CR', { useValue: true, range: { start: 50n, end: 50n } })
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'x', valid: false })
+  expect(race.read(3, 2, 'CR', { range: { start: 50n, end: 50n } })).toEqual({
+    text: 'x',
+    valid: false,
+  })
 })
 
 test('a wider range that the old master had not heard of is written by the new one', () => {
   const race = widening()
   race.change({ members: all, leaving: [1] })
-  const reader = race.request(3, 2, 'CR', { useValue: true, range: { start: 50n, end: 50n } })
-  race.settle()
-  expect(race.value(reader)).toEqual({ text: 'x', valid: true })
+  expect(race.read(3, 2, 'CR', { range: { start: 50n, end: 50n } })).toEqual({
+    text: 'x',
+    valid: true,
+  })
 })

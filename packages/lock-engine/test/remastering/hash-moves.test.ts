@@ -16,8 +16,7 @@ test('a name mastered by hash is not proposed to move, wherever the lockspace is
   const name = nameIndexedBy(1, 2)
   for (let period = 0; period < 4; period += 1) {
     for (let turn = 0; turn < 200; turn += 1) {
-      const held = world.request(user, name, 'EX')
-      world.settle()
+      const held = world.hold(user, name, 'EX')
       world.unlock(held)
       world.settle()
     }

@@ -1,6 +1,7 @@
 import { leaseMs, TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import {
+  type Body,
   createLoneVoter,
   type LoneVoter,
   processOf,
@@ -27,7 +28,7 @@ function leadIn(view: object, outstanding: object, fencing = false): [LoneVoter,
   const ballot = { round: 21, ...processOf('b') }
   voter.hear('a', { kind: 'pre-vote-granted', ballot })
   const orders = voter.hear('a', { kind: 'promise', ballot, outstanding, introduction })
-  expect(voter.machine.status(voter.now).role).toBe('leader')
+  expect(voter.role).toBe('leader')
   return [voter, [...orders]]
 }
 
@@ -188,9 +189,9 @@ describe('a member that does not install the view', () => {
   it('is evicted by the next one when its time is up, and not before', () => {
     const [voter] = leadIn(viewOf(6), nobody)
     voter.hear('a', installed)
-    const proposals = (ms: number): readonly object[] =>
+    const proposals = (ms: number) =>
       said(voter.pass(ms)).flatMap(([, body]) => ('view' in body && 'kind' in body ? [body] : []))
-    const isProposal = (body: object): boolean => (body as { kind: string }).kind === 'propose'
+    const isProposal = (body: { kind: string }): boolean => body.kind === 'propose'
     expect(proposals(1499).some(isProposal)).toBe(false)
     expect(proposals(200).find(isProposal)).toMatchObject({
       view: { reason: 'c evicted: did not install the view in time', ghosts: [ghost] },
@@ -250,7 +251,7 @@ describe('support', () => {
     const voter = createLoneVoter()
     const [beat] = said(voter.pass(1)).filter(([, body]) => 'sequence' in body)
     if (beat === undefined) throw new Error('the voter sent no heartbeat')
-    const { sequence: echo } = beat[1] as { sequence: number }
+    const { sequence: echo } = beat[1] as Body & { sequence: number }
     const { now } = voter
     voter.pass(100)
     expect(voter.machine.mayContinue(voter.now)).toBe(false)

@@ -3,13 +3,11 @@ import { expect, it } from 'vitest'
 import { startState } from '../src/start.ts'
 import { destination, learnAddress } from '../src/state.ts'
 import { viewOf } from './world/lone-voter.ts'
-import { World } from './world/world.ts'
+import { started, type World } from './world/world.ts'
 
 /** Nodes that come back elsewhere; each has the present addresses of all in its list of peers. */
 function stopped(): World {
-  const world = new World({ seed: 3, genesis: ['a', 'b', 'c'] })
-  for (const node of ['a', 'b', 'c']) world.start(node)
-  world.run(4000)
+  const world = started({ seed: 3 })
   for (const node of ['a', 'b', 'c']) world.crash(node)
   return world
 }
@@ -20,7 +18,7 @@ function move(world: World, node: string): void {
 }
 
 function meetMs(world: World, nodes: readonly string[]): number | undefined {
-  const isMet = (): boolean => nodes.every((node) => world.mayTakeOver(world.process(node)))
+  const isMet = (): boolean => world.serves(...nodes)
   return world.runUntil(isMet, 20_000)
 }
 

@@ -1,20 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import {
   createLoneVoter,
+  factsIn,
   type LoneVoter,
   processOf,
   said,
+  sentTo,
   startLoneVoter,
   viewOf,
 } from './world/lone-voter.ts'
 import { joining, roles } from './world/roles.ts'
 
 /** What a process is told that asks for admission, and whom it asks next. */
-const factsOf = (orders: readonly unknown[]): readonly unknown[] =>
-  (orders as { kind: string; fact: object }[]).flatMap(({ kind, fact }) =>
-    kind === 'observed' ? [fact] : [],
-  )
-
 describe('a member that is asked for admission', () => {
   const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 }
 
@@ -47,7 +44,7 @@ describe('a member that is asked for admission', () => {
     const orders = ask()
     const reason = 'another live process has this name'
     expect(said(orders)).toEqual([['a', { kind: 'join-answer', outcome: 'duplicate', reason }]])
-    expect(factsOf(orders)).toMatchObject([{ kind: 'conflict', node: 'a' }])
+    expect(factsIn(orders)).toMatchObject([{ kind: 'conflict', node: 'a' }])
     // The next start of the newcomer is judged anew.
     expect(said(voter.hear('a', joining, { life: 2 }))).toEqual([])
   })
@@ -73,8 +70,7 @@ describe('a process that asks for admission', () => {
     return voter
   }
   const answer = { kind: 'join-answer', reason: 'because' }
-  const asked = (orders: readonly unknown[]): readonly string[] =>
-    said(orders).flatMap(([to, body]) => ((body as { kind: string }).kind === 'join' ? [to] : []))
+  const asked = (orders: readonly unknown[]): readonly string[] => sentTo(orders, 'join')
 
   it('asks everybody it knows, and a leader that is named to it at once, but only once', () => {
     const voter = asking()
@@ -124,13 +120,13 @@ describe('a process that asks for admission', () => {
 
   it('tells its operator that it is refused, or that its name is taken', () => {
     const voter = asking()
-    expect(factsOf(voter.hear('a', { ...answer, outcome: 'wait' }))).toEqual([])
-    expect(factsOf(voter.hear('a', { ...answer, outcome: 'refused' }))).toEqual([
+    expect(factsIn(voter.hear('a', { ...answer, outcome: 'wait' }))).toEqual([])
+    expect(factsIn(voter.hear('a', { ...answer, outcome: 'refused' }))).toEqual([
       { kind: 'refused', by: 'a', reason: 'because' },
     ])
-    expect(factsOf(voter.hear('a', { ...answer, outcome: 'duplicate' }))).toMatchObject([
+    expect(factsIn(voter.hear('a', { ...answer, outcome: 'duplicate' }))).toMatchObject([
       { kind: 'conflict', node: 'b' },
     ])
-    expect(factsOf(createLoneVoter().hear('a', { ...answer, outcome: 'refused' }))).toEqual([])
+    expect(factsIn(createLoneVoter().hear('a', { ...answer, outcome: 'refused' }))).toEqual([])
   })
 })

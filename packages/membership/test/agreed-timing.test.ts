@@ -9,18 +9,9 @@ import { formerTimingOverAt, keptTiming } from '../src/agreed-timing.ts'
 import { changeTiming } from '../src/orders/change-timing.ts'
 import type { State } from '../src/state.ts'
 import { viewOf } from './world/lone-voter.ts'
-import { World } from './world/world.ts'
+import { started, type World } from './world/world.ts'
 
-function settled(timing: MembershipTiming): World {
-  const world = new World({ seed: 3, genesis: ['a', 'b', 'c'], timing })
-  for (const node of ['a', 'b', 'c']) world.start(node)
-  world.run(3 * timing.promiseMs)
-  return world
-}
-
-function isServing(world: World, node: string): boolean {
-  return world.mayTakeOver(world.process(node))
-}
+const settled = (timing: MembershipTiming) => started({ seed: 3, timing }, 3 * timing.promiseMs)
 
 /** Asks `node` for another timing; returns when the view that brings it is active everywhere. */
 function change(world: World, node: string, order: string): void {
@@ -58,7 +49,7 @@ describe('the timing of a cluster', () => {
       world.crash(node)
       world.start(node, { timing: 'none' })
     }
-    const areBack = (): boolean => ['a', 'b', 'c', 'd'].every((node) => isServing(world, node))
+    const areBack = (): boolean => world.serves('a', 'b', 'c', 'd')
     expect(world.runUntil(areBack, 60_000)).toBeDefined()
     expect(world.process('d').machine.timing).toEqual(TIMING_WAN)
   })
@@ -68,7 +59,7 @@ describe('the timing of a cluster', () => {
     world.crash('c')
     change(world, 'a', 'fast')
     world.start('c', { timing: TIMING_FAST })
-    expect(world.runUntil(() => isServing(world, 'c'), 20_000)).toBeDefined()
+    expect(world.runUntil(() => world.serves('c'), 20_000)).toBeDefined()
   })
 
   it('halts a node that was given another, with both names and what to do', () => {
@@ -167,7 +158,7 @@ describe('an order to change the timing', () => {
     const world = settled(TIMING_WAN)
     change(world, 'a', 'fast')
     world.run(1000)
-    expect(isServing(world, 'a')).toBe(true)
+    expect(world.serves('a')).toBe(true)
   })
 
   it('waits until no lease rests on the timing before the last change', () => {
@@ -209,7 +200,7 @@ describe('a member that is cut off while the timing changes', () => {
       world.start(node, { timing: 'none' })
       world.isolate('c')
     }
-    const isTaken = (): boolean => isServing(world, 'a') || isServing(world, 'b')
+    const isTaken = (): boolean => world.serves('a') || world.serves('b')
     expect(world.runUntil(isTaken, 60_000)).toBeDefined()
     expect(world.mayContinue(lonely)).toBe(false)
   })

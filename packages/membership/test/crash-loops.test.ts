@@ -2,14 +2,11 @@ import { type DurableRecord, TIMING_DEFAULT } from '@holdfast/membership'
 import { expect, it } from 'vitest'
 import { pauseMs, probationMs } from '../src/back-off.ts'
 import type { State } from '../src/state.ts'
-import { World } from './world/world.ts'
+import { started, type World } from './world/world.ts'
 
 function settled(looping = { votes: 0 }): World {
   const hosts = { x: looping, y: looping }
-  const world = new World({ seed: 8, genesis: ['a', 'b', 'c'], hosts })
-  for (const node of ['a', 'b', 'c']) world.start(node)
-  world.run(4000)
-  return world
+  return started({ seed: 8, hosts })
 }
 
 /** Starts and kills the nodes again and again; returns for how much of the time the view was active. */
@@ -20,7 +17,7 @@ function loop(world: World, nodes: readonly string[], cycles: number): number {
     world.run(1000)
     for (const node of nodes) world.crash(node)
     world.run(1000)
-    if (world.mayTakeOver(world.process('a'))) active += 1
+    if (world.serves('a')) active += 1
   }
   return active / cycles
 }
@@ -66,11 +63,10 @@ it('members that crash in a loop leave the others in peace most of the time', ()
 it('members that crash in a loop get no vote, so the others never need them', () => {
   const world = settled({ votes: 1 })
   loop(world, ['x', 'y'], 15)
-  const voters = world.process('a').machine.view?.voters.map(({ node }) => node)
+  const voters = world.votersAt('a')
   expect(voters).toEqual(['a', 'b', 'c'])
   world.crash('c')
-  const isServing = (): boolean =>
-    ['a', 'b'].every((node) => world.mayTakeOver(world.process(node)))
+  const isServing = (): boolean => world.serves('a', 'b')
   world.run(10_000)
   expect(isServing()).toBe(true)
 })
@@ -81,7 +77,7 @@ it('a member that dies just before its time has come gets no vote', () => {
   world.run(2500)
   for (const node of ['x', 'y']) world.crash(node)
   world.run(10_000)
-  const voters = world.process('a').machine.view?.voters.map(({ node }) => node)
+  const voters = world.votersAt('a')
   expect(voters).toEqual(['a', 'b', 'c'])
 })
 
@@ -101,13 +97,13 @@ it('forgets what a name did after a time of peace', () => {
   loop(world, ['x'], 15)
   world.run(30_000)
   world.start('x')
-  expect(world.runUntil(() => world.mayTakeOver(world.process('x')), 1000)).toBeDefined()
+  expect(world.runUntil(() => world.serves('x'), 1000)).toBeDefined()
   world.run(61_000)
   for (let turn = 0; turn < 2; turn += 1) {
     world.crash('x')
     world.run(6000)
     world.start('x')
-    expect(world.runUntil(() => world.mayTakeOver(world.process('x')), 1000)).toBeDefined()
+    expect(world.runUntil(() => world.serves('x'), 1000)).toBeDefined()
   }
 })
 
@@ -125,7 +121,7 @@ it('a record that is full of ghosts keeps no dead member in the view', () => {
   }
   world.start('a')
   world.start('b')
-  const isHealed = (): boolean => ['a', 'b'].every((node) => world.mayTakeOver(world.process(node)))
+  const isHealed = (): boolean => world.serves('a', 'b')
   expect(world.runUntil(isHealed, 20_000)).toBeDefined()
   expect(world.process('a').machine.view?.ghosts.length).toBeLessThan(10)
 })

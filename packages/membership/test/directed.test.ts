@@ -8,15 +8,10 @@ import {
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
 import type { Process } from './world/host.ts'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, type World, type WorldOptions } from './world/world.ts'
 
 /** Schedules that chance hardly ever makes: each is the one in which a single rule saves the day. */
-function settled(options: Partial<WorldOptions>): World {
-  const world = new World({ seed: 11, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  world.run(4000)
-  return world
-}
+const settled = (options: Partial<WorldOptions>) => started({ seed: 11, ...options })
 
 function epochOf(process: Process): number {
   return process.machine.view?.epoch ?? 0

@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { type LoneVoter, processOf, said, startLoneVoter, viewOf } from './world/lone-voter.ts'
+import {
+  ballotIn,
+  type LoneVoter,
+  processOf,
+  said,
+  sentTo,
+  startLoneVoter,
+  viewOf,
+} from './world/lone-voter.ts'
 import { nobody } from './world/roles.ts'
 
 /** The first view, seen from one of the first voters a, b and c. */
@@ -10,8 +18,10 @@ function questionOf(founder: ReturnType<typeof startLoneVoter>): {
   ballot: object
   founding: string
 } {
-  const question = said(founder.pass(200)).find(([, body]) => 'founding' in body)
-  return question?.[1] as { ballot: object; founding: string }
+  const question: object | undefined = said(founder.pass(200)).find(
+    ([, body]) => 'founding' in body,
+  )?.[1]
+  return question as { ballot: object; founding: string }
 }
 
 /** The answers to a first view with these voters, beside the disk that the voter has now. */
@@ -22,7 +32,7 @@ function answersTo(voter: LoneVoter, change: object, own: object = {}): readonly
   )
   const view = viewOf(1, { voters, ...change })
   const orders = voter.hear('a', { kind: 'propose', ballot: fromFounder, view })
-  return said(orders).map(([to, body]) => `${to} ${(body as { kind: string }).kind}`)
+  return said(orders).map(([to, body]) => `${to} ${body.kind}`)
 }
 
 describe('a first voter', () => {
@@ -58,7 +68,7 @@ describe('a first voter', () => {
     const { founding } = questionOf(startLoneVoter(undefined, 'a'))
     const voter = startLoneVoter(undefined)
     voter.hear('a', { kind: 'prepare', ballot: fromFounder, founding })
-    const kinds = said(voter.pass(20_000)).map(([, body]) => (body as { kind: string }).kind)
+    const kinds = said(voter.pass(20_000)).map(([, body]) => body.kind)
     expect(new Set(kinds)).toEqual(new Set(['join']))
   })
 })
@@ -80,8 +90,7 @@ describe('a first voter that has accepted a first view', () => {
 
 /** The substitute asks, and proposes with the help of all others; returns how to speak for both of them. */
 function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
-  const question = said(voter.pass(4000)).find(([, body]) => 'ballot' in body)?.[1]
-  const { ballot } = { ballot: undefined, ...question }
+  const ballot = ballotIn(voter.pass(4000))
   const fromAll = (body: object): readonly unknown[] =>
     ['a', 'c'].flatMap((node) =>
       voter.hear(node, { ballot, outstanding: nobody, ...body }, { storageId: `new-${node}` }),
@@ -111,8 +120,7 @@ describe('a voter of a cluster that lost its disks', () => {
 
   it('begins again when not all others accept the view that it founds', () => {
     const voter = substitute()
-    const isAsking = (orders: readonly unknown[]): boolean =>
-      said(orders).some(([, body]) => (body as { kind: string }).kind === 'pre-vote')
+    const isAsking = (orders: readonly unknown[]): boolean => sentTo(orders, 'pre-vote').length > 0
     speakerFor(voter)
     expect(isAsking(voter.pass(1400))).toBe(false)
     expect(isAsking(voter.pass(2000))).toBe(true)
@@ -122,7 +130,7 @@ describe('a voter of a cluster that lost its disks', () => {
     const voter = substitute()
     const fromAll = speakerFor(voter)
     const orders = fromAll({ kind: 'accepted' })
-    expect(said(orders).map(([to, body]) => [to, (body as { kind: string }).kind])).toEqual([
+    expect(said(orders).map(([to, body]) => [to, body.kind])).toEqual([
       ['a', 'commit'],
       ['c', 'commit'],
     ])

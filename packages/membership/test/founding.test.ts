@@ -1,6 +1,6 @@
 import { foundAnew, type View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { World } from './world/world.ts'
+import { started, World } from './world/world.ts'
 
 /** Who may found a cluster, and what becomes of two clusters of one name. */
 const LISTEN_MS = 1000
@@ -145,10 +145,7 @@ describe('nodes that were tried alone', () => {
   function triedAlone(): World {
     const alone = (node: string) => ({ votes: 1, genesis: [node], peers: [] })
     const hosts = { a: alone('a'), b: alone('b'), c: alone('c') }
-    const world = new World({ seed: 2, genesis: ['a', 'b', 'c'], hosts, isUnchecked: true })
-    for (const node of ['a', 'b', 'c']) world.start(node)
-    world.run(2000)
-    return world
+    return started({ seed: 2, hosts, isUnchecked: true }, 2000)
   }
 
   it('refuse to start as peers of each other, and say what to do', () => {
@@ -200,10 +197,7 @@ describe('nodes that keep nothing', () => {
 
   function withoutDisks(isUnchecked = false): World {
     const hosts = Object.fromEntries(names.map((node) => [node, { votes: 1, inMemory: true }]))
-    const world = new World({ seed: 3, genesis: names, hosts, isUnchecked })
-    for (const node of names) world.start(node)
-    world.run(5000)
-    return world
+    return started({ seed: 3, genesis: names, hosts, isUnchecked }, 5000)
   }
 
   function restart(world: World, node: string): void {
@@ -237,14 +231,15 @@ describe('nodes that keep nothing', () => {
 
   it('serve again beside a node with a folder, with tokens from the time of day', () => {
     const forgets = { votes: 1, inMemory: true }
-    const world = new World({
-      seed: 3,
-      genesis: names,
-      hosts: { b: forgets, c: forgets },
-      isUnchecked: true,
-    })
-    for (const node of names) world.start(node)
-    world.run(200_000)
+    const world = started(
+      {
+        seed: 3,
+        genesis: names,
+        hosts: { b: forgets, c: forgets },
+        isUnchecked: true,
+      },
+      200_000,
+    )
     for (const node of 'bc') restart(world, node)
     runOn(world, 25_000)
     expect(serving(world)).toEqual(['a b c'])
@@ -258,14 +253,15 @@ describe('nodes that keep nothing', () => {
     ['serve beside such a node when its record is in memory', true, 'kept', ['a b c']],
   ] as const)('%s', (_, inMemory, disk, clusters) => {
     const forgets = { votes: 1, inMemory: true }
-    const world = new World({
-      seed: 3,
-      genesis: names,
-      hosts: { b: forgets, c: forgets },
-      isUnchecked: true,
-    })
-    for (const node of names) world.start(node)
-    world.run(5000)
+    const world = started(
+      {
+        seed: 3,
+        genesis: names,
+        hosts: { b: forgets, c: forgets },
+        isUnchecked: true,
+      },
+      5000,
+    )
     world.crash('a')
     world.host('a').options = { votes: 1, genesis: ['b', 'c'], inMemory }
     world.start('a', { disk })
@@ -377,9 +373,7 @@ describe('nodes with folders', () => {
   })
 
   it('do not found another cluster while one of their old disks is left', () => {
-    const world = new World({ seed: 4, genesis: ['a', 'b', 'c'] })
-    for (const node of ['a', 'b', 'c']) world.start(node)
-    world.run(5000)
+    const world = started({ seed: 4 }, 5000)
     for (const node of ['a', 'c']) {
       world.crash(node)
       world.start(node, { disk: 'lost' })
@@ -393,9 +387,7 @@ describe('a cluster that is founded anew', () => {
   const disk = { format: 1, cluster: 'test', node: 'a', storageId: 'disk' } as const
 
   function viewOf(founded: number): View {
-    const world = new World({ seed: 5, genesis: ['a', 'b', 'c'] })
-    for (const node of ['a', 'b', 'c']) world.start(node)
-    world.run(2000)
+    const world = started({ seed: 5 }, 2000)
     const { view } = world.process('a').machine
     if (view === undefined) throw new Error('there is no view')
     return { ...view, founded }

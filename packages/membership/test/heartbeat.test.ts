@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import {
+  ballotIn,
   createLoneVoter,
   type LoneVoter,
   said,
@@ -28,11 +29,10 @@ function leadWithout(votes: readonly string[]): LoneVoter {
   const names = [{ node: 'd', id: 4 }, ...viewOf(6).names.toReversed()]
   const voters = viewOf(6).voters.filter(({ node }) => votes.includes(node))
   voter.hear('c', { kind: 'view', view: viewOf(6, { members, voters, names }), active: 6 })
-  const question = said(voter.pass(3100)).find(([, body]) => 'ballot' in body)?.[1]
-  const { ballot } = { ballot: undefined, ...question }
+  const ballot = ballotIn(voter.pass(3100))
   voter.hear('c', { kind: 'pre-vote-granted', ballot })
   voter.hear('c', { kind: 'promise', ballot, outstanding: nobody, introduction })
-  expect(voter.machine.status(voter.now).role).toBe('leader')
+  expect(voter.role).toBe('leader')
   return voter
 }
 

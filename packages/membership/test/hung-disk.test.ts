@@ -2,13 +2,11 @@ import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { createLoneVoter, said } from './world/lone-voter.ts'
 import { introduction, joining, nobody, own, roles } from './world/roles.ts'
-import { World } from './world/world.ts'
+import { started, World } from './world/world.ts'
 
 /** A cluster at rest, and the name of its leader. */
 function settled(genesis: readonly string[]): { readonly world: World; readonly leader: string } {
-  const world = new World({ seed: 1, genesis })
-  for (const node of genesis) world.start(node)
-  world.run(8000)
+  const world = started({ seed: 1, genesis }, 8000)
   return { world, leader: leaderOf(world, 'a') }
 }
 
@@ -72,7 +70,7 @@ describe('a disk that hangs', () => {
     world.hangDisk(leader)
     world.addHost('x', { votes: 0 })
     world.start('x')
-    const isServing = (): boolean => world.mayTakeOver(world.process('x'))
+    const isServing = (): boolean => world.serves('x')
     expect(world.runUntil(isServing, 15_000)).toBeDefined()
     expect(leaderOf(world, watcher)).not.toBe(leader)
   })
@@ -117,7 +115,7 @@ describe('a disk that hangs', () => {
     world.run(30_000)
     expect(world.process(watcher).machine.view?.epoch).toBe(before)
     world.answerDisk(sick)
-    const isBack = (): boolean => world.mayTakeOver(world.process(sick))
+    const isBack = (): boolean => world.serves(sick)
     expect(world.runUntil(isBack, 5000)).toBeDefined()
   })
 
@@ -129,7 +127,7 @@ describe('a disk that hangs', () => {
     world.run(10_000)
     expect(world.process('b').machine.view).toBeUndefined()
     world.answerDisk('a')
-    const isServing = (): boolean => world.mayTakeOver(world.process('b'))
+    const isServing = (): boolean => world.serves('b')
     expect(world.runUntil(isServing, 5000)).toBeDefined()
   })
 
@@ -153,7 +151,7 @@ describe('a disk that hangs', () => {
     })
     world.answerDisk('a')
     expect(diskFacts()[1]).toEqual(['disk-answers', world.now])
-    const isServing = (): boolean => world.mayTakeOver(world.process('x'))
+    const isServing = (): boolean => world.serves('x')
     expect(world.runUntil(isServing, 10_000)).toBeDefined()
   })
 })

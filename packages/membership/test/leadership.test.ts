@@ -5,32 +5,23 @@ import { electionWaitMs } from '../src/leader-contact.ts'
 import { remember, toReply } from '../src/paxos/proposer.ts'
 import type { Reply } from '../src/state.ts'
 import {
+  ballotIn,
   createLoneVoter,
   type LoneVoter,
   processOf,
   said,
+  sentTo,
   viewOf,
   wakesIn,
 } from './world/lone-voter.ts'
 import { membersWith } from './world/reports.ts'
 import { introduction, joining, next, nobody, own, roles } from './world/roles.ts'
 
-/** Who may lead, and what a new leader must finish. */
-function kindsTo(orders: readonly unknown[], kind: string): readonly string[] {
-  return said(orders)
-    .filter(([, body]) => (body as { kind: string }).kind === kind)
-    .map(([to]) => to)
-}
-
-function roleOf(voter: LoneVoter): string {
-  return voter.machine.status(voter.now).role
-}
-
 /** Time goes by until the voter asks for votes; returns its ballot. */
 function ballotOf(voter: LoneVoter): object {
   for (let waited = 0; waited < 400; waited += 1) {
-    const question = said(voter.pass(10)).find(([, body]) => 'ballot' in body)
-    if (question !== undefined) return (question[1] as { ballot: object }).ballot
+    const ballot = ballotIn(voter.pass(10))
+    if (ballot !== undefined) return ballot
   }
   throw new Error('the voter never asked')
 }
@@ -53,14 +44,14 @@ describe('a question whether somebody may stand', () => {
     voter.pass(1499)
     expect(said(voter.hear('a', question))).toEqual([])
     voter.pass(1)
-    expect(kindsTo(voter.hear('a', question), 'pre-vote-granted')).toEqual(['a'])
+    expect(sentTo(voter.hear('a', question), 'pre-vote-granted')).toEqual(['a'])
   })
 
   it('is granted to the leader itself, which may have lost its lead', () => {
     const voter = createLoneVoter()
     voter.hear('c', leading(9))
     const own = { ...question, ballot: { round: 20, node: 'c' } }
-    expect(kindsTo(voter.hear('c', own), 'pre-vote-granted')).toEqual(['c'])
+    expect(sentTo(voter.hear('c', own), 'pre-vote-granted')).toEqual(['c'])
   })
 
   it('is refused to a second process with the name of a member, while that one is heard', () => {
@@ -70,7 +61,7 @@ describe('a question whether somebody may stand', () => {
       prepare(voter)
       const message = { cluster: 'test', clusterId: 'x', epoch: 5, address: '', ...question }
       voter.machine.handle({ kind: 'received', from: processOf('a', 1), message }, voter.now)
-      return kindsTo(voter.machine.drain(), 'pre-vote-granted').length > 0
+      return sentTo(voter.machine.drain(), 'pre-vote-granted').length > 0
     }
     expect(isGranted((voter) => voter.hear('a', { kind: 'heard' }))).toBe(false)
     expect(isGranted((voter) => [voter.hear('a', { kind: 'heard' }), voter.passAlone(1600)])).toBe(
@@ -83,7 +74,7 @@ describe('a question whether somebody may stand', () => {
     const voter = roles.leader()
     voter.pass(5000)
     expect(said(voter.hear('a', question))).toEqual([])
-    expect(roleOf(voter)).toBe('leader')
+    expect(voter.role).toBe('leader')
   })
 
   it('needs a ballot above the promised one, not the same', () => {
@@ -144,7 +135,7 @@ describe('a ballot', () => {
   it('is not given up for the same one', () => {
     const voter = roles.candidate()
     voter.hear('a', { kind: 'overtaken', promised: own })
-    expect(roleOf(voter)).toBe('candidate')
+    expect(voter.role).toBe('candidate')
   })
 
   it('is not given up for a higher one that a voter of an earlier view has promised', () => {
@@ -154,7 +145,7 @@ describe('a ballot', () => {
     ] as const) {
       const voter = roles.leader()
       voter.hear('a', { kind: 'overtaken', promised: { round: 50, node: 'c' } }, { epoch })
-      expect(roleOf(voter)).toBe(role)
+      expect(voter.role).toBe(role)
     }
   })
 })
@@ -173,9 +164,9 @@ describe('a candidate', () => {
     const voter = roles.candidate()
     const promise = { kind: 'promise', ballot: own, outstanding: nobody, introduction }
     voter.hear('a', promise, { storageId: 'another disk' })
-    expect(kindsTo(voter.pass(100), 'prepare')).toEqual(['a', 'c'])
+    expect(sentTo(voter.pass(100), 'prepare')).toEqual(['a', 'c'])
     voter.hear('a', promise)
-    expect(roleOf(voter)).toBe('leader')
+    expect(voter.role).toBe('leader')
   })
 })
 
@@ -191,7 +182,7 @@ describe('a voter that is told a view again and again', () => {
       ...voter.hear('a', commit),
       ...voter.pass(100),
     ]).flat()
-    expect([...new Set(kindsTo(orders, 'pre-vote'))]).toEqual(asked)
+    expect([...new Set(sentTo(orders, 'pre-vote'))]).toEqual(asked)
   })
 })
 
@@ -222,21 +213,21 @@ describe('a new leader', () => {
     const ballot = ballotOf(voter)
     voter.hear('c', { kind: 'pre-vote-granted', ballot })
     const answers = voter.hear('c', { ...promise, ballot })
-    expect(kindsTo(answers, 'commit')).toEqual(['a', 'c'])
-    expect(kindsTo(voter.pass(300), 'commit')).toEqual(['a', 'c', 'a', 'c', 'a', 'c'])
+    expect(sentTo(answers, 'commit')).toEqual(['a', 'c'])
+    expect(sentTo(voter.pass(300), 'commit')).toEqual(['a', 'c', 'a', 'c', 'a', 'c'])
     voter.hear('a', { kind: 'installed', installed: 6 })
     expect(voter.machine.activeEpoch).toBe(5)
     voter.hear('c', { kind: 'installed', installed: 6 })
     expect(voter.machine.activeEpoch).toBe(6)
-    expect(kindsTo(voter.pass(300), 'commit')).toEqual([])
+    expect(sentTo(voter.pass(300), 'commit')).toEqual([])
   })
 
   it('leaves a first view alone by which substitutes would have replaced the cluster', () => {
     const voter = roles.candidate()
     const view = viewOf(1005, { clusterId: 'y', replaces: ['x'] })
     const accepted = { ballot: { round: 6, node: 'c' }, view }
-    expect(kindsTo(voter.hear('c', { ...promise, ballot: own, accepted }), 'propose')).toEqual([])
-    expect(roleOf(voter)).toBe('leader')
+    expect(sentTo(voter.hear('c', { ...promise, ballot: own, accepted }), 'propose')).toEqual([])
+    expect(voter.role).toBe('leader')
   })
 
   it('hands the lead on when the view that it finishes takes its vote', () => {
@@ -245,16 +236,16 @@ describe('a new leader', () => {
     const accepted = { ballot: { round: 6, node: 'c' }, view: viewOf(6, { voters }) }
     voter.hear('c', { ...promise, ballot: own, accepted })
     const orders = voter.hear('c', { kind: 'accepted', ballot: own, outstanding: nobody })
-    expect(kindsTo(orders, 'nominate')).toEqual(['a'])
-    expect(roleOf(voter)).toBe('follower')
+    expect(sentTo(orders, 'nominate')).toEqual(['a'])
+    expect(voter.role).toBe('follower')
   })
 
   it('repeats its proposal until it is decided', () => {
     const voter = roles.leader()
     voter.pass(1000)
     voter.hear('d', joining)
-    expect(kindsTo(voter.pass(101), 'propose')).toEqual(['a', 'c'])
-    expect(kindsTo(voter.pass(300), 'propose')).toEqual(['a', 'c', 'a', 'c', 'a', 'c'])
+    expect(sentTo(voter.pass(101), 'propose')).toEqual(['a', 'c'])
+    expect(sentTo(voter.pass(300), 'propose')).toEqual(['a', 'c', 'a', 'c', 'a', 'c'])
   })
 })
 
@@ -262,8 +253,8 @@ describe('a leader', () => {
   it('stops leading when it hears no quorum any more', () => {
     const voter = roles.leader()
     voter.passAlone(1400)
-    expect(roleOf(voter)).toBe('leader')
-    for (let ms = 0; ms < 1000 && roleOf(voter) === 'leader'; ms += 1) voter.passAlone(1)
+    expect(voter.role).toBe('leader')
+    for (let ms = 0; ms < 1000 && voter.role === 'leader'; ms += 1) voter.passAlone(1)
     expect(voter.machine.status(voter.now)).toMatchObject({ role: 'follower', leader: undefined })
   })
 
@@ -344,7 +335,7 @@ describe('a member without a vote', () => {
       const { leading: _, ...message } = body as { leading?: unknown }
       expect(said(voter.hear('a', message))).toEqual([])
     }
-    const kinds = said(voter.pass(20_000)).map(([, body]) => (body as { kind: string }).kind)
+    const kinds = said(voter.pass(20_000)).map(([, body]) => body.kind)
     expect(new Set(kinds)).toEqual(new Set(['heartbeat']))
   })
 })

@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, type World, type WorldOptions } from './world/world.ts'
 
-function settled(options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 9, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  world.run(4000)
-  return world
-}
+const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 9, ...options })
 
 function memberNames(world: World, node: string): readonly string[] {
   return world.process(node).machine.view?.members.map((member) => member.node) ?? []
@@ -47,10 +42,7 @@ describe('a member that leaves', () => {
       const { markMs, goneMs } = leave(world, node)
       expect(markMs).toBeLessThan(200)
       expect(goneMs).toBeLessThan(200)
-      const activeMs = world.runUntil(
-        () => rest.every((name) => world.mayTakeOver(world.process(name))),
-        5000,
-      )
+      const activeMs = world.runUntil(() => world.serves(...rest), 5000)
       expect(activeMs).toBeLessThan(200)
       expect(memberNames(world, rest[0] ?? 'a')).toEqual(rest)
       expect(world.process(rest[0] ?? 'a').machine.view?.ghosts).toEqual([])
@@ -90,11 +82,11 @@ describe('a member that leaves', () => {
     const world = settled({ votes: { a: 2, b: 2, c: 1 } })
     leave(world, 'c', true)
     world.run(1000)
-    expect(world.process('a').machine.view?.voters.map(({ node }) => node)).toEqual(['a', 'b'])
+    expect(world.votersAt('a')).toEqual(['a', 'b'])
     leave(world, 'b', true)
     world.run(1000)
-    expect(world.process('a').machine.view?.voters.map(({ node }) => node)).toEqual(['a'])
-    expect(world.mayTakeOver(world.process('a'))).toBe(true)
+    expect(world.votersAt('a')).toEqual(['a'])
+    expect(world.serves('a')).toBe(true)
   })
 
   it('comes to an end also when all voters leave for good', () => {

@@ -9,7 +9,7 @@ import {
 } from '../src/limits.ts'
 import { createOutbox } from '../src/outbox.ts'
 import { learnAddress, mayTell, type State } from '../src/state.ts'
-import { processOf, said, viewOf } from './world/lone-voter.ts'
+import { type Body, processOf, said, viewOf } from './world/lone-voter.ts'
 import { joining, roles } from './world/roles.ts'
 
 /** No process remembers more of others than its limits allow, whatever comes. */
@@ -90,7 +90,7 @@ it('the reason of a view is short, however many nodes join at once', () => {
   const voter = roles.leader()
   for (const node of names.slice(0, 100)) voter.hear(node, joining)
   const [, proposal] = said(voter.pass(150)).find(([, body]) => 'view' in body) ?? []
-  const { reason } = (proposal as { view: { reason: string } }).view
+  const { reason } = (proposal as Body & { view: { reason: string } }).view
   expect(reason).toMatch(/^n0 joined; n1 joined; n10 joined/)
   expect(reason).toHaveLength(REASON_LENGTH_MAX)
 })

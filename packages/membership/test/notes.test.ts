@@ -9,14 +9,9 @@ import {
   viewOf as viewWith,
 } from './world/lone-voter.ts'
 import { lead, roles } from './world/roles.ts'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, World, type WorldOptions } from './world/world.ts'
 
-function settled(options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 3, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  world.run(4000)
-  return world
-}
+const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 3, ...options })
 
 function viewOf(process: Process) {
   const { view } = process.machine

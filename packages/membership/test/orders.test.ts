@@ -10,18 +10,10 @@ import {
   startLoneVoter,
   viewOf,
 } from './world/lone-voter.ts'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, type World, type WorldOptions } from './world/world.ts'
 
-function settled(nodes: readonly string[], options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 11, genesis: nodes, ...options })
-  for (const node of nodes) world.start(node)
-  world.run(4000)
-  return world
-}
-
-function votersAt(world: World, node: string): readonly string[] {
-  return world.process(node).machine.view?.voters.map((voter) => voter.node) ?? []
-}
+const settled = (nodes: readonly string[], options: Partial<WorldOptions> = {}) =>
+  started({ seed: 11, genesis: nodes, ...options })
 
 /** What the process answered to its orders, in turn. */
 function answers(world: World, node: string): readonly (string | undefined)[] {
@@ -33,11 +25,11 @@ it('removes the vote of a node that is gone, whichever member is asked', () => {
     const world = settled(['a', 'b', 'c', 'd', 'e'])
     world.crash('c')
     world.run(6000)
-    expect(votersAt(world, asked)).toContain('c')
+    expect(world.votersAt(asked)).toContain('c')
     world.input(asked, { kind: 'order', number: 1, order: 'remove c' })
     world.run(2000)
     expect(answers(world, asked)).toEqual([undefined])
-    for (const node of ['a', 'b', 'e']) expect(votersAt(world, node)).toEqual(['a', 'b', 'd'])
+    for (const node of ['a', 'b', 'e']) expect(world.votersAt(node)).toEqual(['a', 'b', 'd'])
   }
 })
 
@@ -47,10 +39,10 @@ it('keeps a vote for as long as the quorum needs it', () => {
   world.run(6000)
   world.input('a', { kind: 'order', number: 1, order: 'remove w' })
   world.run(3000)
-  expect(votersAt(world, 'a')).toEqual(['a', 'b', 'c', 'd', 'w'])
-  expect(isServing(world, 'a')).toBe(true)
+  expect(world.votersAt('a')).toEqual(['a', 'b', 'c', 'd', 'w'])
+  expect(world.serves('a')).toBe(true)
   world.start('c')
-  expect(world.runUntil(() => !votersAt(world, 'a').includes('w'), 10_000)).toBeDefined()
+  expect(world.runUntil(() => !world.votersAt('a').includes('w'), 10_000)).toBeDefined()
 })
 
 it('sends an order to the leader at once', () => {
@@ -105,7 +97,7 @@ it('forgets the tie breaker with the order that removes it, and with no other', 
     world.crash(gone)
     world.run(8000)
     // A member that stood by has its vote.
-    expect(votersAt(world, 'a')).not.toContain(gone)
+    expect(world.votersAt('a')).not.toContain(gone)
     expect(order(world, 'a', `remove ${gone}`)).toBeUndefined()
     expect(tieBreaker()).toBe(left)
   }
@@ -133,7 +125,7 @@ it('refuses an order that the cluster does not allow, and says what to do', () =
       '"voters COUNT", "drain NODE", "resume NODE", "tie-breaker NODE|none"',
     'the cluster knows no node constructor',
   ])
-  expect(votersAt(world, 'b')).toEqual(['a', 'b', 'c'])
+  expect(world.votersAt('b')).toEqual(['a', 'b', 'c'])
 })
 
 it('refuses an order at a node that hears no quorum', () => {
@@ -170,24 +162,20 @@ function order(world: World, node: string, text: string): string | undefined {
 const reasonsAt = (world: World, node: string): readonly string[] =>
   world.process(node).views.map(({ reason }) => reason)
 
-function isServing(world: World, node: string): boolean {
-  return world.mayTakeOver(world.process(node))
-}
-
 const SEVEN = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
 describe('an order to change how many nodes vote', () => {
   it('gives votes to members that stood by, and takes votes back', () => {
     const world = settled(SEVEN)
-    expect(votersAt(world, 'g')).toEqual(['a', 'b', 'c', 'd', 'e'])
+    expect(world.votersAt('g')).toEqual(['a', 'b', 'c', 'd', 'e'])
     expect(order(world, 'g', 'voters 7')).toBeUndefined()
     world.run(1000)
-    expect(votersAt(world, 'g')).toEqual(SEVEN)
+    expect(world.votersAt('g')).toEqual(SEVEN)
     expect(order(world, 'c', 'voters 3')).toBeUndefined()
-    expect(votersAt(world, 'c')).toHaveLength(3)
+    expect(world.votersAt('c')).toHaveLength(3)
     expect(reasonsAt(world, 'c').slice(-2)).toEqual(['ordered: voters 3', 'voters changed'])
     world.run(5000)
-    for (const node of SEVEN) expect(isServing(world, node)).toBe(true)
+    for (const node of SEVEN) expect(world.serves(node)).toBe(true)
   })
 
   it('drops the voters that are gone first', () => {
@@ -195,7 +183,7 @@ describe('an order to change how many nodes vote', () => {
     for (const node of ['a', 'c']) world.crash(node)
     world.run(8000)
     expect(order(world, 'b', 'voters 3')).toBeUndefined()
-    expect(votersAt(world, 'b')).toEqual(['b', 'd', 'e'])
+    expect(world.votersAt('b')).toEqual(['b', 'd', 'e'])
   })
 
   it('outlives a restart of all nodes, which were given another number', () => {
@@ -208,7 +196,7 @@ describe('an order to change how many nodes vote', () => {
       world.start(node)
     }
     world.run(10_000)
-    expect(votersAt(world, 'a')).toEqual(['a', 'b', 'c', 'd', 'e'])
+    expect(world.votersAt('a')).toEqual(['a', 'b', 'c', 'd', 'e'])
   })
 
   it.each([
@@ -243,8 +231,8 @@ describe('an order to drain a member', () => {
     world.start('c')
     world.run(2000)
     expect(drained(world)).toEqual([])
-    expect(votersAt(world, 'c')).toEqual(['a', 'b', 'c'])
-    expect(isServing(world, 'c')).toBe(true)
+    expect(world.votersAt('c')).toEqual(['a', 'b', 'c'])
+    expect(world.serves('c')).toBe(true)
   })
 
   it('leaves one member that takes work, also when all are to be drained at once', () => {
@@ -283,14 +271,14 @@ describe('an order to change the tie breaker', () => {
     world.run(5000)
     world.cutBoth('a', 'b')
     world.run(10_000)
-    expect(isServing(world, 'b')).toBe(true)
+    expect(world.serves('b')).toBe(true)
     expect(world.mayContinue(world.process('a'))).toBe(false)
   })
 
   it('gives that node a vote if it has none', () => {
     const world = settled(SEVEN)
     expect(order(world, 'a', 'tie-breaker g')).toBeUndefined()
-    expect(votersAt(world, 'a')).toEqual(['a', 'b', 'c', 'd', 'g'])
+    expect(world.votersAt('a')).toEqual(['a', 'b', 'c', 'd', 'g'])
     expect(reasonsAt(world, 'a').slice(-2)).toEqual([
       'ordered: tie-breaker g; voters changed',
       'voters changed',

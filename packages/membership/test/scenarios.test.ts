@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Process } from './world/host.ts'
 import { isServedBy } from './world/served.ts'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, World, type WorldOptions } from './world/world.ts'
 
 /** What users of a cluster live through, in virtual time, with every invariant checked throughout. */
 function found(options: Partial<WorldOptions> = {}): World {
@@ -86,9 +86,7 @@ describe('the first start', () => {
   })
 
   it('finishes after its founder restarts half way', () => {
-    const world = new World({ seed: 4, genesis: ['a', 'b', 'c'], faults: { storeMs: [20, 20] } })
-    for (const node of ['a', 'b', 'c']) world.start(node)
-    world.run(50)
+    const world = started({ seed: 4, faults: { storeMs: [20, 20] } }, 50)
     world.crash('a')
     world.run(1000)
     world.start('a')
@@ -99,8 +97,7 @@ describe('the first start', () => {
 describe('a first start with a fault', () => {
   it('goes on when the founder loses its disk half way', () => {
     for (let seed = 1; seed <= 10; seed += 1) {
-      const world = new World({ seed, genesis: ['a', 'b', 'c'], faults: { storeMs: [1, 30] } })
-      for (const node of ['a', 'b', 'c']) world.start(node)
+      const world = found({ seed, faults: { storeMs: [1, 30] } })
       world.run(10 + world.random.below(80))
       world.crash('a')
       world.start('a', { disk: 'lost' })
@@ -184,7 +181,7 @@ describe('a node that joins', () => {
     expect(waitFor(world, ['a', 'b', 'c', 'd'])).toBeLessThan(200)
     world.start('e')
     expect(waitFor(world, ['a', 'b', 'c', 'd', 'e'])).toBeLessThan(200)
-    const voters = (): unknown => world.process('a').machine.view?.voters.map(({ node }) => node)
+    const voters = (): unknown => world.votersAt('a')
     world.run(2500)
     expect(voters()).toEqual(['a', 'b', 'c'])
     world.run(1000)

@@ -2,21 +2,17 @@ import { leaseMs, TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import {
   createLoneVoter,
+  factsIn,
   type LoneVoter,
   processOf,
   said,
   viewOf,
   wakesIn,
 } from './world/lone-voter.ts'
-import { World } from './world/world.ts'
+import { started } from './world/world.ts'
 
 /** What a process notices about itself. */
 type Fact = Readonly<Record<string, unknown>>
-
-const factsIn = (orders: readonly unknown[]): readonly Fact[] =>
-  (orders as { kind: string; fact: Fact }[]).flatMap(({ kind, fact }) =>
-    kind === 'observed' ? [fact] : [],
-  )
 
 /** A quorum supports the voter, which has just sent the heartbeat. */
 function support(voter: LoneVoter): readonly unknown[] {
@@ -46,9 +42,7 @@ describe('a process tells how its lease goes', () => {
   })
 
   it('at the very moment', () => {
-    const world = new World({ seed: 1, genesis: ['a', 'b', 'c'] })
-    for (const node of ['a', 'b', 'c']) world.start(node)
-    world.run(5000)
+    const world = started({ seed: 1 }, 5000)
     world.isolate('c')
     world.run(5000)
     const { facts } = world.process('c')

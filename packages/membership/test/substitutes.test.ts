@@ -92,7 +92,7 @@ describe('a cluster that an operator founds anew', () => {
     const world = new World({ seed: 1, genesis: ['b'] })
     world.host('b').sim.disk.record = anew.kind === 'ok' ? anew.record : undefined
     world.start('b')
-    const waitedMs = world.runUntil(() => world.mayTakeOver(world.process('b')), 20_000)
+    const waitedMs = world.runUntil(() => world.serves('b'), 20_000)
     expect(waitedMs).toBeGreaterThan(10_000)
     expect(waitedMs).toBeLessThan(11_000)
   })

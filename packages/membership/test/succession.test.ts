@@ -1,15 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { createLoneVoter, type LoneVoter, said } from './world/lone-voter.ts'
+import { createLoneVoter, type LoneVoter, said, sentTo } from './world/lone-voter.ts'
 import { membersWith } from './world/reports.ts'
 import { lead } from './world/roles.ts'
 
 /** Whom the leader `b` asks to lead after it. */
 function asked(orders: readonly unknown[]): string {
-  return said(orders)
-    .flatMap(([to, body]) => {
-      return (body as { kind: string }).kind === 'nominate' ? [to] : []
-    })
-    .join('')
+  return sentTo(orders, 'nominate').join('')
 }
 
 /** The voter leads in a view that is not active yet, in which these members are leaving. */
@@ -45,7 +41,7 @@ describe('a leader that leaves', () => {
     expect(asked(voter.passAlone(1))).toBe('c')
     // A view without it would have no leader that activates it.
     const proposals = said(voter.passAlone(300)).filter(([, body]) => 'view' in body)
-    expect(proposals.map(([, body]) => (body as { kind: string }).kind)).not.toContain('propose')
+    expect(proposals.map(([, body]) => body.kind)).not.toContain('propose')
   })
 
   it('asks the one with the most votes, of those that stay and that it hears', () => {

@@ -4,7 +4,7 @@ import { isView } from '../src/check-view.ts'
 import { RHO_MAX } from '../src/timing.ts'
 import { isSameElectorate, isSameProcess, isVoterOf } from '../src/view.ts'
 import { processOf, viewOf } from './world/lone-voter.ts'
-import { World } from './world/world.ts'
+import { started } from './world/world.ts'
 
 const [a, b, c] = viewOf(5).voters
 if (a === undefined || b === undefined || c === undefined) throw new Error('the view has voters')
@@ -68,9 +68,7 @@ it('a view needs a voter, and a former clock rate within the bounds', () => {
 })
 
 it('a view has no field without a value, so it is the same before and after the wire', () => {
-  const world = new World({ seed: 1, genesis: ['a', 'b', 'c'] })
-  for (const node of 'abc') world.start(node)
-  world.run(2000)
+  const world = started({ seed: 1 }, 2000)
   world.crash('c')
   world.run(5000)
   const { views } = world.process('a')

@@ -15,7 +15,7 @@ const higher = { round: 21, node: 'c' }
 const promised = { round: 7, node: 'b' }
 
 function kindsTo(orders: readonly unknown[]): readonly string[] {
-  return said(orders).map(([to, body]) => `${to} ${(body as { kind: string }).kind}`)
+  return said(orders).map(([to, body]) => `${to} ${body.kind}`)
 }
 
 /** The promise that the voter makes now, which tells what it has accepted. */
@@ -145,7 +145,7 @@ describe('a follower', () => {
     expect(said(voter.hear('a', question))).toEqual([])
     voter.pass(1490)
     expect(said(voter.hear('a', question))).toEqual([])
-    expect(voter.machine.status(voter.now).role).toBe('follower')
+    expect(voter.role).toBe('follower')
     voter.pass(1700)
     expect(voter.machine.status(voter.now)).toMatchObject({
       role: 'pre-candidate',
@@ -156,14 +156,14 @@ describe('a follower', () => {
   it('stands at once when the leader that leaves asks it to', () => {
     const voter = createLoneVoter()
     expect(kindsTo(voter.hear('a', { kind: 'nominate' }))).toEqual(['a prepare', 'c prepare'])
-    expect(voter.machine.status(voter.now).role).toBe('candidate')
+    expect(voter.role).toBe('candidate')
   })
 
   it('waits anew for whoever it promised a higher ballot', () => {
     const voter = createLoneVoter()
     for (let round = 20; round < 30; round += 1) {
       voter.pass(1000)
-      expect(voter.machine.status(voter.now).role).toBe('follower')
+      expect(voter.role).toBe('follower')
       voter.hear('a', { kind: 'prepare', ballot: { round, node: 'a' } })
     }
   })
@@ -221,9 +221,9 @@ describe('a candidate', () => {
         const voter = roles[role]()
         voter.hear('a', { kind: 'prepare', ballot: { round: 5, node: 'a' } })
         voter.hear('a', { kind: 'overtaken', promised: { round: 5, node: 'a' } })
-        expect(voter.machine.status(voter.now).role).toBe(role === 'proposer' ? 'leader' : role)
+        expect(voter.role).toBe(role === 'proposer' ? 'leader' : role)
         voter.hear('a', message)
-        expect(voter.machine.status(voter.now).role, message.kind).toBe('follower')
+        expect(voter.role, message.kind).toBe('follower')
       }
     })
   }
@@ -243,7 +243,7 @@ describe('a leader', () => {
     expect(answers).toEqual(['a commit', 'c commit', 'd commit'])
     expect(voter.machine.view?.members.map(({ node }) => node)).toEqual(['a', 'b', 'c', 'd'])
     expect(voter.machine.activeEpoch).toBe(5)
-    expect(voter.machine.status(voter.now).role).toBe('candidate')
+    expect(voter.role).toBe('candidate')
   })
 
   it('activates a view when every member has installed it, and not before', () => {

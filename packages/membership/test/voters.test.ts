@@ -1,21 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { World, type WorldOptions } from './world/world.ts'
+import { started, World, type WorldOptions } from './world/world.ts'
 
 /** How a cluster keeps its voters while its operators replace, add and remove machines. */
-function settled(options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 6, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  world.run(4000)
-  return world
-}
+const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 6, ...options })
 
-function votersOf(world: World, node: string): string {
-  return (world.process(node).machine.view?.voters ?? []).map((voter) => voter.node).join('')
-}
-
-function isServing(world: World, nodes: string): boolean {
-  return [...nodes].every((node) => world.mayTakeOver(world.process(node)))
-}
+const votersOf = (world: World, node: string): string => world.votersAt(node).join('')
 
 /** An orderly stop, as `SIGTERM` brings about. */
 function stop(world: World, ...nodes: readonly string[]): void {
@@ -51,7 +40,7 @@ describe('the vote of a voter that is gone', () => {
     expect(votersOf(world, 'a')).toBe('abd')
     world.crash('b')
     world.run(6000)
-    expect(isServing(world, 'ad')).toBe(true)
+    expect(world.serves('a', 'd')).toBe(true)
   })
 
   it('passes to a member that stands by, and is not given back', () => {
@@ -72,9 +61,9 @@ describe('the vote of a voter that is gone', () => {
     expect(votersOf(world, 'a')).toBe('abc')
     world.crash('b')
     world.run(10_000)
-    expect(isServing(world, 'a')).toBe(false)
+    expect(world.serves('a')).toBe(false)
     world.start('c')
-    expect(world.runUntil(() => isServing(world, 'ac'), 10_000)).toBeDefined()
+    expect(world.runUntil(() => world.serves('a', 'c'), 10_000)).toBeDefined()
   })
 })
 
@@ -87,7 +76,7 @@ it('five nodes go on as two when three are stopped quickly, one after the other'
     expect(world.runUntil(() => world.process(node).ended === 'left', 5000)).toBeDefined()
   }
   world.run(6000)
-  expect(isServing(world, 'ab')).toBe(true)
+  expect(world.serves('a', 'b')).toBe(true)
 })
 
 describe('a member that has died, and is not suspected yet,', () => {
@@ -97,7 +86,7 @@ describe('a member that has died, and is not suspected yet,', () => {
     world.input('a', { kind: 'leave', permanent: true })
     world.run(6000)
     expect(votersOf(world, 'a')).toBe('a')
-    expect(isServing(world, 'a')).toBe(true)
+    expect(world.serves('a')).toBe(true)
   })
 
   it('does not become the tie breaker that each quorum would need', () => {
@@ -105,7 +94,7 @@ describe('a member that has died, and is not suspected yet,', () => {
     world.crash('b')
     world.input('a', { kind: 'order', number: 1, order: 'tie-breaker b' })
     world.run(10_000)
-    expect(isServing(world, 'a')).toBe(true)
+    expect(world.serves('a')).toBe(true)
   })
 })
 
@@ -137,7 +126,7 @@ describe('a witness that starts beside a cluster', () => {
     expect(votersOf(world, 'a')).toBe('abw')
     world.crash('b')
     world.run(10_000)
-    expect(isServing(world, 'a')).toBe(true)
+    expect(world.serves('a')).toBe(true)
     expect(votersOf(world, 'a')).toBe('abw')
   })
 
@@ -186,13 +175,13 @@ describe('a cluster that shrinks in order', () => {
     const world = settled({ genesis: names })
     const electorates = ['e', 'd', 'c', 'b'].map((node) => {
       stop(world, node)
-      expect(isServing(world, 'a')).toBe(true)
+      expect(world.serves('a')).toBe(true)
       return votersOf(world, 'a')
     })
     expect(electorates).toEqual(['abcde', 'abc', 'abc', 'a'])
     for (const node of ['b', 'c', 'd', 'e']) world.start(node)
     world.run(5000)
-    expect(isServing(world, 'abcde')).toBe(true)
+    expect(world.serves('a', 'b', 'c', 'd', 'e')).toBe(true)
     expect(votersOf(world, 'a')).toBe('abcde')
   })
 
@@ -203,7 +192,7 @@ describe('a cluster that shrinks in order', () => {
     ] as const) {
       const world = settled({ genesis: ['a', 'b'] })
       stop(world, leaver)
-      expect(isServing(world, other)).toBe(true)
+      expect(world.serves(other)).toBe(true)
     }
   })
 
@@ -212,7 +201,7 @@ describe('a cluster that shrinks in order', () => {
     stop(world, 'a', 'b', 'c')
     world.start('b')
     world.start('c')
-    expect(world.runUntil(() => isServing(world, 'bc'), 10_000)).toBeDefined()
+    expect(world.runUntil(() => world.serves('b', 'c'), 10_000)).toBeDefined()
     expect(votersOf(world, 'b')).toBe('abc')
   })
 })
@@ -227,7 +216,7 @@ it('goes on when a removal leaves two of three nodes and one of them loses its d
   world.crash(other)
   world.run(1000)
   world.start(other, { disk: 'lost' })
-  expect(world.runUntil(() => isServing(world, 'ab'), 20_000)).toBeDefined()
+  expect(world.runUntil(() => world.serves('a', 'b'), 20_000)).toBeDefined()
   expect(votersOf(world, keeper)).toBe(keeper)
 })
 
@@ -251,7 +240,7 @@ describe('the number of voters', () => {
       world.start(node, { disk: 'lost' })
       world.run(1000)
     }
-    expect(isServing(world, 'abc')).toBe(true)
+    expect(world.serves('a', 'b', 'c')).toBe(true)
     expect(world.process('a').machine.view?.voters.length).toBe(5)
   })
 })

@@ -2,9 +2,11 @@ import {
   createMembership,
   type DurableRecord,
   type Membership,
+  type MembershipFact,
   type MembershipMessage,
   type MembershipOptions,
   type MembershipOutput,
+  type MembershipStatus,
   TIMING_DEFAULT,
   type View,
 } from '@holdfast/membership'
@@ -17,6 +19,7 @@ import { createRandom } from '@holdfast/primitives'
 export interface LoneVoter {
   readonly machine: Membership
   readonly now: number
+  readonly role: MembershipStatus['role']
   /** The voter `from` says this; returns all orders that come of it. */
   hear(from: string, body: object, envelope?: object): readonly unknown[]
   /** Time goes by, while everybody else shows that it lives; returns all orders. */
@@ -193,6 +196,9 @@ export function startLoneVoter(
     get now() {
       return now
     },
+    get role() {
+      return machine.status(now).role
+    },
     get disk() {
       return disk
     },
@@ -209,8 +215,10 @@ export function wakesIn(voter: LoneVoter, ms: number): number {
   return wakes
 }
 
+export type Body = Pick<MembershipMessage, 'kind'>
+
 /** The messages among the orders, without their envelopes: `[to, body]`. */
-export function said(orders: readonly unknown[]): readonly (readonly [string, object])[] {
+export function said(orders: readonly unknown[]): readonly (readonly [string, Body])[] {
   return orders.flatMap((order) => {
     const output = order as { kind: string; to: { node: string }; message: MembershipMessage }
     if (output.kind !== 'send') return []
@@ -224,4 +232,19 @@ export function said(orders: readonly unknown[]): readonly (readonly [string, ob
     } = output.message
     return [[output.to.node, body] as const]
   })
+}
+
+/** The nodes to which a message of that kind goes. */
+export function sentTo(orders: readonly unknown[], kind: Body['kind']): readonly string[] {
+  return said(orders).flatMap(([to, body]) => (body.kind === kind ? [to] : []))
+}
+
+/** The first ballot that the voter names. */
+export function ballotIn(orders: readonly unknown[]): object | undefined {
+  return said(orders).flatMap(([, body]) => ('ballot' in body ? [body.ballot as object] : []))[0]
+}
+
+export function factsIn(orders: readonly unknown[]): readonly MembershipFact[] {
+  const outputs = orders as readonly MembershipOutput[]
+  return outputs.flatMap((output) => (output.kind === 'observed' ? [output.fact] : []))
 }

@@ -1,4 +1,4 @@
-import { createLoneVoter, type LoneVoter, processOf, said, viewOf } from './lone-voter.ts'
+import { ballotIn, createLoneVoter, type LoneVoter, processOf, viewOf } from './lone-voter.ts'
 
 /** The ballot under which the lone voter asks for votes and leads. */
 export const own = { round: 8, ...processOf('b') }
@@ -19,18 +19,17 @@ export const roles = {
 
 /** The voter leads in its present view: `a` asked it to, and others promise its ballot. */
 export function lead(voter: LoneVoter, promising: readonly string[] = ['a']): LoneVoter {
-  const asked = said(voter.hear('a', { kind: 'nominate' })).find(([, body]) => 'ballot' in body)
-  const { ballot } = { ballot: undefined, ...asked?.[1] }
+  const ballot = ballotIn(voter.hear('a', { kind: 'nominate' }))
   for (const node of promising) {
     voter.hear(node, { kind: 'promise', ballot, outstanding: nobody, introduction })
   }
-  if (voter.machine.status(voter.now).role !== 'leader') throw new Error('the voter does not lead')
+  if (voter.role !== 'leader') throw new Error('the voter does not lead')
   return voter
 }
 
 function preCandidate(): LoneVoter {
   const voter = createLoneVoter()
-  for (let turn = 0; voter.machine.status(voter.now).role === 'follower'; turn += 1) {
+  for (let turn = 0; voter.role === 'follower'; turn += 1) {
     if (turn > 400) throw new Error('the voter never asked for votes')
     voter.pass(10)
   }

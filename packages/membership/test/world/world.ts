@@ -229,6 +229,16 @@ export class World {
     return this.#isAble(process) && process.machine.mayTakeOver(this.localNow(process.node))
   }
 
+  /** True when each of these nodes may take over. */
+  serves(...nodes: readonly string[]): boolean {
+    return nodes.every((node) => this.mayTakeOver(this.process(node)))
+  }
+
+  /** The voters in the view of that node. */
+  votersAt(node: string): readonly string[] {
+    return this.process(node).machine.view?.voters.map((voter) => voter.node) ?? []
+  }
+
   /** A paused process may be between two instructions. One whose clock stands still learns that first. */
   #isAble({ ended, node }: Process): boolean {
     return ended === undefined && this.host(node).sim.state !== 'suspended'
@@ -354,6 +364,14 @@ export class World {
     const verdict = this.rule?.(from, to, message) ?? 'pass'
     return typeof verdict === 'number' ? { delaysMs: [verdict] } : verdict
   }
+}
+
+/** A world whose first voters have run for so long. By default the seed is 1, and they are `a`, `b` and `c`. */
+export function started(options: Partial<WorldOptions>, forMs = 4000): World {
+  const world = new World({ seed: 1, genesis: ['a', 'b', 'c'], ...options })
+  for (const node of world.options.genesis) world.start(node)
+  world.run(forMs)
+  return world
 }
 
 function diskOf({ storeMs: [minMs, maxMs] }: Faults): DiskBehaviour {

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { command } from './play-cluster.ts'
+import { command } from './running.ts'
 
 const holdfast = (...args: readonly string[]): string => {
   const words = ['--conditions=@holdfast/source', command, ...args]

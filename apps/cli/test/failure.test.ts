@@ -50,7 +50,7 @@ describe('a client that dies', () => {
     expect(took).toBeGreaterThan(LEASE_MS * 0.7)
     holder.child.kill('SIGCONT')
     await holder.said('lost')
-    expect(holder.stdout).toMatch(/lost \S+ held=false/)
+    expect(holder.stdout()).toMatch(/lost \S+ held=false/)
     holder.child.kill('SIGKILL')
   })
 })

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { type Ended, startPlayCluster } from './play-cluster.ts'
+import { startPlayCluster } from './play-cluster.ts'
+import type { Ended } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 

@@ -1,14 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../src/processes/free-ports.ts'
-import { command } from './play-cluster.ts'
+import { type Running, startCommand } from './running.ts'
 
-const SOURCE = '--conditions=@holdfast/source'
 let folder: string
 let count = 0
 
@@ -17,40 +14,13 @@ beforeAll(async () => {
 })
 afterAll(() => rm(folder, { recursive: true }))
 
-interface Daemon {
-  readonly child: ChildProcess
-  readonly stdout: () => string
-  readonly stderr: () => string
-  readonly ended: Promise<number | null>
-  logged(text: string): Promise<void>
-}
-
-function daemon(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): Daemon {
+function daemon(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): Running {
   count += 1
   const port = flags.includes('--port') ? [] : ['--port', '0']
   const place = [...port, '--data-dir', join(folder, String(count))]
-  const child = spawn(process.execPath, [SOURCE, command, 'node', ...place, ...flags], {
-    env: { ...process.env, ...environment },
-  })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  let stdout = ''
-  let stderr = ''
-  child.stdout.on('data', (chunk: Buffer) => {
-    stdout += chunk.toString('utf8')
-  })
-  child.stderr.on('data', (chunk: Buffer) => {
-    stderr += chunk.toString('utf8')
-  })
-  const ended = once(child, 'close').then(([code]) => code)
-  return {
-    child,
-    stdout: () => stdout,
-    stderr: () => stderr,
-    ended,
-    async logged(text) {
-      while (!stdout.includes(text)) await once(child.stdout, 'data')
-    },
-  }
+  const running = startCommand(['node', ...place, ...flags], environment)
+  onTestFinished(() => void running.child.kill('SIGKILL'))
+  return running
 }
 
 const lonely = ['--name', 'n1', '--peers', 'n2=ws://127.0.0.1:9']
@@ -58,7 +28,7 @@ const secret = { HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes', HOLDFAST_QUICK_ST
 
 test('tells every wrong setting at once, with its source and the fix', async () => {
   const { ended, stderr } = daemon(['--votes', 'many'], { HOLDFAST_CLUSTR: 'x' })
-  expect(await ended).toBe(64)
+  expect((await ended).code).toBe(64)
   expect(stderr()).toBe(
     [
       'holdfast: HOLDFAST_CLUSTR: unknown variable; did you mean HOLDFAST_CLUSTER?',
@@ -71,38 +41,38 @@ test('tells every wrong setting at once, with its source and the fix', async () 
 
 test('refuses to be reached from other machines without TLS', async () => {
   const { ended, stderr } = daemon(['--name', 'n1', '--host', '0.0.0.0'])
-  expect(await ended).toBe(64)
+  expect((await ended).code).toBe(64)
   expect(stderr()).toMatch(/^holdfast: host: .* needs TLS: give --tls-cert FILE and --tls-key FILE/)
 })
 
 test('leaves in order at SIGTERM and ends with 0', async () => {
-  const { child, ended, logged, stdout } = daemon(['--name', 'n1', '--log', 'json'])
-  await logged('"activated"')
+  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--log', 'json'])
+  await said('"activated"')
   child.kill('SIGTERM')
-  expect(await ended).toBe(0)
+  expect((await ended).code).toBe(0)
   const lines = stdout().trim().split('\n')
   const last = JSON.parse(lines.at(-1) ?? '{}')
   expect(last).toMatchObject({ level: 'info', node: 'n1', event: 'ended', why: 'left' })
 })
 
 test('a leave that finds nobody to hand over to is bounded', async () => {
-  const { child, ended, logged, stdout } = daemon([...lonely, '--leave-ms', '300'], secret)
-  await logged('listens at')
+  const { child, ended, said, stdout } = daemon([...lonely, '--leave-ms', '300'], secret)
+  await said('listens at')
   child.kill('SIGINT')
-  expect(await ended).toBe(0)
+  expect((await ended).code).toBe(0)
   expect(stdout()).toMatch(/has ended: (it handed over its work and left|closed by this process)/)
 })
 
 test('a second signal ends it now', async () => {
-  const { child, ended, logged, stdout } = daemon(['--name', 'n1', '--leave-ms', '600000'])
-  await logged('is active')
+  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--leave-ms', '600000'])
+  await said('is active')
   // Somebody holds a lock, so the node would wait before it goes.
   const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
   const cluster = await connect(address)
   await cluster.lockspace('test').acquire('held', { mode: 'EX' })
   // Both signals are there when it goes on, however slow this test is.
   for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const) child.kill(signal)
-  expect(await ended).toBe(0)
+  expect((await ended).code).toBe(0)
   expect(stdout()).toContain('hands over its work')
   expect(stdout()).toContain('stops before it has handed over its work: it was told to stop again')
   await cluster.close()
@@ -113,14 +83,14 @@ test('--witness only votes, --permanent takes the vote along, and --tie-breaker 
   const names = ['n1', 'n2', 'n3']
   const ports = await findFreePorts(9_400, names.length)
   const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
-  const start = (at: number, ...flags: readonly string[]): Daemon => {
+  const start = (at: number, ...flags: readonly string[]): Running => {
     const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
     const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--leave-ms', '600000']
     const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
     return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
   }
   const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
-  await staying.logged('is active')
+  await staying.said('is active')
   const status = async () => {
     await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
     return await cluster.status()
@@ -132,7 +102,7 @@ test('--witness only votes, --permanent takes the vote along, and --tie-breaker 
   })
 
   leaving.child.kill('SIGTERM')
-  expect(await leaving.ended).toBe(0)
+  expect((await leaving.ended).code).toBe(0)
   await expect
     .poll(status)
     .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })

@@ -3,8 +3,9 @@ import type { Cluster } from '@holdfast/client'
 import { afterAll, describe, expect, test } from 'vitest'
 import { drain } from '../src/commands/drain.ts'
 import type { Terminal } from '../src/terminal.ts'
-import { type Ended, startPlayCluster } from './play-cluster.ts'
+import { startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
+import type { Ended } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 const other = await cluster.connect(1)

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,25 +11,7 @@ import type { Access } from '../src/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
 import { createHousehold } from '../src/processes/household.ts'
 import { type NodeNews, type NodeProcess, startNodeProcess } from '../src/processes/node-process.ts'
-
-export const command: string = fileURLToPath(new URL('../src/main.ts', import.meta.url))
-const SOURCE = '--conditions=@holdfast/source'
-
-/** How a process ended, and all that it said. */
-export interface Ended {
-  readonly code: number | null
-  readonly signal: NodeJS.Signals | null
-  readonly stdout: string
-  readonly stderr: string
-}
-
-export interface Running {
-  readonly child: ChildProcess
-  readonly ended: Promise<Ended>
-  /** Resolves when standard output has the text. */
-  said(text: string): Promise<void>
-  readonly stdout: string
-}
+import { command, type Running, SOURCE, watch } from './running.ts'
 
 export interface PlayOptions {
   readonly nodes: number
@@ -145,46 +127,4 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
   for (const name of names) cluster.startNode(name)
   await cluster.gathered(names)
   return cluster
-}
-
-function watch(child: ChildProcess): Running {
-  let stdout = ''
-  let stderr = ''
-  let waiting: (() => boolean)[] = []
-  child.stdout?.on('data', (chunk: Buffer) => {
-    stdout += chunk.toString('utf8')
-    waiting = waiting.filter((check) => !check())
-  })
-  child.stderr?.on('data', (chunk: Buffer) => {
-    stderr += chunk.toString('utf8')
-  })
-  const ended = new Promise<Ended>((resolve) => {
-    child.once('close', (code, signal) => resolve({ code, signal, stdout, stderr }))
-  })
-  return {
-    child,
-    ended,
-    get stdout(): string {
-      return stdout
-    },
-    said: (text) =>
-      new Promise((resolve, reject) => {
-        const check = (): boolean => {
-          if (!stdout.includes(text)) return false
-          resolve()
-          return true
-        }
-        if (!check()) waiting.push(check)
-        void ended.then(() => reject(new Error(`ended without saying "${text}": ${stderr}`)))
-      }),
-  }
-}
-
-/** True while the process exists, stopped or not. */
-export function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch {
-    return false
-  }
 }

@@ -1,7 +1,8 @@
 /** The work of a command is all of its processes: they are told, waited for and ended together. */
 import { expect, test } from 'vitest'
 import { listProcesses } from '../src/processes/process-list.ts'
-import { command, type Running, startPlayCluster } from './play-cluster.ts'
+import { startPlayCluster } from './play-cluster.ts'
+import { command, type Running } from './running.ts'
 
 const node = process.execPath
 /** A process that says its number, and what it is told. */
@@ -15,7 +16,7 @@ const isRunning = (sought: number): boolean => listProcesses().some(({ pid }) =>
 /** The number of a process that the command says in its first line. */
 async function pidSaid(running: Running): Promise<number> {
   await running.said('\n')
-  return Number(/^pid (\d+)/.exec(running.stdout)?.[1])
+  return Number(/^pid (\d+)/.exec(running.stdout())?.[1])
 }
 
 test('the lock is free when the last process has ended, and the exit code is that of the first', async () => {

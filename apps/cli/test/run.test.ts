@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
-import { type Running, startPlayCluster } from './play-cluster.ts'
+import { startPlayCluster } from './play-cluster.ts'
+import type { Running } from './running.ts'
 
 const holderFile = new URL('./holder.ts', import.meta.url)
 const cluster = await startPlayCluster({ nodes: 1, sessionLeaseMs: 2_000 })
@@ -67,7 +68,7 @@ describe('holdfast run', () => {
     const third = slot()
     const busy = await slot('-n').ended
     expect([busy.code, busy.stderr]).toEqual([75, expect.stringContaining('slots is busy')])
-    expect(third.stdout).toBe('')
+    expect(third.stdout()).toBe('')
     await endOf(first)
     await third.said('up')
     await Promise.all([endOf(second), endOf(third)])

@@ -4,8 +4,9 @@ import { basename, join } from 'node:path'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { createHistory, HISTORY_MAX, historyPath } from '../src/shell/history.ts'
 import { Shell } from '../src/shell/shell.ts'
-import { type Ended, type Running, startPlayCluster } from './play-cluster.ts'
+import { startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
+import type { Ended, Running } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3, sessionLeaseMs: 2_000 })
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-shell-'))

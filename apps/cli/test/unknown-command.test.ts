@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { command } from './play-cluster.ts'
+import { command } from './running.ts'
 
 test('an unknown command with --json is reported as an object', () => {
   const words = ['--conditions=@holdfast/source', command, 'frob', '--json']

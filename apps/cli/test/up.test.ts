@@ -1,4 +1,3 @@
-import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
@@ -6,29 +5,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { expect, test } from 'vitest'
-import { command } from './play-cluster.ts'
+import { type Running, startCommand } from './running.ts'
 
-const SOURCE = '--conditions=@holdfast/source'
-
-interface Up {
-  readonly child: ChildProcess
-  readonly address: string
-  readonly ended: Promise<number | null>
-  /** All that it has told so far. */
-  said(): string
+function startUp(data: string, ...more: readonly string[]): Running {
+  return startCommand(['up', '--nodes', '2', '--port', '18400', '--data', data, ...more])
 }
 
-async function up(data: string, ...more: readonly string[]): Promise<Up> {
-  const flags = ['up', '--nodes', '2', '--port', '18400', '--data', data, ...more]
-  const child = spawn(process.execPath, [SOURCE, command, ...flags])
-  let told = ''
-  child.stderr.on('data', (chunk: Buffer) => {
-    told += chunk.toString('utf8')
-  })
-  const ended = once(child, 'close').then(([code]) => code)
-  const [chunk] = await once(child.stdout, 'data')
-  const [address = ''] = String(chunk).split('\n')
-  return { child, address, ended, said: () => told }
+/** Resolves when `up` has told its first line. */
+async function up(data: string, ...more: readonly string[]) {
+  const running = startUp(data, ...more)
+  await running.said('\n')
+  const [address = ''] = running.stdout().split('\n')
+  return { ...running, address }
 }
 
 /** A node is there soon after its address is told. */
@@ -47,14 +35,14 @@ test('up runs a cluster that clients find without a token, pauses it as a whole,
   const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
   const tokens: bigint[] = []
   for (let round = 0; round < 2; round += 1) {
-    const { child, address, ended, said } = await up(data)
+    const { child, address, ended, stderr } = await up(data)
     tokens.push(await grant(address))
-    expect(said()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
+    expect(stderr()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
     const sentence = 'the cluster is ready; try: holdfast run --address ws://127.0.0.1:'
-    await expect.poll(said).toContain(sentence)
+    await expect.poll(stderr).toContain(sentence)
     child.kill('SIGINT')
-    expect(await ended).toBe(0)
-    expect(said()).not.toContain('ended:')
+    expect((await ended).code).toBe(0)
+    expect(stderr()).not.toContain('ended:')
   }
   const [first = 0n, second = 0n] = tokens
   expect(second).toBeGreaterThan(first)
@@ -63,21 +51,20 @@ test('up runs a cluster that clients find without a token, pauses it as a whole,
 
 test('a node that has died is started again by a second up, and the others run on', async () => {
   const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
-  const { child, address, ended, said } = await up(data)
+  const { child, address, ended, stderr } = await up(data)
   await grant(address)
-  const started = (): readonly string[] => said().match(/n\d listens at .*/g) ?? []
-  const [, pid = ''] = /n2 listens at .*\(process (\d+)\)/.exec(said()) ?? []
+  const started = (): readonly string[] => stderr().match(/n\d listens at .*/g) ?? []
+  const [, pid = ''] = /n2 listens at .*\(process (\d+)\)/.exec(stderr()) ?? []
   process.kill(Number(pid), 'SIGKILL')
   const sentence =
     'n2 ended: SIGKILL; to have it back, run the same `holdfast up` again in another terminal'
-  await expect.poll(said).toContain(sentence)
-  const flags = ['up', '--nodes', '2', '--port', '18400', '--data', data]
-  await once(spawn(process.execPath, [SOURCE, command, ...flags]), 'close')
+  await expect.poll(stderr).toContain(sentence)
+  await startUp(data).ended
   await expect.poll(() => started().length).toBe(3)
   expect(started().at(-1)).toContain('n2')
   await grant(address)
   child.kill('SIGINT')
-  expect(await ended).toBe(0)
+  expect((await ended).code).toBe(0)
   await rm(data, { recursive: true })
 })
 
@@ -85,16 +72,10 @@ test('a second up on the same folder says that a cluster runs there, and where',
   const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
   const { child, address: line, ended } = await up(data, '--json')
   const { addresses } = JSON.parse(line) as { readonly addresses: readonly string[] }
-  const flags = ['up', '--nodes', '2', '--port', '18400', '--data', data]
-  const second = spawn(process.execPath, [SOURCE, command, ...flags])
-  let told = ''
-  second.stderr.on('data', (chunk: Buffer) => {
-    told += chunk.toString('utf8')
-  })
-  const [code] = await once(second, 'close')
+  const { code, stderr } = await startUp(data).ended
   child.kill('SIGINT')
   await ended
-  expect([code, told]).toEqual([
+  expect([code, stderr]).toEqual([
     69,
     `holdfast: a cluster already runs on the folder ${data}: ${addresses.join(', ')}; it starts its dead nodes again; for a second cluster, give --data\n`,
   ])
@@ -108,10 +89,10 @@ test('up says so when it cannot keep the ports of its folder', async () => {
   const { port } = other.address() as AddressInfo
   // An earlier run was asked for 18400, and kept these two.
   await writeFile(join(data, 'ports'), `18400 18400 ${port}\n`)
-  const { child, address, ended, said } = await up(data)
+  const { child, address, ended, stderr } = await up(data)
   child.kill('SIGINT')
   await ended
   const sentence = `some of this cluster's ports (18400, ${port}) are taken; using ${new URL(address).port}, `
-  expect(said()).toContain(sentence)
+  expect(stderr()).toContain(sentence)
   await rm(data, { recursive: true })
 })

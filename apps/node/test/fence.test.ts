@@ -1,10 +1,8 @@
 /** What the answer of the option `fence` does to the locks of a node that is cut off. */
 import { TIMING_FAST } from '@holdfast/membership'
-import { createMemoryNetwork } from '@holdfast/transport/memory'
-import { expect, onTestFinished, test } from 'vitest'
-import { createNode, type Node, type NodeOptions } from '../src/index.ts'
-
-const addresses = ['n1', 'n2', 'n3'].map((node, at) => ({ node, address: `memory:${at + 1}` }))
+import { expect, test } from 'vitest'
+import type { Node, NodeOptions } from '../src/index.ts'
+import { names, nodesOfTest } from './memory-nodes.ts'
 
 /**
  * A node that does not lead holds a lock, and is cut off. Returns what happens until another node gets the lock,
@@ -14,19 +12,15 @@ async function storyOf(
   promiseMs: number,
   fence: NonNullable<NodeOptions['fence']>,
 ): Promise<readonly string[]> {
-  const network = createMemoryNetwork()
+  const all = nodesOfTest()
   const story: string[] = []
   const nodes: Node[] = []
   const starts = new Map<string, string>()
   let cut: string | undefined
-  for (const { node: name } of addresses) {
-    const node = await createNode({
-      name,
-      peers: addresses.filter((peer) => peer.node !== name),
+  for (const name of names) {
+    const node = await all.start(name, {
       timing: { ...TIMING_FAST, promiseMs },
       limits: { sessionLeaseMs: 3_600_000 },
-      quickStart: true,
-      transport: (identity) => network.transport(identity),
       async fence(dead, incarnation) {
         // A very busy machine may get another start evicted, too.
         if (starts.get(dead) !== incarnation || dead !== cut) return 'node-and-clients'
@@ -40,7 +34,6 @@ async function storyOf(
       },
     })
     nodes.push(node)
-    onTestFinished(() => node.close())
   }
   const [first, second, third] = nodes as [Node, Node, Node]
   await expect.poll(async () => (await first.status()).members.length).toBe(3)
@@ -49,7 +42,7 @@ async function storyOf(
   await using waiter = await first.connect()
   const lock = await holder.lockspace('a').acquire('b')
   cut = holding.name
-  network.setRule(({ from, to }) => (from.node === cut || to.node === cut ? [] : [0]))
+  all.network.setRule(({ from, to }) => (from.node === cut || to.node === cut ? [] : [0]))
   await waiter.lockspace('a').acquire('b')
   story.push(lock.held ? 'granted while the holder trusts its lock' : 'granted after the holder')
   await holding.close()

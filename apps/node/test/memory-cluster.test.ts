@@ -1,13 +1,7 @@
-import { createMemoryNetwork, type MemoryNetwork } from '@holdfast/transport/memory'
-import { afterEach, expect, test } from 'vitest'
-import { createNode, type Node, type NodeEvent, type NodeOptions } from '../src/index.ts'
-
-const names = ['n1', 'n2', 'n3']
-const running: Node[] = []
-
-afterEach(async () => {
-  await Promise.all(running.splice(0).map((node) => node.close()))
-})
+import type { MemoryNetwork } from '@holdfast/transport/memory'
+import { expect, test } from 'vitest'
+import type { Node, NodeEvent, NodeOptions } from '../src/index.ts'
+import { names, nodesOfTest } from './memory-nodes.ts'
 
 interface World {
   readonly network: MemoryNetwork
@@ -17,26 +11,14 @@ interface World {
 
 /** Three whole nodes in this process, over a transport that is not the default one. */
 async function startWorld(options: Partial<NodeOptions> = {}): Promise<World> {
-  const network = createMemoryNetwork()
+  const all = nodesOfTest()
   const events: [string, NodeEvent][] = []
   const nodes = new Map<string, Node>()
-  for (const [index, name] of names.entries()) {
-    const peers = names.flatMap((node, at) =>
-      at === index ? [] : [{ node, address: `memory:${at + 1}` }],
-    )
-    const node = await createNode({
-      name,
-      peers,
-      timing: 'fast',
-      ...options,
-      quickStart: true,
-      transport: (identity) => network.transport(identity),
-      onEvent: (event) => events.push([name, event]),
-    })
-    nodes.set(name, node)
-    running.push(node)
+  for (const name of names) {
+    const onEvent = (event: NodeEvent): void => void events.push([name, event])
+    nodes.set(name, await all.start(name, { ...options, onEvent }))
   }
-  return { network, nodes, events }
+  return { network: all.network, nodes, events }
 }
 
 const memberNames = async (node: Node | undefined): Promise<readonly string[] | undefined> =>

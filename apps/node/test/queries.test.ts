@@ -1,34 +1,17 @@
 import type { Cluster, LockReport } from '@holdfast/client'
-import { createMemoryNetwork } from '@holdfast/transport/memory'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createNode, type Node } from '../src/index.ts'
+import type { Node } from '../src/index.ts'
+import { MemoryNodes, names } from './memory-nodes.ts'
 
-const names = ['n1', 'n2', 'n3']
+const memory = new MemoryNodes()
 let nodes: readonly Node[]
 let clusters: readonly Cluster[]
 
-/** Three whole nodes, with frames between them as on a network. */
 beforeAll(async () => {
-  const network = createMemoryNetwork()
-  nodes = await Promise.all(
-    names.map((name, index) => {
-      const peers = names
-        .map((node, at) => ({ node, address: `memory:${at + 1}` }))
-        .filter((_, at) => at !== index)
-      return createNode({
-        name,
-        peers,
-        timing: 'default',
-        quickStart: true,
-        transport: (identity) => network.transport(identity),
-      })
-    }),
-  )
+  nodes = await Promise.all(names.map((name) => memory.start(name, { timing: 'default' })))
   clusters = await Promise.all(nodes.map((node) => node.connect()))
 })
-afterAll(async () => {
-  await Promise.all(nodes.map((node) => node.close()))
-})
+afterAll(() => memory.close())
 
 async function find(
   cluster: Cluster | undefined,

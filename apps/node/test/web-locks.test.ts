@@ -1,11 +1,11 @@
 import { type LockManager, webLocks } from '@holdfast/client/web-locks'
-import { createMemoryNetwork } from '@holdfast/transport/memory'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createNode, type Node } from '../src/index.ts'
+import type { Node } from '../src/index.ts'
+import { MemoryNodes, names } from './memory-nodes.ts'
 
 type Three = [LockManager, LockManager, LockManager]
 
-const names = ['n1', 'n2', 'n3']
+const memory = new MemoryNodes()
 let nodes: readonly Node[]
 /** The locks of three programs, each at its own node. The first one's node masters them. */
 let first: LockManager
@@ -13,27 +13,12 @@ let second: LockManager
 let third: LockManager
 
 beforeAll(async () => {
-  const network = createMemoryNetwork()
-  const addresses = names.map((node, at) => ({ node, address: `memory:${at + 1}` }))
-  nodes = await Promise.all(
-    names.map((name) => {
-      const peers = addresses.filter(({ node }) => node !== name)
-      return createNode({
-        name,
-        peers,
-        timing: 'default',
-        quickStart: true,
-        transport: (identity) => network.transport(identity),
-      })
-    }),
-  )
+  nodes = await Promise.all(names.map((name) => memory.start(name, { timing: 'default' })))
   const clusters = await Promise.all(nodes.map((node) => node.connect()))
   ;[first, second, third] = clusters.map((cluster) => webLocks(cluster)) as Three
   await first.request('first', () => undefined)
 })
-afterAll(async () => {
-  await Promise.all(nodes.map((node) => node.close()))
-})
+afterAll(() => memory.close())
 
 describe('web locks of a cluster', () => {
   test('are granted in the order of the requests, whatever node masters them', async () => {

@@ -153,6 +153,15 @@ export class MachineCluster {
     return this.#node(name).events.get(session) ?? []
   }
 
+  kindsHeard(name: string, session: number): readonly string[] {
+    return this.heard(name, session).map(({ kind }) => kind)
+  }
+
+  /** The first event with the number of that call. */
+  answer(name: string, session: number, call: number): SessionEvent | undefined {
+    return this.heard(name, session).find((event) => 'call' in event && event.call === call)
+  }
+
   completion(name: string, session: number, call: number): Completion | undefined {
     const isIt = (event: SessionEvent): event is Completion =>
       event.kind === 'completion' && event.call === call

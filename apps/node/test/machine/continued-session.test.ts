@@ -13,25 +13,21 @@ function held(outliveMs: number): {
 } {
   const cluster = new MachineCluster(names).ready()
   const [holder, waiter] = [cluster.session('n1'), cluster.session('n3')]
-  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs } as never)
+  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs })
   const call = cluster.request('n1', holder, 1, 'job')
   cluster.runUntil(() => cluster.completion('n1', holder, call)?.outcome === 'granted')
   const asked = cluster.request('n3', waiter, 1, 'job')
   cluster.run(100)
-  cluster.call('n1', holder, { kind: 'ping', sent: 0 } as never)
+  cluster.call('n1', holder, { kind: 'ping', sent: 0 })
   const isGivenOn = (): boolean => cluster.completion('n3', waiter, asked)?.outcome === 'granted'
   return { cluster, holder, isGivenOn }
 }
 
 function continueOn(cluster: MachineCluster, name: string, former: number): number {
   const heir = cluster.session(name)
-  cluster.call(name, heir, { kind: 'continue', session: `n1/${former}`, ticket } as never)
-  cluster.call(name, heir, { kind: 'ping', sent: 0 } as never)
+  cluster.call(name, heir, { kind: 'continue', session: `n1/${former}`, ticket })
+  cluster.call(name, heir, { kind: 'ping', sent: 0 })
   return heir
-}
-
-function kindsHeard(cluster: MachineCluster, name: string, session: number): readonly string[] {
-  return cluster.heard(name, session).map(({ kind }) => kind)
 }
 
 test('on the same machine the end of the connection is the end of the program', () => {
@@ -56,16 +52,16 @@ test.each(['n1', 'n2'])('a session on %s continues it, and what is left of it is
   cluster.give('n1', { kind: 'session-gone', session: holder })
   cluster.run(50)
   const heir = continueOn(cluster, name, holder)
-  cluster.runUntil(() => kindsHeard(cluster, name, heir).includes('continued'))
+  cluster.runUntil(() => cluster.kindsHeard(name, heir).includes('continued'))
   expect(cluster.heard(name, heir)).toContainEqual(
     expect.objectContaining({ kind: 'inherited', lock: 1, mode: 'EX' }),
   )
   for (let times = 0; times < 50; times += 1) {
-    cluster.call(name, heir, { kind: 'ping', sent: 0 } as never)
+    cluster.call(name, heir, { kind: 'ping', sent: 0 })
     cluster.run(100)
   }
   expect(isGivenOn()).toBe(false)
-  cluster.call(name, heir, { kind: 'unlock', lock: 1 } as never)
+  cluster.call(name, heir, { kind: 'unlock', lock: 1 })
   expect(cluster.runUntil(isGivenOn)).toBeLessThan(20)
 })
 
@@ -75,12 +71,9 @@ test('a node leaves as soon as its sessions are continued, and no lock is lost',
   const heir = continueOn(cluster, 'n2', holder)
   const leftMs = cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true)
   expect(leftMs).toBeLessThan(1_000)
-  expect(kindsHeard(cluster, 'n1', holder)).toContain('closed')
+  expect(cluster.kindsHeard('n1', holder)).toContain('closed')
   cluster.run(1_000)
-  expect([kindsHeard(cluster, 'n2', heir).includes('inherited'), isGivenOn()]).toEqual([
-    true,
-    false,
-  ])
+  expect([cluster.kindsHeard('n2', heir).includes('inherited'), isGivenOn()]).toEqual([true, false])
 })
 
 test('a lock whose backup was still on its way becomes an ordinary lock', () => {
@@ -105,7 +98,7 @@ test('no lock comes below a backup that the next session is unlocking', () => {
   cluster.call('n2', heir, claim)
   cluster.call('n2', heir, { kind: 'unlock', lock: 1 })
   cluster.run(100)
-  expect(kindsHeard(cluster, 'n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(1)
+  expect(cluster.kindsHeard('n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(1)
   expect(cluster.nodes.get('n2')?.machine.engine.held()).toEqual([])
 })
 
@@ -132,10 +125,10 @@ test('a node stays, and answers pings, for as long as locks move to the next ses
     expect(pong).toMatchObject({ kind: 'pong', call })
     // No promise is so short that the trust of the holder hangs on its next ping.
     expect(pong?.kind === 'pong' && pong.authorityMs).toBeGreaterThan(1_000)
-    return kindsHeard(cluster, 'n2', heir).includes('continued')
+    return cluster.kindsHeard('n2', heir).includes('continued')
   })
   expect(movedMs).toBeGreaterThan(5_000)
-  expect(kindsHeard(cluster, 'n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(15)
+  expect(cluster.kindsHeard('n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(15)
   expect(cluster.nodes.get('n1')?.facts.map(({ fact }) => fact.kind)).toContain('handing-over')
   cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 3_000)
 })
@@ -144,6 +137,6 @@ test('a node that died hands over nothing, and says so when it is out of the clu
   const { cluster, holder } = held(2_000)
   cluster.crash('n1')
   const heir = continueOn(cluster, 'n2', holder)
-  cluster.runUntil(() => kindsHeard(cluster, 'n2', heir).includes('continued'))
+  cluster.runUntil(() => cluster.kindsHeard('n2', heir).includes('continued'))
   expect(cluster.heard('n2', heir).at(-1)).toMatchObject({ isKnown: false })
 })

@@ -14,7 +14,7 @@ beforeEach(() => {
 function answerTo(order: string): SessionEvent | undefined {
   const call = cluster.call('n2', operator, { kind: 'order', order })
   cluster.run(2_000)
-  return cluster.heard('n2', operator).find((event) => 'call' in event && event.call === call)
+  return cluster.answer('n2', operator, call)
 }
 
 const heard = (session: number): readonly string[] =>

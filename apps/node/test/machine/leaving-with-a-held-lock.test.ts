@@ -21,14 +21,10 @@ function heldOnOne(): {
   return { cluster, holder, grantMs: () => cluster.runUntil(isGranted) }
 }
 
-function kindsHeard(cluster: MachineCluster, session: number): readonly string[] {
-  return cluster.heard('n1', session).map(({ kind }) => kind)
-}
-
 /** The client shows that it lives, as it does every 400 ms. */
 function pingUntilClosed(cluster: MachineCluster, session: number): void {
-  while (!kindsHeard(cluster, session).includes('closed')) {
-    cluster.call('n1', session, { kind: 'ping', sent: cluster.now } as never)
+  while (!cluster.kindsHeard('n1', session).includes('closed')) {
+    cluster.call('n1', session, { kind: 'ping', sent: cluster.now })
     cluster.run(10)
   }
 }
@@ -38,8 +34,8 @@ test('the holder is told at once, and has its lock until the node ends the sessi
   cluster.give('n1', { kind: 'leave' })
   expect(cluster.heard('n1', holder).at(-1)).toEqual({ kind: 'leaving', forMs: drainMs })
   cluster.run(drainMs - 1_000)
-  expect(kindsHeard(cluster, holder)).not.toContain('closed')
-  cluster.call('n1', holder, { kind: 'unlock', lock: 1 } as never)
+  expect(cluster.kindsHeard('n1', holder)).not.toContain('closed')
+  cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
   expect(grantMs()).toBeLessThan(20)
 })
 

@@ -8,7 +8,7 @@ const names = ['n1', 'n2', 'n3']
 function leaveMs(opensSpace: boolean): number {
   const cluster = new MachineCluster(names).ready()
   const session = cluster.session('n1')
-  if (opensSpace) cluster.call('n1', session, { kind: 'open-space', space: 's' } as never)
+  if (opensSpace) cluster.call('n1', session, { kind: 'open-space', space: 's' })
   cluster.run(100)
   cluster.give('n1', { kind: 'leave' })
   return cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 120_000)

@@ -9,8 +9,7 @@ type Query = Omit<Extract<SessionCall, { readonly kind: 'query' }>, 'call' | 'ki
 function answer(cluster: MachineCluster, session: number, query: Query) {
   const call = cluster.call('n1', session, { kind: 'query', ...query })
   cluster.run(100)
-  const heard = cluster.heard('n1', session)
-  return heard.find((event) => 'call' in event && event.call === call)
+  return cluster.answer('n1', session, call)
 }
 
 test('a report of the locks of one node that was cut has a `next`, and goes on there', () => {

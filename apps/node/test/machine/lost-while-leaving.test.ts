@@ -7,14 +7,14 @@ const names = ['n1', 'n2', 'n3']
 function lostAfterLeaving(how: 'crashes' | 'goes'): readonly (readonly number[])[] {
   const cluster = new MachineCluster(names).ready()
   const [one, three] = [cluster.session('n1'), cluster.session('n3')]
-  cluster.call('n1', one, { kind: 'open-space', space: 's', lifecycle: true } as never)
+  cluster.call('n1', one, { kind: 'open-space', space: 's', lifecycle: true })
   const asked = cluster.request('n3', three, 1, 'journal')
   cluster.runUntil(() => cluster.completion('n3', three, asked)?.outcome === 'granted')
   cluster.give('n3', { kind: 'leave' })
   cluster.run(1_000)
   const before = cluster.heard('n1', one).length
   if (how === 'crashes') cluster.crash('n3')
-  else cluster.call('n3', three, { kind: 'unlock', lock: 1 } as never)
+  else cluster.call('n3', three, { kind: 'unlock', lock: 1 })
   const news = () =>
     cluster
       .heard('n1', one)

@@ -28,7 +28,7 @@ function held(lock: number, name: string): void {
 /** What the operator is answered. */
 function answer(call: number): SessionEvent | undefined {
   cluster.run(50)
-  return cluster.heard('n2', operator).find((event) => 'call' in event && event.call === call)
+  return cluster.answer('n2', operator, call)
 }
 
 describe('a query', () => {

@@ -6,7 +6,7 @@ const names = ['n1', 'n2', 'n3']
 
 /** Gives how long its owner may trust the locks of the session, at the most. */
 function ping(cluster: MachineCluster, session: number): number {
-  cluster.call('n1', session, { kind: 'ping', sent: cluster.now } as never)
+  cluster.call('n1', session, { kind: 'ping', sent: cluster.now })
   const pong = cluster.heard('n1', session).findLast((event) => event.kind === 'pong')
   return pong?.authorityMs ?? 0
 }
@@ -40,7 +40,7 @@ test('a lock that is granted to it later goes on to the next at once', () => {
     cluster.run(100)
     for (const session of [holder, waiting]) ping(cluster, session)
   }
-  cluster.call('n1', holder, { kind: 'unlock', lock: 1 } as never)
+  cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
   expect(cluster.completion('n1', waiting, asked)).toMatchObject({ outcome: 'granted' })
 })
 

@@ -27,11 +27,11 @@ test('while a view change is under way, what it does not touch keeps being grant
   let grants = 0
   let lock = 1
   while (cluster.at('n1', 'activated', 2) === undefined) {
-    cluster.call('n1', atN1, { kind: 'unlock', lock } as never)
+    cluster.call('n1', atN1, { kind: 'unlock', lock })
     lock += 1
     const remote = cluster.request('n2', atN2, lock, 'of-n1')
     cluster.runUntil(() => cluster.completion('n2', atN2, remote)?.outcome === 'granted', 100)
-    cluster.call('n2', atN2, { kind: 'unlock', lock } as never)
+    cluster.call('n2', atN2, { kind: 'unlock', lock })
     const own = cluster.request('n1', atN1, lock, 'of-n1')
     cluster.runUntil(() => cluster.completion('n1', atN1, own)?.outcome === 'granted', 100)
     if (cluster.at('n1', 'activated', 2) === undefined) grants += 2
@@ -72,7 +72,7 @@ test('a node that leaves hands over: nobody waits for a lease, and holders keep 
   const waiting = cluster.request('n1', atN1, 1, 'handed-over')
   cluster.run(10)
   expect(cluster.completion('n1', atN1, waiting)).toBeUndefined()
-  cluster.call('n3', atN3, { kind: 'unlock', lock: 1 } as never)
+  cluster.call('n3', atN3, { kind: 'unlock', lock: 1 })
   cluster.runUntil(() => cluster.completion('n1', atN1, waiting)?.outcome === 'granted', 100)
   const token = cluster.completion('n1', atN1, waiting)?.token
 

@@ -1,0 +1,37 @@
+import { createMemoryNetwork } from '@holdfast/transport/memory'
+import { onTestFinished } from 'vitest'
+import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+
+/** The first voters. They must start in this order, because the network numbers its addresses. */
+export const names = ['n1', 'n2', 'n3']
+
+/** Whole nodes of one cluster in this process, with frames between them as on a network. */
+export class MemoryNodes {
+  readonly network = createMemoryNetwork()
+  readonly #nodes: Node[] = []
+
+  async start(name: string, options: Partial<NodeOptions> = {}): Promise<Node> {
+    const all = names.map((node, at) => ({ node, address: `memory:${at + 1}` }))
+    const node = await createNode({
+      name,
+      peers: all.filter((peer) => peer.node !== name),
+      timing: 'fast',
+      quickStart: true,
+      transport: (identity) => this.network.transport(identity),
+      ...options,
+    })
+    this.#nodes.push(node)
+    return node
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => node.close()))
+  }
+}
+
+/** Nodes that close when the present test has finished. */
+export function nodesOfTest(): MemoryNodes {
+  const nodes = new MemoryNodes()
+  onTestFinished(() => nodes.close())
+  return nodes
+}

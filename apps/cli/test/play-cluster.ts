@@ -9,8 +9,7 @@ import { connect } from '@holdfast/client'
 import { afterAll } from 'vitest'
 import type { Access } from '../src/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
-import { createHousehold } from '../src/processes/household.ts'
-import { type NodeNews, type NodeProcess, startNodeProcess } from '../src/processes/node-process.ts'
+import { LocalCluster, type NodeNews, type NodeProcess } from '../src/processes/local-cluster.ts'
 import { command, type Running, SOURCE, watch } from './running.ts'
 
 export interface PlayOptions {
@@ -24,11 +23,17 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
   // Test files run side by side: each begins its search somewhere else. From 32,768 on, the system gives ports to
   // outgoing connections, and one of them could take the port of a node that a test has killed.
   const ports = await findFreePorts(10_000 + (randomBytes(2).readUInt16BE() % 22_000), nodes)
-  const clientToken = randomBytes(16).toString('hex')
-  const peerToken = randomBytes(16).toString('hex')
-  const names = ports.map((_, index) => `n${index + 1}`)
-  const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
-  const household = createHousehold()
+  const local = new LocalCluster({
+    command,
+    runtimeFlags: [SOURCE],
+    cluster: 'play',
+    ports,
+    folder,
+    timing: 'default',
+    moreFlags: sessionLeaseMs === undefined ? [] : ['--session-lease-ms', `${sessionLeaseMs}`],
+  })
+  const { names, clientToken, household } = local
+  const addresses = names.map((name) => local.addressOf(name))
   const started = new Map<string, NodeProcess>()
   const log: NodeNews[] = []
   const environment = {
@@ -51,10 +56,9 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
     return watch(child)
   }
 
-  const dataDir = (name: string): string => join(folder, name)
   const cluster = {
     /** Where a node keeps its state. */
-    dataDir,
+    dataDir: (name: string) => local.folderOf(name),
     addresses,
     /** What a command is told by its environment. */
     access: { addresses, cluster: 'play', token: clientToken } satisfies Access,
@@ -62,23 +66,7 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
     /** The lines of the logs of all nodes. */
     log,
     startNode(name: string): NodeProcess {
-      const index = names.indexOf(name)
-      const others = names.filter((other) => other !== name)
-      const node = startNodeProcess({
-        command,
-        runtimeFlags: [SOURCE],
-        name,
-        port: ports[index] ?? 0,
-        dataDir: dataDir(name),
-        cluster: 'play',
-        timing: 'default',
-        peers: others.map((other) => `${other}=${addresses[names.indexOf(other)]}`).join(','),
-        clientToken,
-        peerToken,
-        household,
-        moreFlags: sessionLeaseMs === undefined ? [] : ['--session-lease-ms', `${sessionLeaseMs}`],
-        onNews: (news) => void log.push(news),
-      })
+      const node = local.start(name, (news) => void log.push(news))
       started.set(name, node)
       void node.gone.then((how) => {
         if (/^exit code [^0]/.test(how)) console.error(`${name} has ended by itself: ${how}`)
@@ -104,7 +92,7 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
         const statuses = await Promise.all(
           expected.map(async (name) => {
             try {
-              const address = addresses[names.indexOf(name)] ?? ''
+              const address = local.addressOf(name)
               await using one = await connect(address, { cluster: 'play', token: clientToken })
               return await one.status()
             } catch {

@@ -1,12 +1,9 @@
-import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
 import { EXIT, ExitError } from '../exit-code.ts'
-import { createHousehold } from '../processes/household.ts'
 import { askedBefore, keptPorts } from '../processes/kept-ports.ts'
-import { type NodeNews, type NodeProcess, startNodeProcess } from '../processes/node-process.ts'
+import { LocalCluster, type NodeNews, type NodeProcess } from '../processes/local-cluster.ts'
 import { onRestartWanted, wantRestart } from '../processes/restarts.ts'
 import { type Terminal, toJson } from '../terminal.ts'
 
@@ -20,9 +17,6 @@ export interface UpOptions {
   readonly command: string
   readonly terminal: Terminal
 }
-
-/** How long nodes may take to end by themselves, in ms. */
-const ENDING_MS = 2_000
 
 /** The events with a line here. A node that runs by itself has the others in its log. */
 const SHOWN: readonly string[] = [
@@ -63,10 +57,10 @@ async function runCluster(options: UpOptions): Promise<number> {
       taken === undefined ? 'some ports' : `some of this cluster's ports (${taken.join(', ')})`
     terminal.tell(`${these} are taken; using ${ports.join(', ')}`, { event: 'ports', ports })
   }
-  await writeFile(join(data, ADDRESSES), ports.map((port) => `ws://127.0.0.1:${port}`).join(', '))
+  const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
+  await writeFile(join(data, ADDRESSES), addresses.join(', '))
   const stop = interrupted()
   const nodes = await startNodes(options, ports)
-  const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
   terminal.print(terminal.json ? toJson({ addresses }) : addresses.join('\n'))
   void onRestartWanted(data, nodes.start)
   await Promise.race([stop, nodes.noneLeft])
@@ -84,55 +78,31 @@ interface Nodes {
 
 async function startNodes(options: UpOptions, ports: readonly number[]): Promise<Nodes> {
   const { terminal, data, cluster, command, timing } = options
-  const household = createHousehold()
-  const secrets = {
-    clientToken: randomBytes(16).toString('hex'),
-    peerToken: randomBytes(16).toString('hex'),
-  }
-  const onServing = tellReady(options, ports)
+  const local = new LocalCluster({ command, cluster, ports, folder: data, timing })
+  const onServing = tellReady(options, local)
   const { promise: noneLeft, reject } = Promise.withResolvers<never>()
-  const running = new Map<string, NodeProcess>()
   let isEnding = false
 
-  const start = (port: number, index: number): void => {
-    const name = `n${index + 1}`
-    if (isEnding || running.has(name)) return
-    const peers = ports.map((other, at) => `n${at + 1}=ws://127.0.0.1:${other}`)
-    const node: NodeProcess = startNodeProcess({
-      ...secrets,
-      command,
-      name,
-      port,
-      dataDir: join(data, name),
-      cluster,
-      timing,
-      peers: peers.filter((_, at) => at !== index).join(','),
-      household,
-      onNews(news) {
-        tellNews(terminal, node, news)
-        if (news.event === 'recovered') onServing(name)
-      },
+  const start = (name: string): void => {
+    if (isEnding || local.running.has(name)) return
+    const node = local.start(name, (news) => {
+      tellNews(terminal, node, news)
+      if (news.event === 'recovered') onServing(name)
     })
-    running.set(name, node)
     void node.gone.then((how) => {
-      running.delete(name)
       if (isEnding) return
       tellGone(terminal, name, how)
-      if (running.size === 0) reject(noNodeLeft())
+      if (local.running.size === 0) reject(noNodeLeft())
     })
   }
-  await Promise.all(ports.map((_, at) => mkdir(join(data, `n${at + 1}`), { recursive: true })))
-  ports.forEach(start)
+  await Promise.all(local.names.map((name) => mkdir(local.folderOf(name), { recursive: true })))
+  local.names.forEach(start)
   return {
-    start: () => ports.forEach(start),
+    start: () => local.names.forEach(start),
     noneLeft,
-    async end() {
+    end() {
       isEnding = true
-      const last = [...running.values()]
-      // The nodes pause together, and none of them leaves the cluster. So it goes on with the same data.
-      for (const node of last) node.end()
-      await Promise.race([Promise.all(last.map(({ gone }) => gone)), delay(ENDING_MS)])
-      await household.endAll()
+      return local.end()
     },
   }
 }
@@ -162,14 +132,11 @@ function noNodeLeft(): ExitError {
  * Tells the user once, when every node is ready, what to do next. Returns the function to call for each ready
  * node.
  */
-function tellReady(
-  { terminal, nodes, cluster }: UpOptions,
-  [port]: readonly number[],
-): (name: string) => void {
-  const waiting = new Set(Array.from({ length: nodes }, (_, index) => `n${index + 1}`))
+function tellReady({ terminal, cluster }: UpOptions, local: LocalCluster): (name: string) => void {
+  const waiting = new Set(local.names)
   const flags = [
     // Without an address the command might use the settings file of the machine, and another cluster.
-    `--address ws://127.0.0.1:${port}`,
+    `--address ${local.addressOf('n1')}`,
     ...(cluster === 'holdfast' ? [] : ['--cluster', cluster]),
   ]
   const command = ['holdfast run', ...flags, 'my-lock -- sleep 10'].join(' ')

@@ -53,8 +53,8 @@ export async function play(stage: Stage): Promise<readonly Finding[]> {
 
 async function gather({ cast, screen }: Stage): Promise<void> {
   await writeFile(cast.file, '')
-  for (const name of cast.nodeNames) {
-    const node = cast.startNode(name)
+  for (const name of cast.nodes.names) {
+    const node = cast.nodes.start(name)
     screen.say(`${name} starts: process ${node.pid}, ${node.address}`)
   }
   // The workers take as long to start as a node, and wait by themselves until there is one.
@@ -63,7 +63,7 @@ async function gather({ cast, screen }: Stage): Promise<void> {
     screen.say(`${name} starts as a ${role}: process ${cast.startWorker(name, role).pid}`)
   }
   const status = await until('the first view', PATIENCE_MS, () =>
-    viewOf(cast, cast.nodeNames, cast.nodeNames),
+    viewOf(cast, cast.nodes.names, cast.nodes.names),
   )
   screen.good(`view ${status.epoch} is agreed: ${membersOf(status)}`)
 }
@@ -90,14 +90,14 @@ async function work({ ledger, screen, signal }: Stage, ms: number): Promise<void
 async function killMaster(stage: Stage): Promise<string> {
   const { cast, ledger, screen } = stage
   const master = await until('finding the master', PATIENCE_MS, () => cast.findMaster())
-  const node = cast.node(master)
+  const node = cast.nodes.running.get(master)
   screen.say(`${master} masters the lock: kill -9 ${node?.pid}`)
   const killedAt = performance.now()
   node?.kill('SIGKILL')
   await node?.gone
   // A line may have been in flight when the node died. It does not count as one after the kill.
   const { at, line } = await within('a line after the kill', lineAfter(ledger, killedAt + 50))
-  const survivors = cast.nodeNames.filter((name) => name !== master)
+  const survivors = cast.nodes.names.filter((name) => name !== master)
   const status = await until('the view of the survivors', PATIENCE_MS, () =>
     viewOf(cast, survivors, survivors),
   )
@@ -140,10 +140,10 @@ async function comeBack({ cast, screen }: Stage, name: string): Promise<void> {
     viewOf(cast, cast.liveNodes, cast.liveNodes),
   )
   const startedAt = performance.now()
-  const node = cast.startNode(name)
+  const node = cast.nodes.start(name)
   screen.say(`${name} starts again with the same folder: process ${node.pid}`)
   const status = await until('the return', PATIENCE_MS, () =>
-    viewOf(cast, cast.nodeNames, cast.nodeNames, before.epoch),
+    viewOf(cast, cast.nodes.names, cast.nodes.names, before.epoch),
   )
   screen.good(
     `${name} is admitted as a new incarnation after ` +

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { EXIT } from '../exit-code.ts'
 import { findFreePorts } from '../processes/free-ports.ts'
-import { createHousehold } from '../processes/household.ts'
 import { paintFor } from '../terminal.ts'
 import { Cast } from './cast.ts'
 import { createLedger, type Ledger } from './ledger.ts'
@@ -40,7 +39,6 @@ export async function story({ once, port, command }: StoryOptions): Promise<numb
     folder,
     file: join(folder, 'shared-file'),
     ports,
-    household: createHousehold(),
     ledger,
     onWorkerNews: (worker, news) => desk.tell(worker, news),
   })
@@ -54,7 +52,7 @@ export async function story({ once, port, command }: StoryOptions): Promise<numb
     return EXIT.failed
   } finally {
     screen.close()
-    await cast.end()
+    await cast.nodes.end()
     await rm(folder, { recursive: true, force: true })
     process.off('SIGINT', interrupt)
     process.off('SIGTERM', interrupt)
@@ -100,7 +98,7 @@ function liveLine(
   { screen: { paint }, columns }: { readonly screen: Screen; readonly columns: number },
 ): string {
   const live = cast.liveNodes
-  const nodes = cast.nodeNames.map((name) =>
+  const nodes = cast.nodes.names.map((name) =>
     live.includes(name) ? paint.green(`● ${name}`) : paint.red(`○ ${name}`),
   )
   const last = ledger.confirmed.at(-1)

@@ -1,0 +1,161 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as delay } from 'node:timers/promises'
+import { createHousehold, type Household } from './household.ts'
+
+/** How long nodes may take to end by themselves, in ms. */
+const ENDING_MS = 2_000
+
+/** A line of a node's log. */
+export interface NodeNews {
+  readonly event: string
+  readonly level: string
+  readonly [field: string]: unknown
+}
+
+export interface LocalClusterOptions {
+  /** The file of the `holdfast` command. */
+  readonly command: string
+  readonly cluster: string
+  /** One port for each node. The nodes are called `n1`, `n2` and so on. */
+  readonly ports: readonly number[]
+  /** Each node keeps its data in a folder below this one. */
+  readonly folder: string
+  /** The timing of the nodes. Default: that of their cluster. */
+  readonly timing?: string | undefined
+  /** Flags of Node.js itself. Default: those of this process. */
+  readonly runtimeFlags?: readonly string[]
+  /** Further flags of each node. */
+  readonly moreFlags?: readonly string[]
+}
+
+/** A node in a process of its own. */
+export interface NodeProcess {
+  readonly name: string
+  readonly address: string
+  readonly pid: number | undefined
+  /** Resolves with the way the process ended. */
+  readonly gone: Promise<string>
+  kill(signal: NodeJS.Signals): void
+  /** Lets the process end by itself, as it does when its parent has ended. */
+  end(): void
+}
+
+/** A cluster on this machine, for development and demonstrations. */
+export class LocalCluster {
+  readonly names: readonly string[]
+  readonly clientToken: string = randomBytes(16).toString('hex')
+  /** The processes that end with the cluster. */
+  readonly household: Household = createHousehold()
+  readonly running: Map<string, NodeProcess> = new Map()
+  readonly #options: LocalClusterOptions
+  readonly #peerToken = randomBytes(16).toString('hex')
+
+  constructor(options: LocalClusterOptions) {
+    this.#options = options
+    this.names = options.ports.map((_, index) => `n${index + 1}`)
+  }
+
+  addressOf(name: string): string {
+    return `ws://127.0.0.1:${this.#portOf(name)}`
+  }
+
+  folderOf(name: string): string {
+    return join(this.#options.folder, name)
+  }
+
+  start(name: string, onNews: (news: NodeNews) => void = () => undefined): NodeProcess {
+    const { command, runtimeFlags = process.execArgv } = this.#options
+    const args = [...runtimeFlags, command, 'node', ...this.#flagsOf(name)]
+    // The node has a process group of its own, so that only the parent handles a Ctrl-C at the terminal.
+    const child = spawn(process.execPath, args, { detached: true, env: this.#environment() })
+    this.household.add(child)
+    // The pipe breaks when the node is killed. The event `exit` reports that.
+    child.stdin.on('error', () => undefined)
+    const last = readNews(child, onNews)
+    const node: NodeProcess = {
+      name,
+      address: this.addressOf(name),
+      pid: child.pid,
+      gone: new Promise((resolve) => {
+        child.once('error', (error) => resolve(error.message))
+        child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}${last()}`))
+      }),
+      kill: (signal) => void child.kill(signal),
+      end: () => void child.stdin.end(),
+    }
+    this.running.set(name, node)
+    void node.gone.then(() => {
+      if (this.running.get(name) === node) this.running.delete(name)
+    })
+    return node
+  }
+
+  /** Ends every process. The nodes pause together, and none of them leaves. So the cluster can go on with the same data. */
+  async end(): Promise<void> {
+    for (const node of this.running.values()) node.end()
+    const gone = [...this.running.values()].map((node) => node.gone)
+    await Promise.race([Promise.all(gone), delay(ENDING_MS, undefined, { ref: false })])
+    await this.household.endAll()
+  }
+
+  #portOf(name: string): number {
+    return this.#options.ports[this.names.indexOf(name)] ?? 0
+  }
+
+  #flagsOf(name: string): readonly string[] {
+    const { cluster, timing, moreFlags = [] } = this.#options
+    const others = this.names.filter((other) => other !== name)
+    const peers = others.map((other) => `${other}=${this.addressOf(other)}`).join(',')
+    return [
+      ['--name', name],
+      ['--cluster', cluster],
+      ['--port', String(this.#portOf(name))],
+      ['--data-dir', this.folderOf(name)],
+      timing === undefined ? [] : ['--timing', timing],
+      peers === '' ? [] : ['--peers', peers],
+      ['--quick-start'],
+      ['--log', 'json'],
+      ['--end-with-stdin'],
+      moreFlags,
+    ].flat()
+  }
+
+  #environment(): NodeJS.ProcessEnv {
+    const inherited = Object.entries(process.env).filter(([key]) => !key.startsWith('HOLDFAST_'))
+    return {
+      ...Object.fromEntries(inherited),
+      // The tokens are variables, because every user of the machine can read the flags of a process.
+      HOLDFAST_CLIENT_TOKEN: this.clientToken,
+      HOLDFAST_PEER_TOKEN: this.#peerToken,
+    }
+  }
+}
+
+/**
+ * Reads the log. The returned function gives the last output outside the log, which explains why a node did not
+ * start.
+ */
+function readNews(child: ChildProcess, onNews: (news: NodeNews) => void): () => string {
+  let said = ''
+  child.stderr?.on('data', (chunk: Buffer) => {
+    said = `${said}${chunk.toString('utf8')}`.slice(-2_000)
+  })
+  if (child.stdout !== null) {
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const news = parseNews(line)
+      if (news !== undefined) onNews(news)
+    })
+  }
+  return () => (said === '' ? '' : `: ${said.trim()}`)
+}
+
+function parseNews(line: string): NodeNews | undefined {
+  try {
+    return JSON.parse(line) as NodeNews
+  } catch {
+    return undefined
+  }
+}

@@ -6,7 +6,7 @@ import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
 import { settleNotes } from './notes.ts'
 import { settleOrders } from './orders/own-orders.ts'
 import { end, epochOf, hasPlace, isSelfMember, isWitness, type State, save } from './state.ts'
-import { isMember, isSameElectorate, memberOf, processKey, type View } from './view.ts'
+import { isMember, isPeer, isSameElectorate, memberOf, processKey, type View } from './view.ts'
 
 /**
  * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
@@ -39,7 +39,7 @@ export function learn(state: State, view: View): void {
   watchView(state)
   takeSeat(state, view)
   if (state.life.ended) return
-  if (state.leader !== undefined && !isAmongPeers(view, state.leader.node)) forgetLeader(state)
+  if (state.leader !== undefined && !isPeer(view, state.leader.node)) forgetLeader(state)
   restartElectionTimer(state)
   state.timers.set('heartbeat', state.now)
   // A member may have taken the vote of a witness, which then asks for admission again.
@@ -63,10 +63,6 @@ function isForeignFounding(state: State, view: View): boolean {
  */
 export function startFullWait(state: State, view: View): void {
   state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
-}
-
-function isAmongPeers(view: View, node: string): boolean {
-  return [...view.members, ...view.voters].some((peer) => peer.node === node)
 }
 
 /** Drops the requests that the view fulfils, so that a late copy is not served twice. */

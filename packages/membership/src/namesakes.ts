@@ -4,7 +4,7 @@ import type { MessageOf } from './messages.ts'
 import { sendView } from './spread.ts'
 import { end, halt, isWitness, type State, save } from './state.ts'
 import { newStorageId } from './substitutes.ts'
-import { isMember, type ProcessId, type View } from './view.ts'
+import { isMember, isPeer, type ProcessId, type View } from './view.ts'
 
 /**
  * Handles a view of another cluster with the same name, a namesake. Nodes that lost their disks may found a
@@ -19,7 +19,7 @@ export function onNamesake(
   const own = state.memory.view
   const other = message.view
   // Only a member or voter of a cluster may send its view.
-  if (own === undefined || !isPeer(other, from)) return
+  if (own === undefined || !isPeer(other, from.node)) return
   // A process that has no place in its own view may have read it from the folder of a cluster that ended long ago.
   const isAlive = isMember(other, from)
   if (givesWay(own, other)) {
@@ -54,10 +54,6 @@ function oldRecordText(own: View, other: View): string {
     'If that one was founded by mistake, stop it, and start this node again. ' +
     'If this node is to join it, start it with an empty data folder'
   )
-}
-
-function isPeer(view: View, { node }: ProcessId): boolean {
-  return [...view.members, ...view.voters].some((peer) => peer.node === node)
 }
 
 /**

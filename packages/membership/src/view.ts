@@ -172,3 +172,8 @@ export function byNode(a: { readonly node: NodeName }, b: { readonly node: NodeN
 export function voterNames(view: View): readonly NodeName[] {
   return view.voters.map(({ node }) => node)
 }
+
+/** True when the node is a member or a voter of the view. */
+export function isPeer(view: View, node: string): boolean {
+  return [...view.members, ...view.voters].some((peer) => peer.node === node)
+}

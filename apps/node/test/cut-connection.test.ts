@@ -152,3 +152,28 @@ test('under load, a connection that is cut again and again fails no call and los
   expect(held.filter((lock) => !lock.held)).toEqual([])
   await Promise.all(held.map((lock) => lock.unlock()))
 })
+
+test('a waiting request keeps its place in the queue', async () => {
+  await using cluster = await away()
+  await using here = await connect(node.address ?? '', { token })
+  const waiters = async (): Promise<readonly string[]> => {
+    const waiting: string[] = []
+    for await (const lock of here.locks({ filter: { resource: { space: 'turns', name: 'a' } } })) {
+      if (lock.queue === 'waiting') waiting.push(lock.session)
+    }
+    return waiting
+  }
+  const held = await here.lockspace('turns').acquire('a')
+  const turns: number[] = []
+  const all: Promise<unknown>[] = []
+  for (const [at, one] of [cluster, here].entries()) {
+    all.push(one.lockspace('turns').request('a', () => turns.push(at)))
+    await expect.poll(waiters, { interval: 5 }).toHaveLength(at + 1)
+  }
+  const [former] = await waiters()
+  line.cut()
+  await expect.poll(waiters, { interval: 5 }).not.toContain(former)
+  await held.unlock()
+  await Promise.all(all)
+  expect(turns).toEqual([0, 1])
+})

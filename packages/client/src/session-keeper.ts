@@ -34,7 +34,7 @@ export interface ClusterOptions {
   readonly portsMax?: number
   /**
    * Opens a new session when the connection breaks or the node leaves. Locks and waiting requests move to it.
-   * The requests lose their place in the queue, and lost locks stay lost. When several sessions end soon, the
+   * The requests keep their places in the queue, and lost locks stay lost. When several sessions end soon, the
    * client pauses between them, for up to 5 s. Default true.
    */
   readonly reconnect?: boolean

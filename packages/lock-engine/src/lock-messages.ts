@@ -59,7 +59,10 @@ export interface RequestFields extends Terms {
    * owner.
    */
   readonly parent?: number
-  /** The very lock that is adopted, because its holder hands it over. Absent: any orphan will do. */
+  /**
+   * For an adoption: the very lock that its holder hands over. Absent: any orphan will do. For another request: the
+   * placeholder whose place it takes.
+   */
   readonly former?: FormerLock
 }
 

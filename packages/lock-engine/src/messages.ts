@@ -206,6 +206,8 @@ export type EngineCall =
    * `continued` after the last of them, or by `refused`. A program with several earlier sessions continues the
    * latest one first: it may have the locks above those that the others still have.
    *
+   * A request that waits keeps its place. The program makes it again here, with the same number, mode and range.
+   *
    * With `locks` the earlier session goes on, and this one gets a backup of each of these locks: a second lock with
    * the same number, mode, range and token. The two do not conflict. When this session continues the earlier one
    * later, the backups become its ordinary locks.

@@ -85,6 +85,7 @@ export class SessionInputs {
   }
 
   #revoke(session: number, locks: readonly number[]): void {
+    if (locks.length === 0) this.#tables.handovers.dropUnusedPlaces(session)
     for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
     this.#tables.holders.calls.revoke(session, locks)
   }
@@ -92,11 +93,11 @@ export class SessionInputs {
   #close(session: number): void {
     const { lone, holders, spaces, queries, handovers } = this.#tables
     const entry = holders.registry.sessions.get(session)
+    handovers.sessionEnded(session)
     holders.calls.closeSession(session)
     if (entry !== undefined && entry.lone.size > 0)
       this.#tables.begin(lone.freeAll(session, entry.lone))
     spaces.sessionEnded(session)
     queries.sessionEnded(session)
-    handovers.sessionEnded(session)
   }
 }

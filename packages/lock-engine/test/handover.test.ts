@@ -230,12 +230,13 @@ test('a list has a lock once while it moves', () => {
   expect(modes?.sort()).toEqual(['EX', 'NL'])
 })
 
-test('a request that is queued and then granted before its cancel goes to the heir (F2)', () => {
+test('a conversion that is queued and then granted before its cancel goes to the heir (F2)', () => {
   const world = new World({ nodes: 2 })
   world.hold(world.session(2), 'a', 'NL')
   const [former, heir] = [ticketed(world, 1), world.session(1)]
   const first = world.hold(world.session(1), 'a', 'EX')
-  const second = world.request(former, 'a', 'EX')
+  const second = world.hold(former, 'a', 'NL')
+  world.convert(second, 'EX')
   world.unlock(first)
   handOver(world, heir, former)
   expect(inherited(heir)).toEqual([`${second.number} EX`])

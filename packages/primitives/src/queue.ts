@@ -40,6 +40,16 @@ export class Queue<Item extends Queued<Item>> {
     this.#size += 1
   }
 
+  /** Adds an item before `next`, which is in this queue. */
+  addBefore(item: Item, next: Item): void {
+    item.before = next.before
+    item.behind = next
+    if (next.before === undefined) this.#first = item
+    else next.before.behind = item
+    next.before = item
+    this.#size += 1
+  }
+
   /** Removes an item of this queue. */
   remove(item: Item): void {
     const { before, behind } = item

@@ -82,7 +82,10 @@ export type SessionCall =
       /** The reason, for the owner and for the log of its node. */
       readonly why?: string
     }
-  /** Answers `revoking`: the program has stopped using these locks. */
+  /**
+   * Answers `revoking`: the program has stopped using these locks. Without locks it follows `continued`: the program
+   * has made its waiting requests again, and gives up the other places that its former sessions had in queues.
+   */
   | { readonly kind: 'give-up'; readonly call: number; readonly locks: readonly number[] }
   /**
    * Asks for a change of the cluster in an operator's words, such as `remove n3`. The answer is `ordered`

@@ -2,8 +2,9 @@
  * The *former sessions* of this node: sessions that another session continues, here or on another node. This
  * node ends the former session and hands over its locks, one by one:
  *
- *   session-ask ──► the session ends, and each of its calls is cancelled
- *                     └─ the master has answered, so the state of the lock is certain ──► session-lock
+ *   session-ask ──► the session ends, and each of its calls is cancelled, except the requests that wait
+ *                     ├─ the master has answered, so the state of the lock is certain ──► session-lock
+ *                     └─ the master has queued the request, which is a placeholder now ──► session-wait
  *   session-taken ──► the other locks are freed
  *
  * Invariants:
@@ -11,12 +12,15 @@
  *   F2  This node hands a lock over when the master has handled all its messages about that lock. The cancel is
  *       the last of these messages, and it has an answer. So the new holder learns the real state of the lock.
  *   F3  This node keeps each lock until its master has given it to the new holder, or the session closes.
+ *   F4  A placeholder is never handed over as a lock, also when the master grants it. So no program uses it, and
+ *       it leaves neither an orphan nor a value that is not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
-import type { HeldLock } from '../holder/lock.ts'
+import { type HeldLock, newUnlock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { ClusterView, Services } from '../services.ts'
+import { isWaiting } from './awaited-places.ts'
 import type { HandoverMessage } from './handover-messages.ts'
 
 type Ask = Extract<HandoverMessage, { readonly kind: 'session-ask' }>
@@ -60,6 +64,8 @@ export class FormerSessions {
    * its questions may come in any order. Each gets an answer, and the master gives each lock to one of them.
    */
   readonly #underWay = new Map<number, Set<Handover>>()
+  /** The placeholders of each former session. */
+  readonly #placeholders = new Map<number, Set<HeldLock>>()
 
   constructor(engine: Services & ClusterView, registry: LockRegistry, orders: FormerOrders) {
     this.#engine = engine
@@ -110,8 +116,7 @@ export class FormerSessions {
       if (this.#registry.adoptedEarly.has(lock)) this.#orders.letGo(lock)
       else if (this.#registry.locks.get(lock.number) === lock && lock.unlock === undefined) {
         handover.unsure.add(lock)
-        lock.cancel ??= { outcome: 'cancelled', ask: lock.asks, sent: false }
-        this.#orders.advance(lock)
+        this.#makeSure(lock)
       }
       yield
     }
@@ -119,14 +124,32 @@ export class FormerSessions {
     this.#endIfTold(handover)
   }
 
+  /** A request needs no cancel, because the master answers the request itself. */
+  #makeSure(lock: HeldLock): void {
+    if (isWaiting(lock) && lock.asked) this.onAnswered(lock)
+    else {
+      lock.cancel ??= { outcome: 'cancelled', ask: lock.asks, sent: false }
+      this.#orders.advance(lock)
+    }
+  }
+
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
-    if (lock.pending !== undefined || lock.cancel !== undefined) return
+    const isQueued = lock.pending?.order !== undefined && isWaiting(lock)
+    if (!isQueued && (lock.pending !== undefined || lock.cancel !== undefined)) return
     for (const handover of this.#underWay.get(lock.session) ?? []) {
       if (!handover.unsure.delete(lock)) continue
-      if (lock.granted !== undefined && lock.unlock === undefined) this.#hand(handover, lock) // F2
+      if (isQueued || this.#placeholders.get(lock.session)?.has(lock))
+        this.#keepPlace(handover, lock) // F4
+      else if (lock.granted !== undefined && lock.unlock === undefined) this.#hand(handover, lock) // F2
       this.#endIfTold(handover)
     }
+  }
+
+  #keepPlace({ to, former, heir, call }: Heir, placeholder: HeldLock): void {
+    const { number: lock, sessionLock } = placeholder
+    this.#placeholders.set(former, (this.#placeholders.get(former) ?? new Set()).add(placeholder))
+    this.#orders.send(to, { kind: 'session-wait', former, heir, call, lock, sessionLock })
   }
 
   #hand({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
@@ -159,8 +182,13 @@ export class FormerSessions {
     }
   }
 
-  /** Frees the locks that are left. Another session that asked for them gets them from the one that took them. */
+  /**
+   * Call this before the locks that are left are freed. Another session that asked for them gets them from the one
+   * that took them.
+   */
   sessionEnded(session: number): void {
+    for (const lock of this.#placeholders.get(session) ?? []) lock.unlock ??= newUnlock(lock) // F4
+    this.#placeholders.delete(session)
     const all = this.#underWay.get(session) ?? []
     this.#underWay.delete(session)
     for (const { to, former, heir, call, unsure, isListed } of all) {

@@ -3,8 +3,9 @@
  *
  *   new node to former node    session-ask      the ticket of the former session
  *   former node to new node    session-lock     one lock that the former session holds
+ *                              session-wait     one request that waits in a queue
  *                              session-told     there are no more locks
- *   new node to former node    session-taken    each lock has its new holder, or is lost
+ *   new node to former node    session-taken    each lock has its new holder or is lost, and each request has its place
  *
  * When the new session only wants backups of some locks, `session-ask` names them, and there is no `session-taken`.
  */
@@ -46,6 +47,11 @@ export interface HandedLock extends Sessions {
   readonly ask?: number
 }
 
+/** A request that keeps its place for the new session. A node that drops this message loses only the place. */
+export interface HandedWait extends Sessions, Pick<HandedLock, 'lock' | 'sessionLock'> {
+  readonly kind: 'session-wait'
+}
+
 export type HandoverMessage =
   | ({
       readonly kind: 'session-ask'
@@ -54,6 +60,7 @@ export type HandoverMessage =
       readonly locks?: readonly number[]
     } & Sessions)
   | HandedLock
+  | HandedWait
   /** `isKnown`: the ticket was right, and the receiver still had the session. */
   | ({ readonly kind: 'session-told'; readonly isKnown: boolean } & Sessions)
   | ({ readonly kind: 'session-taken' } & Sessions)
@@ -77,6 +84,7 @@ const isMessage = isOpenUnion<HandoverMessage>({
     },
     { owner: isOwner, parent: number, ask: number },
   ],
+  'session-wait': [{ ...sessions, lock: number, sessionLock: number }, {}],
   'session-told': [{ ...sessions, isKnown: isFlag }, {}],
   'session-taken': [sessions, {}],
 })

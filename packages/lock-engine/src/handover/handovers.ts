@@ -7,6 +7,7 @@
  *                               └── adoption of exactly that lock ──► master   ../master/adoptions.ts
  *
  * `Adoptions` explains where the lock is at each moment, and why no other request is granted in between.
+ * `AwaitedPlaces` explains how a waiting request keeps its place.
  */
 import { type NodeId, unreachable } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
@@ -40,10 +41,7 @@ export class Handovers {
       send: orders.send,
       adopt: (...what) => holders.calls.inherit(...what),
       useBackups: (session) => engine.begin(holders.useBackups(session)),
-      unlocking(session, number) {
-        const lock = holders.registry.sessions.get(session)?.locks.get(number)
-        return lock?.unlock === undefined ? undefined : lock
-      },
+      lockOf: (session, number) => holders.registry.lockOf(session, number),
       hasParent(session, { parent }) {
         if (parent === undefined) return true
         const above = holders.registry.sessions.get(session)?.locks.get(parent)
@@ -64,6 +62,9 @@ export class Handovers {
       case 'session-lock':
         this.#heirs.onLock(from, message)
         break
+      case 'session-wait':
+        this.#heirs.onWait(from, message)
+        break
       case 'session-told':
         this.#heirs.onTold(from, message)
         break
@@ -79,6 +80,10 @@ export class Handovers {
   onAnswered(lock: HeldLock): void {
     this.#formers.onAnswered(lock)
     this.#heirs.onAnswered(lock)
+  }
+
+  dropUnusedPlaces(session: number): void {
+    this.#heirs.dropUnusedPlaces(session)
   }
 
   sessionEnded(session: number): void {

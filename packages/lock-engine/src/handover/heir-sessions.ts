@@ -4,7 +4,8 @@
  *
  *   continue ──► session-ask to the node of the former session
  *   session-lock ──► an adoption at the master ──► inherited
- *   session-told, and each adoption has ended ──► continued, and session-taken to the former node
+ *   session-told, and each adoption has ended ──► continued
+ *   each waiting request has its place (`awaited-places.ts`) ──► session-taken to the former node
  *
  * An adopted lock keeps its mode, range, token, owner and priority. No other request is granted in between, because
  * the former holder keeps the lock until the master has given it to the new one.
@@ -18,7 +19,8 @@ import type { EngineCall } from '../messages.ts'
 import { ownRange } from '../ranges/range.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { ownBytes } from '../value-block.ts'
-import type { HandedLock, HandoverMessage } from './handover-messages.ts'
+import { AwaitedPlaces, isWaiting } from './awaited-places.ts'
+import type { HandedLock, HandedWait, HandoverMessage } from './handover-messages.ts'
 
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
 type Told = Extract<HandoverMessage, { readonly kind: 'session-told' }>
@@ -29,8 +31,7 @@ export interface HeirOrders {
   adopt(session: number, from: NodeId, lock: HandedLock): HeldLock | undefined
   /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
   hasParent(session: number, lock: HandedLock): boolean
-  /** The session's lock of this number, while it is being unlocked. That is a backup which the program gives back. */
-  unlocking(session: number, sessionLock: number): HeldLock | undefined
+  lockOf(session: number, sessionLock: number): HeldLock | undefined
   /** Makes ordinary locks of the backups that the session has. */
   useBackups(session: number): void
 }
@@ -55,6 +56,9 @@ interface Continuation {
   readonly offered: Map<number, HandedLock[]>
   /** The final answer of the former node; `undefined` until it comes. */
   isKnown: boolean | undefined
+  readonly places: AwaitedPlaces
+  /** True when the session has heard `continued`. Then only places are awaited. */
+  isTold?: boolean
 }
 
 export class HeirSessions {
@@ -90,6 +94,7 @@ export class HeirSessions {
       adopting: new Map(),
       offered: new Map(),
       isKnown: undefined,
+      places: new AwaitedPlaces(this.#engine, (number) => this.#orders.lockOf(session, number)),
     })
     const named = locks === undefined ? {} : { locks }
     this.#orders.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
@@ -110,7 +115,7 @@ export class HeirSessions {
     return { node: member.id, former }
   }
 
-  #of(from: NodeId, { heir, call }: Told | HandedLock): Continuation | undefined {
+  #of(from: NodeId, { heir, call }: Told | HandedLock | HandedWait): Continuation | undefined {
     for (const one of this.#underWay.get(heir) ?? []) {
       if (one.node === from && one.call === call) return one
     }
@@ -122,6 +127,20 @@ export class HeirSessions {
     if (continuation !== undefined && !continuation.isObsolete) this.#offer(continuation, handed)
   }
 
+  onWait(from: NodeId, handed: HandedWait | HandedLock): void {
+    const { joined = 0 } = this.#engine.view.members.find(({ id }) => id === from) ?? {}
+    const placeholder = { holder: from, lock: handed.lock, joined }
+    this.#of(from, handed)?.places.add(handed.sessionLock, placeholder)
+  }
+
+  dropUnusedPlaces(session: number): void {
+    for (const one of this.#underWay.get(session) ?? []) {
+      if (one.isTold !== true) continue
+      one.places.dropUnused()
+      this.#endIfDone(one)
+    }
+  }
+
   onTold(from: NodeId, message: Told): void {
     const continuation = this.#of(from, message)
     if (continuation === undefined) return
@@ -131,8 +150,14 @@ export class HeirSessions {
 
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
+    const underWay = this.#underWay.get(lock.session)
+    if (underWay === undefined) return
+    for (const one of underWay) {
+      one.places.advance(lock)
+      if (one.isTold === true) this.#endIfDone(one)
+    }
     if (lock.pending !== undefined || lock.unlock !== undefined) return
-    const all = [...(this.#underWay.get(lock.session) ?? [])]
+    const all = [...underWay]
     const by = all.find(({ adopting }) => adopting.get(lock.sessionLock) === lock)
     if (by === undefined) return
     by.adopting.delete(lock.sessionLock)
@@ -161,7 +186,11 @@ export class HeirSessions {
     const { sessionLock, parent = sessionLock } = handed
     const all = [...(this.#underWay.get(session) ?? [])]
     const isAdopting = all.some((one) => one.adopting.has(sessionLock))
-    const backup = isAdopting ? undefined : this.#orders.unlocking(session, sessionLock)
+    const own = isAdopting ? undefined : this.#orders.lockOf(session, sessionLock)
+    // The program has asked again, because it has not heard of this grant. So its request is the next one.
+    if (own !== undefined && node !== undefined && isWaiting(own)) this.onWait(node, handed)
+    // A lock that is being unlocked is a backup which the program gives back.
+    const backup = own?.unlock === undefined ? undefined : own
     if (backup !== undefined) adopting.set(sessionLock, backup)
     const isUnderWay = isAdopting || backup !== undefined
     if (isUnderWay || !this.#orders.hasParent(session, handed)) {
@@ -196,17 +225,24 @@ export class HeirSessions {
   }
 
   #endIfDone(continuation: Continuation): void {
-    const { session, call, node, former, adopting, offered, isKnown, backups } = continuation
+    const { session, call, adopting, offered, isKnown, isTold, places } = continuation
     if (isKnown === undefined || adopting.size + offered.size > 0) return
+    if (isTold !== true) this.#engine.event(session, { kind: 'continued', call, isKnown })
+    continuation.isTold = true
+    if (places.isEmpty) this.#end(continuation)
+  }
+
+  #end(continuation: Continuation): void {
+    const { session, call, node, former, isKnown, backups } = continuation
     const all = this.#underWay.get(session)
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
-    this.#engine.event(session, { kind: 'continued', call, isKnown })
     if (!isKnown || node === undefined || backups) return
     this.#orders.send(node, { kind: 'session-taken', former, heir: session, call })
   }
 
   sessionEnded(session: number): void {
+    for (const one of this.#underWay.get(session) ?? []) if (one.isTold === true) this.#end(one)
     this.#underWay.delete(session)
   }
 
@@ -218,6 +254,7 @@ export class HeirSessions {
         if (node === undefined || !lost.has(node)) continue
         continuation.node = undefined
         continuation.isKnown ??= false
+        continuation.places.clear()
       }
       this.#goOn(session)
     }

@@ -23,7 +23,7 @@ export interface Pending extends Terms {
   /** The session leaves the lockspace, so the call ends `lost`, whatever the master answers. */
   isLost?: boolean
   readonly clock?: WaitClock
-  /** The very lock that this request adopts. */
+  /** The very lock that this request adopts, or whose place in the queue it takes. */
   readonly former?: FormerLock
 }
 

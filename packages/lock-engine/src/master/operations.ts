@@ -243,7 +243,7 @@ function demoteQueued(master: Master, copy: MasterCopy): Freed {
   return copy.range
 }
 
-function sendQueued(master: Master, copy: MasterCopy): void {
+export function sendQueued(master: Master, copy: MasterCopy): void {
   const { holder, lock, ask, order, resource } = copy
   const { takenOver } = resource.tree
   master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...corrections(copy) })

@@ -146,11 +146,12 @@ export class Resource {
     yield* this.converting
   }
 
-  /** Puts a copy into its queue. The copy's modes and ranges must not change while it is there. */
-  insert(copy: MasterCopy, place: 'head' | 'tail' = 'tail'): void {
+  /** Puts a copy at an end of its queue, or before another copy. Its modes and ranges must not change there. */
+  insert(copy: MasterCopy, place: 'head' | 'tail' | MasterCopy = 'tail'): void {
     const queue = this.#queueOf(copy)
-    if (place === 'head') queue.addFirst(copy)
-    else queue.addLast(copy)
+    if (place === 'tail') queue.addLast(copy)
+    else if (place === 'head') queue.addFirst(copy)
+    else queue.addBefore(copy, place)
     copy.placed = true
     copy.version = this.tree.nextVersion()
     if (copy.granted !== undefined) this.held.add(copy, copy.granted, copy.range)

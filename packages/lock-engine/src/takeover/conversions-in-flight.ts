@@ -11,6 +11,7 @@
 import { lockKey } from '../lock-id.ts'
 import { canWrite, canWriteValue } from '../lock-mode.ts'
 import { lacksToken, nextToken } from '../master/granting.ts'
+import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Master } from '../services.ts'
 import type { RebuiltLock } from './rebuilt.ts'
@@ -85,9 +86,7 @@ function note(copy: MasterCopy, news: Partial<RebuiltLock>): void {
 /** Calls keep the order in which the former master queued them. Each record has the place of its call. */
 export function restoreOrder(resource: Resource): void {
   for (const queue of [resource.converting, resource.waiting]) {
-    const inOrder = [...queue].sort(
-      (a, b) => a.order - b.order || a.holder - b.holder || a.lock - b.lock,
-    )
+    const inOrder = [...queue].sort(byPlace)
     for (const copy of inOrder) {
       resource.remove(copy)
       resource.insert(copy)

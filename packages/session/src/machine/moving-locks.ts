@@ -4,7 +4,7 @@
  */
 import type { NumberMap } from '@holdfast/primitives'
 import type { LockCall } from '../messages.ts'
-import { isOfLock } from './call-ends.ts'
+import { givenUp, isOfLock } from './call-ends.ts'
 import type { Asked, AskedOfLock, LockListener, MovedLock } from './session-words.ts'
 
 export class MovingLocks {
@@ -45,10 +45,23 @@ export class MovingLocks {
    * Takes the requests whose outcome does not depend on other locks of the session. Their callers need not
    * wait until the former node has answered.
    */
-  takeIndependent(): readonly MovedLock[] {
+  takeIndependent(stays: (lock: number) => boolean): readonly MovedLock[] {
+    return this.#takeWhere((call) => isIndependent(call) && !stays(call.lock))
+  }
+
+  /** Takes the requests below these locks that their callers still wait for. */
+  takeBelow(parents: NumberMap<unknown>): readonly MovedLock[] {
+    const given = givenUp(this.#pending.values())
+    return this.#takeWhere((call) => {
+      const parent = call.kind === 'request' ? call.parent : undefined
+      return parent !== undefined && parents.has(parent) && !given.has(call.lock)
+    })
+  }
+
+  #takeWhere(isMeant: (call: LockCall) => boolean): readonly MovedLock[] {
     const locks = this.#pending
       .values()
-      .flatMap((asked) => (isOfLock(asked) && isIndependent(asked.call) ? [asked.call.lock] : []))
+      .flatMap((asked) => (isOfLock(asked) && isMeant(asked.call) ? [asked.call.lock] : []))
     return locks.map((lock) => this.take(lock)).filter((moved) => moved !== undefined)
   }
 }

@@ -10,7 +10,10 @@
 import type { LockCall, PlainCall, SessionCall } from '../messages.ts'
 
 /** Calls that keep their order on the way to the node. */
-export type SentCall = LockCall | PlainCall | Extract<SessionCall, { readonly kind: 'continue' }>
+export type SentCall =
+  | LockCall
+  | PlainCall
+  | Extract<SessionCall, { readonly kind: 'continue' | 'give-up' }>
 
 /** More calls than a fast network carries while an answer is in flight. */
 export const AHEAD_MAX = 4_096

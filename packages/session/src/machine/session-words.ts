@@ -1,7 +1,7 @@
 /** The inputs and outputs of a session machine. */
 
 import type { Claim } from '@holdfast/lock-engine/rules'
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import type { LockCall, LockMode, PlainCall, SessionCall, SessionEvent } from '../messages.ts'
 
@@ -81,6 +81,8 @@ export interface FormerSession {
   take(lock: number): MovedLock | undefined
   /** Gives the next session the requests that need not wait for an answer of the former node. */
   takeIndependent(): readonly MovedLock[]
+  /** Gives the next session the requests that wait below these locks. */
+  takeBelow(parents: NumberMap<unknown>): readonly MovedLock[]
   /**
    * Ends the session, and with it each lock that was not taken. Returns the calls that have to be made
    * again. `isKnown`: the node has answered for all locks, so the remaining ones were unlocked.

@@ -15,18 +15,11 @@
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
-import type { LockCall, LockMode, PlainCall } from '../messages.ts'
+import type { LockCall, LockMode } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
 import { Backups } from './backups.ts'
-import {
-  endOf,
-  endsTree,
-  givenUp,
-  isForAnyNode,
-  isOfLock,
-  isWithdrawn,
-  toEnd,
-} from './call-ends.ts'
+import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
+import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
 import { resumed } from './lost-answers.ts'
 import type { Survival } from './machine-face.ts'
@@ -45,6 +38,7 @@ import type {
   Trusted,
 } from './session-words.ts'
 import type { Trust } from './trust.ts'
+import { Withdrawals } from './withdrawals.ts'
 
 /** The parts of the session that the succession uses. */
 export interface SuccessionServices {
@@ -82,18 +76,9 @@ export class Succession implements FormerSession {
     // An adrift session must not take locks any more: the next one asks for them.
     if (!this.isAdrift) this.#services.send(call)
   })
-  /**
-   * Locks that the program asked for and this leaving node will not grant. The next session asks for them
-   * again.
-   */
-  readonly #withdrawn = new Set<number>()
-  /** Locks that came from former sessions, and new locks below them. Kept until all locks have come. */
-  readonly #fresh = new Set<number>()
-  /**
-   * Calls on these locks. They wait, because a lock must not be unlocked before the locks below it have
-   * come.
-   */
-  #early: Asked[] = []
+  /** Absent until the node leaves. */
+  #withdrawals: Withdrawals | undefined
+  readonly #early = new EarlyCalls()
   /** Sessions to continue as soon as this one is trusted. Before that, S1 would end their trust. */
   readonly #deferred: FormerSession[] = []
   #session: string | undefined
@@ -121,7 +106,7 @@ export class Succession implements FormerSession {
   }
 
   onEvent(event: Event<'leaving' | 'moving' | 'continued' | 'closed'>, now: Instant): void {
-    if (event.kind === 'leaving') this.#onLeaving(event.forMs)
+    if (event.kind === 'leaving') this.#onLeaving(event.forMs, now)
     else if (event.kind === 'moving') this.#isMoving = true
     else if (event.kind === 'closed') this.#onClosed(event, now)
     else this.#onContinued(event.call, event.isKnown, now)
@@ -140,13 +125,13 @@ export class Succession implements FormerSession {
   }
 
   get pings(): boolean {
-    return !this.isAdrift || (this.#isConnected && this.#services.held.size > 0)
+    return !this.isAdrift || (this.#isConnected && this.hasMore)
   }
 
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
     // No new backups while locks move here. At the end of a backup the session sends its calls, and would skip `#early`.
-    if (this.#fresh.size === 0) this.#backed?.look(now)
+    if (this.#early.fresh.size === 0) this.#backed?.look(now)
   }
 
   /** The session does not have this lock any more. */
@@ -195,46 +180,22 @@ export class Succession implements FormerSession {
    */
   holdsBack(asked: Asked): boolean {
     this.#moving.add(asked)
-    if (this.isAdrift || this.#isForNext(asked.call)) return true
+    if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true
     if (this.#backed?.holdsBack(asked.call) === true) return true
-    if (!isOfLock(asked) || !this.#isEarly(asked.call)) return false
-    this.#early.push(asked)
-    // A later call on a new lock must not pass its request.
-    this.#fresh.add(asked.call.lock)
-    return true
+    return isOfLock(asked) && this.#early.holdsBack(asked)
   }
 
-  #isEarly(call: LockCall): boolean {
-    if (this.#fresh.size === 0) return false
-    const parent = 'parent' in call ? call.parent : undefined
-    return this.#fresh.has(call.lock) || (parent !== undefined && this.#fresh.has(parent))
-  }
-
-  /** True for a call that a leaving node would refuse. */
-  #isForNext(call: LockCall | PlainCall): boolean {
-    if (!this.isLeaving || this.#survival === undefined || !('lock' in call)) return false
-    if (isForAnyNode(call)) this.#withdrawn.add(call.lock)
-    return this.#withdrawn.has(call.lock)
-  }
-
-  /** True when the owner must not hear the completion, because the next session makes the call again. */
+  /** True when the owner must not hear the completion, because the next session ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
-    if (!this.#withdrawn.has(call.lock)) return false
-    if (isWithdrawn(call, completion)) return true
-    this.#withdrawn.delete(call.lock)
-    return false
+    return this.#withdrawals?.keeps(call, completion) === true
   }
 
-  /** Cancels the requests that wait. The held locks stay for the moment. */
-  #onLeaving(forMs: Millis): void {
+  /** The held locks stay for the moment. */
+  #onLeaving(forMs: Millis, now: Instant): void {
     this.isLeaving = true
     this.#services.put({ kind: 'leaving', forMs })
-    const calls = this.#services.pending.values().map(({ call }) => call)
-    const cancelled = new Set(calls.map((call) => call.kind === 'cancel' && call.lock))
-    for (const call of calls) {
-      if (!isForAnyNode(call) || cancelled.has(call.lock) || !this.#isForNext(call)) continue
-      this.#services.send({ kind: 'cancel', call: this.#services.nextNumber(), lock: call.lock })
-    }
+    if (this.#survival === undefined) return
+    this.#withdrawals ??= new Withdrawals(this.#services, forMs, now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
@@ -290,7 +251,12 @@ export class Succession implements FormerSession {
   }
 
   takeIndependent(): readonly MovedLock[] {
-    return this.#moving.takeIndependent()
+    // The node hands these over itself, with their grants.
+    return this.#moving.takeIndependent((lock) => this.#withdrawals?.isPlaced(lock) === true)
+  }
+
+  takeBelow(parents: NumberMap<unknown>): readonly MovedLock[] {
+    return this.#moving.takeBelow(parents)
   }
 
   leave(isKnown: boolean): readonly Asked[] {
@@ -317,7 +283,9 @@ export class Succession implements FormerSession {
   // --- the next session -----------------------------------------------------------------------------
 
   onTrusted(now: Instant): void {
-    if (!this.isAdrift) for (const former of this.#deferred.splice(0)) this.#continue(former, now)
+    if (this.isAdrift) return
+    this.#withdrawals?.pass(now)
+    for (const former of this.#deferred.splice(0)) this.#continue(former, now)
   }
 
   #continue(former: FormerSession, now: Instant): void {
@@ -333,9 +301,7 @@ export class Succession implements FormerSession {
     this.#takeBackedUp(former, now)
     // These requests go first. They tell the node that the former session does not need these locks any
     // more. It may have been granted some of them without an answer that arrived.
-    for (const { calls } of former.takeIndependent()) {
-      for (const asked of calls) this.#take(asked, now)
-    }
+    this.#takeAll(former.takeIndependent(), now)
     const call = { kind: 'continue', call: this.#services.nextNumber(), ...credentials } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
@@ -348,7 +314,7 @@ export class Succession implements FormerSession {
   #takeBackedUp(former: FormerSession, now: Instant): void {
     const backups = this.#backups.use(former)
     // A lock below one of these has no backup, and is still to come.
-    if (former.hasMore) for (const { lock } of backups) this.#fresh.add(lock)
+    if (former.hasMore) for (const { lock } of backups) this.#early.fresh.add(lock)
     for (const { lock, listener, calls, blocked } of backups) {
       this.#services.held.set(lock, listener)
       this.#services.put({ kind: 'moved', lock, listener })
@@ -357,6 +323,10 @@ export class Succession implements FormerSession {
       }
       for (const asked of calls) this.#services.call(asked, now)
     }
+  }
+
+  #takeAll(locks: readonly MovedLock[], now: Instant): void {
+    for (const { calls } of locks) for (const asked of calls) this.#take(asked, now)
   }
 
   #take(asked: Asked, now: Instant): void {
@@ -370,13 +340,13 @@ export class Succession implements FormerSession {
   onInherited(event: Event<'inherited'>, now: Instant): void {
     const { lock } = event
     if (this.#backups.onInherited(lock)) return
-    this.#fresh.add(lock)
+    this.#early.fresh.add(lock)
     const moved = this.#formers.take(lock)
     if (moved === undefined) {
       // The session that follows this one already has the lock, or will decide about it.
       if (this.isAdrift) return
       // The owner has lost the lock since, or never heard of its grant. The node frees it as at the end of a session.
-      this.#fresh.delete(lock)
+      this.#early.fresh.delete(lock)
       const call = this.#services.nextNumber()
       this.#services.put({ kind: 'send', call: { kind: 'give-up', call, locks: [lock] } })
       return
@@ -394,8 +364,13 @@ export class Succession implements FormerSession {
   #onContinued(call: number, isKnown: boolean, now: Instant): void {
     if (this.#backups.onAnswer(call)) return
     const answered = this.#formers.answer(call, isKnown)
-    if (!this.#formers.isWaiting) this.#sendEarly()
+    if (this.#formers.isWaiting) return
+    for (const { former } of answered) this.#takeAll(former.takeBelow(this.#services.held), now)
+    this.#sendEarly()
     for (const { former, isKnown: isSure } of answered) this.#leave(former, isSure, now)
+    // All requests are made again. The node may free the places in queues that none of them has taken.
+    if (this.isAdrift) return
+    this.#services.send({ kind: 'give-up', call: this.#services.nextNumber(), locks: [] })
   }
 
   #leave(former: FormerSession, isKnown: boolean, now: Instant): void {
@@ -406,11 +381,7 @@ export class Succession implements FormerSession {
   #sendEarly(): void {
     // The calls move to the next session, together with their locks.
     if (this.isAdrift) return
-    // The calls came together with their locks, and the program made them in another order.
-    const early = this.#early.sort((a, b) => a.call.call - b.call.call)
-    this.#early = []
-    this.#fresh.clear()
-    for (const asked of early) {
+    for (const asked of this.#early.takeAll()) {
       if (this.#services.pending.get(asked.call.call) === asked) this.#services.send(asked.call)
     }
   }

@@ -195,7 +195,7 @@ export class Sessions {
   }
 
   /**
-   * Notes that the waiting requests lose their places in the queue, because the next session sends them again.
+   * A request may reach its queue late during a move. Worlds with programs check the places of queued requests.
    */
   #loseTurns(): void {
     const { book } = this.#setup

@@ -71,7 +71,7 @@ export const handoverPlants: readonly Bug[] = [
   {
     name: 'move-meets-leaving-backup',
     file: heir,
-    find: 'isAdopting ? undefined : this.#orders.unlocking(session, sessionLock)',
+    find: 'own?.unlock === undefined ? undefined : own',
     replace: 'undefined',
     note: 'a lock does not move to the session that is giving its backup back',
     schedule: 'broken-moves',

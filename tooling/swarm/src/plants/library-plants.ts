@@ -13,8 +13,8 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'unlock-passes-request',
-    file: 'packages/session/src/machine/succession.ts',
-    find: 'this.#fresh.add(asked.call.lock)',
+    file: 'packages/session/src/machine/early-calls.ts',
+    find: 'this.fresh.add(asked.call.lock)',
     replace: '',
     note: 'the unlock of a new lock is sent while its request still waits for a move',
     schedule: 'broken-moves',
@@ -39,6 +39,22 @@ const bugs: readonly Bug[] = [
     find: 'if (former !== session) session.continue(former)',
     replace: '',
     note: 'the next session does not ask for the locks of the former one',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'moved-request-at-the-tail',
+    file: 'packages/lock-engine/src/master/places.ts',
+    find: 'this.#given.has(former) ||',
+    replace: 'true ||',
+    note: 'a waiting request goes to the tail of its queue when its session moves',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'placeholder-goes-early',
+    file: 'packages/lock-engine/src/handover/heir-sessions.ts',
+    find: 'if (places.isEmpty) this.#end',
+    replace: 'this.#end',
+    note: 'the former node frees a waiting request before the next session has its place',
     schedule: 'rolling-restarts',
   },
   {

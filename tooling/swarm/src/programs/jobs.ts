@@ -116,6 +116,29 @@ const steady: Job = async (desk) => {
   await holding(desk, entry, () => delay(random.below(20_000)))
 }
 
+/** Waits behind the requests that a list shows, for a lock or for one below it. */
+const queuer: Job = async (desk) => {
+  const { cluster, ledger, program, random } = desk
+  const [space, owner] = [cluster.lockspace('queue'), ledger.newOwner(program)]
+  const earlier: string[] = []
+  const filter = { resource: { space: 'queue', name: 'top' }, below: true }
+  const isBelow = random.chance(1, 2)
+  await using parent = isBelow
+    ? await space.acquire('top', { mode: 'NL', anyOrder: true, owner })
+    : undefined
+  for await (const lock of cluster.locks({ filter })) {
+    const isSame = (lock.resource.path !== undefined) === isBelow
+    if (isSame && lock.queue === 'waiting') earlier.push(lock.owner ?? '')
+  }
+  await using lock = await space.acquire('top', { owner, ...(parent && { parent }) })
+  ledger.assertInTurn(owner, earlier)
+  const entry = { program, key: isBelow ? 'queue/top/top' : 'queue/top', lock }
+  await holding(desk, entry, async () => {
+    ledger.enter(entry)
+    await delay(random.below(1_000))
+  })
+}
+
 const kept: Job = async (desk) => {
   const { cluster, random } = desk
   const options = { keep: true, mode: random.pick<LockMode>(['PR', 'EX']) }
@@ -168,4 +191,15 @@ const question: Job = ({ cluster, random }) =>
     () => cluster.lockspace('plain').whoHas(random.pick(NAMES)),
   ])()
 
-export const jobs: readonly Job[] = [plain, plain, plain, steady, kept, tenant, recipe, question]
+export const jobs: readonly Job[] = [
+  plain,
+  plain,
+  plain,
+  queuer,
+  queuer,
+  steady,
+  kept,
+  tenant,
+  recipe,
+  question,
+]

@@ -22,7 +22,10 @@ export class Ledger {
   readonly #tokens = new Map<string, bigint>()
   /** For each resource, the highest number that was confirmed as written. */
   readonly #confirmed = new Map<string, number>()
+  /** The requests that a later one has passed in a queue, each with the later one. */
+  readonly #passed = new Map<string, string>()
   #written = 0
+  #requests = 0
 
   constructor(world: World) {
     this.#world = world
@@ -89,6 +92,21 @@ export class Ledger {
     const [read, confirmed] = [Number(Buffer.from(value.bytes)), this.#confirmed.get(key) ?? 0]
     if (read >= confirmed) return
     throw new Violation('programs', `${program} read ${read} from ${key} after ${confirmed}`)
+  }
+
+  /** A name for one request, by which lists of locks show it. */
+  newOwner(program: string): string {
+    this.#requests += 1
+    return `request ${this.#requests} of ${program}`
+  }
+
+  /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
+  assertInTurn(request: string, earlier: readonly string[]): void {
+    const later = this.#passed.get(request)
+    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
+      throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
+    }
+    for (const other of earlier) this.#passed.set(other, request)
   }
 
   /** Lets `write` write a value that is higher than all before it. */

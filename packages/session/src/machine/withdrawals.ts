@@ -1,0 +1,78 @@
+/**
+ * The requests of a session whose node leaves. The next session makes them again, so that the program gets no new
+ * lock from a node that is about to stop.
+ *
+ * A request that waits stays in its queue, because the next session takes over its place. The owner does not hear of
+ * its grant here. When no next session comes soon, this one frees the request, so that it blocks nobody.
+ */
+import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
+import type { LockCall, PlainCall } from '../messages.ts'
+import { givenUp, isForAnyNode, isWithdrawn } from './call-ends.ts'
+import type { SentCall } from './outgoing.ts'
+import type { Asked, CompletionEvent } from './session-words.ts'
+
+/** How long requests keep their places at most, for a next session that has not come yet. */
+const PATIENCE_MS: Millis = 3_000
+
+export interface WithdrawalsServices {
+  readonly pending: NumberMap<Asked>
+  nextNumber(): number
+  send(call: SentCall): void
+}
+
+export class Withdrawals {
+  readonly #services: WithdrawalsServices
+  /** The locks that the next session asks for again. */
+  readonly #withdrawn = new Set<number>()
+  /** Those of them that the node may have queued or granted. */
+  readonly #placed = new Set<number>()
+  #freeAt: Instant
+
+  /** The node has told that it keeps the locks of the session for `forMs`. */
+  constructor(services: WithdrawalsServices, forMs: Millis, now: Instant) {
+    this.#services = services
+    this.#freeAt = now + Math.min(PATIENCE_MS, forMs / 2)
+    const given = givenUp(services.pending.values())
+    for (const { call } of services.pending.values()) {
+      if (!isForAnyNode(call) || given.get(call.lock) === 'cancelled') continue
+      this.#withdrawn.add(call.lock)
+      if (call.kind === 'request' && !call.noQueue && !given.has(call.lock))
+        this.#placed.add(call.lock)
+      else this.#send('cancel', call.lock)
+    }
+  }
+
+  #send(kind: 'cancel' | 'unlock', lock: number): void {
+    this.#services.send({ kind, call: this.#services.nextNumber(), lock })
+  }
+
+  /** Call this while no other session continues this one. */
+  pass(now: Instant): void {
+    if (now < this.#freeAt) return
+    this.#freeAt = Number.POSITIVE_INFINITY
+    for (const lock of this.#placed) this.#send('unlock', lock)
+  }
+
+  /** True when only the node knows whether it has granted the lock. */
+  isPlaced(lock: number): boolean {
+    return this.#placed.has(lock)
+  }
+
+  /** True for a call that the node would refuse, and for later calls on its lock. */
+  holdsBack(call: LockCall | PlainCall): boolean {
+    if (isForAnyNode(call)) this.#withdrawn.add(call.lock)
+    return 'lock' in call && this.#withdrawn.has(call.lock)
+  }
+
+  /** True when the owner must not hear the completion, because the next session ends the call. */
+  keeps(call: LockCall, completion: CompletionEvent): boolean {
+    if (!this.#withdrawn.has(call.lock)) return false
+    const { outcome } = completion
+    const isOfPlace = outcome === 'granted' || outcome === 'unlocked'
+    if (isOfPlace && call.kind === 'request' && this.#placed.has(call.lock)) return true
+    this.#placed.delete(call.lock)
+    if (isWithdrawn(call, completion)) return true
+    this.#withdrawn.delete(call.lock)
+    return false
+  }
+}

@@ -132,3 +132,39 @@ test.each([true, false])('a deadlock is found beside a backup (owners: %s)', (ha
   const ends = waiting.flatMap(({ completions }) => completions.map(({ outcome }) => outcome))
   expect(ends).toEqual(['deadlock'])
 })
+
+describe('a backup of a broken session, whose lock has moved', () => {
+  /** Returns the modes that a list shows, and what a reader gets after the backup and the lock have gone. */
+  function seenAfter(world: World, second: Session, lock: Held, home: Session): unknown {
+    const modes = world.ask(home).flatMap(({ granted }) => (granted === 'NL' ? [] : [granted]))
+    world.close(second)
+    const reader = world.request(world.session(4), 'a', 'PR', { useValue: true })
+    world.settle()
+    expect(reader.completions).toEqual([])
+    unlockIn(home, lock, world)
+    return { modes, valid: reader.completions[0]?.value?.valid }
+  }
+
+  function moveTo(world: World, node: number, former: Session): Session {
+    const heir = ticketed(world, node, TICKET)
+    world.continue(heir, former, TICKET)
+    world.settle()
+    return heir
+  }
+
+  test.each([1, 2])('%i times, is its backup at the next master, too', (moves) => {
+    const { world, main, lock, second } = backedUp(3)
+    let home = main
+    for (let move = 0; move < moves; move += 1) home = moveTo(world, 4, home)
+    world.changeView({ leaving: [3] })
+    expect(seenAfter(world, second, lock, home)).toEqual({ modes: ['EX'], valid: true })
+  })
+
+  test('from a node that has gone since, is its backup at the next master, too', () => {
+    const { world, main, lock, second } = backedUp(3)
+    const home = moveTo(world, 4, main)
+    world.kill(1)
+    world.changeView({ leaving: [3] })
+    expect(seenAfter(world, second, lock, home)).toEqual({ modes: ['EX'], valid: true })
+  })
+})

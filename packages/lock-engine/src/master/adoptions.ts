@@ -2,7 +2,7 @@ import type { NodeId } from '@holdfast/primitives'
 import { type LockId, lockKey } from '../lock-id.ts'
 import type { HolderMessage } from '../lock-messages.ts'
 import type { Services } from '../services.ts'
-import { pairUp } from './backups.ts'
+import { pairByTokens, pairUp } from './backups.ts'
 import type { CopyIndex } from './copy-index.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import { isGhost, noteSurvival } from './survival.ts'
@@ -140,6 +140,7 @@ export class Adoptions {
    */
   settle(resource: Resource, adopted: readonly (LockId | undefined)[]): void {
     this.#pairBackups(resource)
+    pairByTokens([...resource.allCopies()])
     for (const adopter of resource.allCopies()) {
       const orphan = this.#find(resource, adopter.survival?.adopted?.from)
       if (orphan !== undefined) this.#letGo(orphan, adopter)

@@ -7,6 +7,7 @@
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `Adoptions`
  */
 import { flag, has } from '../flags.ts'
+import { lockKey } from '../lock-id.ts'
 import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
 import { isGhost } from './survival.ts'
@@ -26,6 +27,26 @@ export function pairUp(lock: MasterCopy, backup: MasterCopy): void {
   lock.traits &= ~flag.backup
   lock.partner = backup
   backup.partner = lock
+}
+
+/**
+ * Pairs the backups whose locks a new master cannot find by their names, because those locks have moved on. Only a
+ * lock and its backup have the same token. A backup without a token can spoil no value.
+ */
+export function pairByTokens(copies: readonly MasterCopy[]): void {
+  const isLeft = ({ partner, token }: MasterCopy): boolean =>
+    partner === undefined && token !== undefined
+  if (!copies.some((copy) => has(copy.traits, flag.backup) && isLeft(copy))) return
+  // A lock that is on its way counts at its new holder.
+  const formers = new Set(
+    copies.flatMap(({ survival }) => survival?.adopted?.from ?? []).map(lockKey),
+  )
+  const left = copies.filter((copy) => isLeft(copy) && !formers.has(lockKey(copy)))
+  for (const same of Map.groupBy(left, ({ token }) => token).values()) {
+    const backup = same.find(({ traits }) => has(traits, flag.backup))
+    const lock = same.find(({ traits }) => !has(traits, flag.backup))
+    if (lock !== undefined && backup !== undefined) pairUp(lock, backup)
+  }
 }
 
 /** Puts the new holder of a lock in the place of the former one. */

@@ -216,8 +216,9 @@ class Asking {
     if (outcome === 'granted') {
       this.#kept?.granted(token)
       const granted = new GrantedLock(lock)
-      if (this.#signal?.aborted === true) this.#giveBack(granted)
-      else resolve(granted)
+      if (this.#signal?.aborted !== true) resolve(granted)
+      // The abort has unlocked a lock below another one already.
+      else if (!lock.isBelow) granted.release()
       return
     }
     if (this.#signal?.aborted === true) return
@@ -231,13 +232,6 @@ class Asking {
         reject,
       )
     } else reject(outcomeError(lock.subject, completion, ended))
-  }
-
-  #giveBack(granted: GrantedLock): void {
-    const { handle } = granted
-    if (!handle.isBelow) granted.release()
-    // The unlock of the abort may have gone to a session that had just handed the lock on. A second one does no harm.
-    else if (handle.home !== this.#asked.session) void handle.unlock()
   }
 }
 

@@ -8,7 +8,7 @@ const bugs: readonly Bug[] = [
     file: 'packages/client/src/acquire.ts',
     find: 'this.#lock?.isBelow === true',
     replace: 'false',
-    also: [{ file: 'packages/client/src/acquire.ts', find: '!handle.isBelow', replace: 'true' }],
+    also: [{ file: 'packages/client/src/acquire.ts', find: '!lock.isBelow', replace: 'true' }],
     note: 'an aborted request below a lock is granted, and the unlock of the parent fails',
   },
   {

@@ -1,0 +1,27 @@
+/** A callback of a program runs while the locks of that program move. */
+import { expect, test } from 'vitest'
+import { SeveralNodes, until } from './several-nodes.ts'
+
+test('a callback finds each lock of its frame in the next session', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.outliveMs = 60_000
+  await using cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs: 600_000 } })
+  const space = cluster.lockspace('s')
+  const [first, second] = [await space.acquire('a'), await space.acquire('b')]
+  const told = new Promise((resolve) =>
+    first.onBlocking(() => {
+      const { held } = second
+      resolve(Promise.all([held, second.unlock().catch(String)]))
+    }),
+  )
+  nodes.stalls = (_, { kind }) => kind === 'inherited'
+  nodes.breakOff(nodes.line(0))
+  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'continued'))
+  const next = nodes.line(1)
+  const events = nodes.stalled.splice(0).flatMap(([line, event]) => (line === next ? [event] : []))
+  nodes.goOn()
+  // One frame has the first lock, the notice and the second lock.
+  const notice = { kind: 'blocking', lock: first.handle.number, mode: 'EX' } as const
+  next.client.onEvents(events.toSpliced(1, 0, notice))
+  expect([await told, nodes.lockCount]).toEqual([[true, undefined], 1])
+})

@@ -186,7 +186,9 @@ class OwnedSession implements SessionMachine {
     if (isTooLate || now >= this.#trust.leaseUntil) {
       const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)
       const end = this.#succession.whyLost ?? this.#trust.whyOver(now, pauseMs)
-      if (!this.#succession.useBackups(end, now)) this.#stop(end)
+      // The owner must first hear that the second session has to go on with the backups.
+      const isUntold = this.#succession.freedBy !== undefined && this.#outputs.length > 0
+      if (!isUntold && !this.#succession.useBackups(end, now)) this.#stop(end)
     } else if (now >= this.#pingAt && this.#succession.pings) {
       this.#unanswered += 1
       if (this.#isCutOff(now)) this.#succession.onDisconnected('the node answers no more', now)

@@ -205,7 +205,7 @@ class Asking {
   handleEvent(): void {
     this.#asked.reject(this.#signal?.reason)
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
-    void (this.#lock?.isBelow === true ? this.#lock.unlock() : this.#lock?.cancel())
+    void (this.#lock?.parentNumber !== undefined ? this.#lock.unlock() : this.#lock?.cancel())
   }
 
   #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
@@ -218,7 +218,7 @@ class Asking {
       const granted = new GrantedLock(lock)
       if (this.#signal?.aborted !== true) resolve(granted)
       // The abort has unlocked a lock below another one already.
-      else if (!lock.isBelow) granted.release()
+      else if (lock.parentNumber === undefined) granted.release()
       return
     }
     if (this.#signal?.aborted === true) return

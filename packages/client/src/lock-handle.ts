@@ -62,3 +62,7 @@ export interface LockHandle {
    */
   onBlocking(callback: (wanted: LockMode) => unknown): () => void
 }
+
+export function completionOf({ kind: of }: LockCall, event: CompletionEvent): Completion {
+  return { ...event, of }
+}

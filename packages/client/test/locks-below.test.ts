@@ -1,11 +1,11 @@
 /** A program gives up a lock below another one without waiting, and unlocks the parent next. */
 import { expect, test } from 'vitest'
-import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
+import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
-async function withParent(backUpAfterMs = 600_000) {
+async function withParent() {
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.outliveMs = 60_000
-  const cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs } })
+  const cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs: 600_000 } })
   const space = cluster.lockspace('s')
   const parent = await space.acquire('a')
   return { nodes, space, parent, [Symbol.asyncDispose]: () => cluster.close() }
@@ -35,18 +35,6 @@ test('the program has aborted the request while the parent moved', async () => {
   const unlocking = parent.unlock()
   nodes.goOn()
   expect(await inTime(unlocking)).toBe(undefined)
-})
-
-test('the program has held the lock for as long as others take to get a backup', async () => {
-  await using play = await withParent(5)
-  const { nodes, space, parent } = play
-  await until(() => nodes.inherited === 1, 'the backup of the parent')
-  const child = await space.acquire('b', { parent })
-  await pause(100)
-  const asked = nodes.line(1).calls.flatMap((call) => ('locks' in call ? (call.locks ?? []) : []))
-  expect(new Set(asked).size).toBe(1)
-  child.release()
-  expect(await inTime(parent.unlock())).toBe(undefined)
 })
 
 test('a callback has aborted the request, in the moment in which the granted lock moved', async () => {

@@ -5,7 +5,9 @@ import { SeveralNodes, until } from './several-nodes.ts'
 test('a callback finds each lock of its frame in the next session', async () => {
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.outliveMs = 60_000
-  await using cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs: 600_000 } })
+  await using cluster = await nodes.connect({
+    limits: { pingMsMax: 10_000, backUpAfterMs: 600_000 },
+  })
   const space = cluster.lockspace('s')
   const [first, second] = [await space.acquire('a'), await space.acquire('b')]
   const told = new Promise((resolve) =>

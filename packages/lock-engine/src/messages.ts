@@ -217,7 +217,10 @@ export type EngineCall =
       readonly call: number
       readonly session: string
       readonly ticket: string
-      /** At most 256 numbers. Locks below others, persistent ones, and those with a pending call are left out. */
+      /**
+       * At most 256 numbers. Persistent locks and those with a pending call are left out. So is a lock whose parent
+       * has no backup in this session. Unlock a backup only after the answers for all backups below it.
+       */
       readonly locks?: readonly number[]
     }
   /** Asks for the locks that the node knows; answered by `report` or `refused`. */

@@ -182,7 +182,7 @@ test('a writer that is lost spoils the value, although a backup in its earlier m
   expect(read(world, 4)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
-test('there is no backup without the ticket, of a persistent lock, or of one below another', () => {
+test('there is no backup without the ticket, of a persistent lock, or of one whose parent has none', () => {
   const { world, main, lock } = backUp(3)
   const persistent = world.request(main, 'b', 'PR', { persistent: true })
   const above = world.request(main, 'c', 'PR')
@@ -190,9 +190,14 @@ test('there is no backup without the ticket, of a persistent lock, or of one bel
   const below = world.hold(main, 'd', 'PR', { parent: above })
   const heir = world.session(4)
   world.continue(heir, main, 'a guess of somebody else', [lock.number])
-  world.continue(heir, main, TICKET, [persistent.number, above.number, below.number, 77])
+  world.continue(heir, main, TICKET, [persistent.number, below.number, 77])
   world.settle()
-  expect([...heir.inherited.keys()]).toEqual([above.number])
+  expect(heir.inherited.size).toBe(0)
+  world.continue(heir, main, TICKET, [below.number, above.number])
+  world.settle()
+  expect([...heir.inherited.keys()]).toEqual([above.number, below.number])
+  const unlock = world.call(heir, { kind: 'unlock', lock: above.number })
+  expect(heir.completions.get(unlock)?.code).toBe('children')
 })
 
 /** Node 3 masters the resource, node 1 has the lock, and the session on node 2 has nothing yet. */

@@ -1,6 +1,6 @@
 /** Two sessions of one program on two nodes: the second has backups of the locks of the first. */
 import { beforeEach, expect, test } from 'vitest'
-import type { SessionInput, SessionOutput } from '../src/index.ts'
+import type { LockListener, SessionInput, SessionOutput } from '../src/index.ts'
 import type { LockCall, SessionEvent } from '../src/messages.ts'
 import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
@@ -314,4 +314,28 @@ test('the backup of a lock that is lost is given up, as the program may not have
   expect(locksIn(ended, 'drop-backups')).toEqual([[held.lock]])
   const back = give(second, { kind: 'drop-backups', locks: [held.lock], isLost: true }, 804)
   expect(back[0]).toMatchObject({ kind: 'send', call: { kind: 'give-up', locks: [held.lock] } })
+})
+
+test('the backups stay when the trust ends with the first of two events of a frame', () => {
+  backUp()
+  const event = { kind: 'blocking', lock: held.lock, mode: 'EX' } as const
+  first.machine.handle({ kind: 'event', event }, 5_000)
+  expect(kinds(first.event(event, 5_000))).not.toContain('lost')
+  expect(kinds(first.tick(5_000))).toContain('lost')
+})
+
+test('a call on a lock ends the backup below it first, and then its own', () => {
+  const below = first.request(3)
+  const listener = { parentNumber: held.lock } as LockListener
+  give(first, { kind: 'call', call: below, listener }, 3)
+  first.grant(below, 4)
+  give(first, { kind: 'second', isOpen: true }, 5)
+  for (const now of [400, 800]) {
+    first.tick(now)
+    first.pong(now)
+  }
+  const none = (lock: number) => give(first, { kind: 'no-backups', locks: [lock] }, 801)
+  expect(locksIn(first.put(unlock(first, held)), 'drop-backups')).toEqual([[below.lock]])
+  expect(none(below.lock)).toMatchObject([{ kind: 'drop-backups', locks: [held.lock] }])
+  expect(kinds(none(held.lock))).toEqual(['send unlock'])
 })

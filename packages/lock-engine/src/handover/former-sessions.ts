@@ -154,7 +154,8 @@ export class FormerSessions {
 
   #hand({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
     const { number, sessionLock, key, granted = 'NL', traits, owner, value } = lock
-    const parent = this.#registry.sessions.get(former)?.parents?.get(sessionLock)
+    const parent =
+      this.#registry.sessions.get(former)?.parents?.get(sessionLock) ?? lock.parent?.sessionLock
     this.#orders.send(to, {
       kind: 'session-lock',
       former,
@@ -205,13 +206,10 @@ export class FormerSessions {
   }
 }
 
-/**
- * A lock below another one would need a backup of that one, too. A persistent lock would leave two orphans. And the
- * state of a lock with a pending call is not certain.
- */
-function canHaveBackup({ granted, traits, parent, pending, cancel, unlock }: HeldLock): boolean {
+/** A persistent lock would leave two orphans. And the state of a lock with a pending call is not certain. */
+function canHaveBackup({ granted, traits, pending, cancel, unlock }: HeldLock): boolean {
   const isSettled = pending === undefined && cancel === undefined && unlock === undefined
-  return granted !== undefined && isSettled && parent === undefined && !has(traits, flag.persistent)
+  return granted !== undefined && isSettled && !has(traits, flag.persistent)
 }
 
 function parentsIn({ locks }: SessionLocks): ReadonlyMap<number, number> {

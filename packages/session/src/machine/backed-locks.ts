@@ -5,12 +5,11 @@
  *   held since the last ping ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
  *
- * Invariant: the program's call on a lock waits until the backup has gone. So two locks of one program never have
- * different modes, and after an unlock others find the lock free.
+ * `backup-order.ts` has the rules for those calls.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
-import type { LockCall, PlainCall } from '../messages.ts'
-import type { Asked, LockListener, SessionOutput, Trusted } from './session-words.ts'
+import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
+import type { Asked, AskedOfLock, LockListener, Trusted } from './session-words.ts'
 
 /** A session with more locks, or more calls under way, gets no backups, because they would cost too much. */
 const LOCKS_MAX = 1_000
@@ -24,20 +23,16 @@ const QUICK_TRIES = 16
 /** After so many looks without a backup, about a minute, the second session is not needed. */
 const IDLE_LOOKS = 150
 
-export interface BackedLocksServices {
+export interface BackedLocksServices extends BackupOrderServices {
   readonly held: NumberMap<LockListener | undefined>
   readonly pending: NumberMap<Asked>
   readonly trust: Trusted
-  put(output: SessionOutput): void
-  /** Sends a call that waited. */
-  send(call: LockCall): void
 }
 
 export class BackedLocks {
   readonly #services: BackedLocksServices
   readonly #pauseMs: Millis
-  /** The locks that may have a backup, each with the calls that wait until it has gone. */
-  readonly #backed = new Map<number, LockCall[]>()
+  readonly #backed: BackupOrder
   /** Locks that got no backup: how often, and for how many more looks each is left alone. */
   readonly #resting = new Map<number, { readonly refusals: number; looks: number }>()
   /** The locks at the last look. */
@@ -53,11 +48,12 @@ export class BackedLocks {
   constructor(services: BackedLocksServices, pauseMs: Millis) {
     this.#services = services
     this.#pauseMs = pauseMs
+    this.#backed = new BackupOrder(services)
   }
 
   /** True when no lock has a backup, so that all locks end with this session. */
   get isEmpty(): boolean {
-    return this.#backed.size === 0
+    return this.#backed.isEmpty
   }
 
   /** Asks for backups of the locks that the session had at the last look, too. Short locks never get one. */
@@ -67,10 +63,9 @@ export class BackedLocks {
     const { held, pending, put } = this.#services
     const locks = Math.max(held.size, pending.size) > LOCKS_MAX ? [] : held.keys()
     const busy = locks.length === 0 ? new Set() : locksOf(pending.each())
-    const due = locks.filter((lock) => this.#seen.has(lock) && !busy.has(lock) && this.#isDue(lock))
+    const due = this.#choose(locks.filter((lock) => this.#seen.has(lock) && !busy.has(lock)))
     this.#seen = new Set(locks)
-    if (this.#hasSecond) for (const lock of due) this.#backed.set(lock, [])
-    this.#idleLooks = this.#backed.size > 0 ? 0 : this.#idleLooks + 1
+    this.#idleLooks = this.#backed.isEmpty ? this.#idleLooks + 1 : 0
     const isStuck = this.#isSecondStuck()
     const isIdle = this.#hasSecond && this.#idleLooks > IDLE_LOOKS
     if (isStuck || (isIdle && due.length === 0)) put({ kind: 'back-up', locks: [] })
@@ -84,15 +79,31 @@ export class BackedLocks {
    */
   #isSecondStuck(): boolean {
     const until = this.#services.trust.promisedUntil
-    const isWaiting = [...this.#backed.values()].some((calls) => calls.length > 0)
-    const trusts = isWaiting ? [...this.#trustsWhileWaiting, until] : []
+    const trusts = this.#backed.hasWaitingCalls ? [...this.#trustsWhileWaiting, until] : []
     this.#trustsWhileWaiting = trusts.slice(0, 2)
     return until > (trusts[1] ?? until) + this.#pauseMs / 2
   }
 
+  /** The locks that should get a backup now, each after its parent. A backup needs that of its parent. */
+  #choose(locks: readonly number[]): readonly number[] {
+    const due: number[] = []
+    const all = locks.map((lock) => ({ lock, above: this.#above(this.#services.held.get(lock)) }))
+    for (const { lock, above } of all.sort((a, b) => a.above.length - b.above.length)) {
+      if (!above.every((one) => this.#backed.keeps(one)) || !this.#isDue(lock)) continue
+      due.push(lock)
+      if (this.#hasSecond) this.#backed.add(lock, above)
+    }
+    return due
+  }
+
+  /** The locks above that of a listener, from the top. */
+  #above(listener: LockListener | undefined): readonly number[] {
+    const parent = listener?.parentNumber
+    return parent === undefined ? NONE : [...this.#above(this.#services.held.get(parent)), parent]
+  }
+
   #isDue(lock: number): boolean {
-    // A node gives such a lock no backup. Its unlock would wait for that answer, and come after that of its parent.
-    if (this.#backed.has(lock) || this.#services.held.get(lock)?.isBelow === true) return false
+    if (this.#backed.has(lock)) return false
     const rest = this.#resting.get(lock)
     if (rest === undefined || rest.looks === 0) return true
     rest.looks -= 1
@@ -108,48 +119,36 @@ export class BackedLocks {
   onSecond(isOpen: boolean): void {
     this.#hasSecond = isOpen
     if (isOpen) return
-    const all = [...this.#backed.values()]
-    this.#backed.clear()
     // The next second session gets the quick tries anew.
     this.#resting.clear()
-    for (const call of all.flat()) this.#services.send(call)
+    for (const call of this.#backed.clear().calls) this.#services.send(call)
   }
 
-  /** True when the call has to wait until the backup has gone. */
-  holdsBack(call: LockCall | PlainCall): boolean {
-    if (this.#backed.size === 0 || !('lock' in call)) return false
-    const waiting = this.#backed.get(call.lock)
-    if (waiting === undefined) return false
-    if (waiting.push(call) === 1) this.#drop([call.lock], false)
-    return true
+  /** True when the call has to wait until a backup has gone. */
+  holdsBack({ call, listener }: AskedOfLock): boolean {
+    return !this.#backed.isEmpty && this.#backed.holdsBack(call, this.#above(listener))
   }
 
   /** These locks have no backup now. */
   onNone(locks: readonly number[]): void {
     for (const lock of locks) {
-      const waiting = this.#backed.get(lock)
-      if (waiting === undefined) continue
-      this.#backed.delete(lock)
-      if (waiting.length === 0) this.#rest(lock)
-      for (const call of waiting) this.#services.send(call)
+      if (this.#backed.keeps(lock)) this.#rest(lock)
+      this.#backed.remove(lock)
     }
   }
 
   /** The session does not have this lock any more. The node answers the calls that waited. */
   left(lock: number, isLost: boolean): void {
-    if (this.#backed.size + this.#resting.size === 0) return
+    if (this.#backed.isEmpty && this.#resting.size === 0) return
     this.#resting.delete(lock)
-    const waiting = this.#backed.get(lock)
-    if (waiting === undefined) return
-    this.#backed.delete(lock)
+    if (!this.#backed.has(lock)) return
     this.#drop([lock], isLost)
-    for (const call of waiting) this.#services.send(call)
+    this.#backed.remove(lock)
   }
 
   /** The session has ended, and its locks are lost. */
   end(): void {
-    const locks = [...this.#backed.keys()]
-    this.#backed.clear()
+    const { locks } = this.#backed.clear()
     if (locks.length > 0) this.#drop(locks, true)
   }
 
@@ -157,6 +156,8 @@ export class BackedLocks {
     this.#services.put({ kind: 'drop-backups', locks, isLost })
   }
 }
+
+const NONE: readonly number[] = []
 
 function locksOf(calls: readonly Asked[]): ReadonlySet<number> {
   return new Set(calls.flatMap(({ call }) => ('lock' in call ? [call.lock] : [])))

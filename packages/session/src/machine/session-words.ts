@@ -20,8 +20,8 @@ export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked'
 
 /** Gets the news of a lock that are no answers to its calls, from its grant on. */
 export interface LockListener {
-  /** True for a lock below another one. */
-  readonly isBelow?: boolean
+  /** The lock above this one. A session with backups needs it with each call. */
+  readonly parentNumber?: number | undefined
   /** The mode and the range by the last completion. They show whether a conversion without an answer was done. */
   readonly claim?: Claim
   /** The lock blocks a request in this mode. */

@@ -181,8 +181,8 @@ export class Succession implements FormerSession {
   holdsBack(asked: Asked): boolean {
     this.#moving.add(asked)
     if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true
-    if (this.#backed?.holdsBack(asked.call) === true) return true
-    return isOfLock(asked) && this.#early.holdsBack(asked)
+    if (!isOfLock(asked)) return false
+    return this.#backed?.holdsBack(asked) === true || this.#early.holdsBack(asked)
   }
 
   /** True when the owner must not hear the completion, because the next session ends the call. */
@@ -313,16 +313,20 @@ export class Succession implements FormerSession {
 
   #takeBackedUp(former: FormerSession, now: Instant): void {
     const backups = this.#backups.use(former)
-    // A lock below one of these has no backup, and is still to come.
+    // A lock below one of these may have no backup, and is still to come.
     if (former.hasMore) for (const { lock } of backups) this.#early.fresh.add(lock)
-    for (const { lock, listener, calls, blocked } of backups) {
+    for (const { lock, listener, blocked } of backups) {
       this.#services.held.set(lock, listener)
       this.#services.put({ kind: 'moved', lock, listener })
       if (blocked !== undefined) {
         this.#services.put({ kind: 'blocking', lock, mode: blocked, listener })
       }
-      for (const asked of calls) this.#services.call(asked, now)
     }
+    // The unlock of a parent must not pass that of its child.
+    const calls = backups
+      .flatMap((backup) => backup.calls)
+      .sort((a, b) => a.call.call - b.call.call)
+    for (const asked of calls) this.#services.call(asked, now)
   }
 
   #takeAll(locks: readonly MovedLock[], now: Instant): void {

@@ -111,9 +111,9 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'backup-in-the-way',
-    file: 'packages/session/src/machine/backed-locks.ts',
-    find: 'if (waiting === undefined) return false',
-    replace: 'return false',
+    file: 'packages/session/src/machine/backup-order.ts',
+    find: 'if (waiting === undefined && !this.#backed.has(call.lock)) return false',
+    replace: 'if (waiting === undefined) return false',
     note: 'a client converts a lock whose backup is still there, and waits for itself',
   },
 ]

@@ -6,9 +6,15 @@ const bugs: readonly Bug[] = [
   {
     name: 'aborted-child-stays',
     file: 'packages/client/src/acquire.ts',
-    find: 'this.#lock?.isBelow === true',
+    find: 'this.#lock?.parentNumber !== undefined',
     replace: 'false',
-    also: [{ file: 'packages/client/src/acquire.ts', find: '!lock.isBelow', replace: 'true' }],
+    also: [
+      {
+        file: 'packages/client/src/acquire.ts',
+        find: 'lock.parentNumber === undefined',
+        replace: 'true',
+      },
+    ],
     note: 'an aborted request below a lock is granted, and the unlock of the parent fails',
   },
   {
@@ -56,6 +62,14 @@ const bugs: readonly Bug[] = [
     replace: 'this.#end',
     note: 'the former node frees a waiting request before the next session has its place',
     schedule: 'rolling-restarts',
+  },
+  {
+    name: 'no-backup-below',
+    file: 'packages/session/src/machine/backed-locks.ts',
+    find: '(one) => this.#backed.keeps(one)',
+    replace: '() => false',
+    note: 'a lock below another one is lost with its node',
+    schedule: 'one-node-fails',
   },
   {
     name: 'second-node-gets-the-blame',

@@ -111,9 +111,14 @@ const plain: Job = (desk) =>
 
 const steady: Job = async (desk) => {
   const { cluster, program, random } = desk
-  const key = `steady/${program}-${random.pick(NAMES)}`
-  const entry = await take(desk, cluster.lockspace('steady'), key, { mode: 'EX', useValue: true })
-  await holding(desk, entry, () => delay(random.below(20_000)))
+  const hold = async (key: string, parent?: Lock): Promise<void> => {
+    const options = { mode: 'EX', useValue: true, ...(parent && { parent }) } as const
+    const entry = await take(desk, cluster.lockspace('steady'), key, options)
+    const below = (): Promise<void> => hold(`${key}/below`, entry.lock)
+    const goesDeeper = key.split('/').length < 4 && random.chance(1, 2)
+    await holding(desk, entry, goesDeeper ? below : () => delay(random.below(20_000)))
+  }
+  await hold(`steady/${program}-${random.pick(NAMES)}`)
 }
 
 /** Waits behind the requests that a list shows, for a lock or for one below it. */

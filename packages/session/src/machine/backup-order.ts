@@ -1,0 +1,108 @@
+/**
+ * The locks that may have a backup, and the calls that wait until a backup has gone.
+ *
+ * Invariants:
+ *
+ * - B1: The program's call on a lock waits until the backups of that lock and of all below it have gone. So two locks of
+ *   one program never have different modes, and after an unlock others find the lock free.
+ * - B2: A backup goes after those below it, because the second node would refuse its unlock before that.
+ * - B3: The calls on one tree keep their order. Otherwise the unlock of a parent could pass that of its child.
+ */
+import type { LockCall } from '../messages.ts'
+import type { SessionOutput } from './session-words.ts'
+
+export interface BackupOrderServices {
+  put(output: SessionOutput): void
+  /** Sends a call that waited. */
+  send(call: LockCall): void
+}
+
+interface Backed {
+  /** The locks above this one, from the top. */
+  readonly above: readonly number[]
+  /** `due`: a call waits for the end of the backup. `going`: the second session has heard that. */
+  state: 'kept' | 'due' | 'going'
+}
+
+export class BackupOrder {
+  readonly #services: BackupOrderServices
+  readonly #backed = new Map<number, Backed>()
+  /** The calls that wait, by the top lock of their tree. */
+  readonly #waiting = new Map<number, LockCall[]>()
+
+  constructor(services: BackupOrderServices) {
+    this.#services = services
+  }
+
+  get isEmpty(): boolean {
+    return this.#backed.size === 0
+  }
+
+  get hasWaitingCalls(): boolean {
+    return this.#waiting.size > 0
+  }
+
+  has(lock: number): boolean {
+    return this.#backed.has(lock)
+  }
+
+  /** True when the lock may have a backup, and no call waits for the end of that. */
+  keeps(lock: number): boolean {
+    return this.#backed.get(lock)?.state === 'kept'
+  }
+
+  add(lock: number, above: readonly number[]): void {
+    this.#backed.set(lock, { above, state: 'kept' })
+  }
+
+  /** True when the call has to wait. `above`: the locks above its lock. */
+  holdsBack(call: LockCall, above: readonly number[]): boolean {
+    const top = above[0] ?? call.lock
+    const waiting = this.#waiting.get(top)
+    if (waiting === undefined && !this.#backed.has(call.lock)) return false
+    if (waiting === undefined) this.#waiting.set(top, [call])
+    else waiting.push(call) // B3
+    if (!this.keeps(call.lock)) return true
+    for (const [lock, backed] of this.#backed) {
+      const isMeant = lock === call.lock || backed.above.includes(call.lock) // B1
+      if (isMeant && backed.state === 'kept') backed.state = 'due'
+    }
+    this.#dropDue()
+    return true
+  }
+
+  #dropDue(): void {
+    const parents = new Set<number>()
+    for (const { above } of this.#backed.values()) for (const lock of above) parents.add(lock)
+    const locks: number[] = []
+    for (const [lock, backed] of this.#backed) {
+      if (backed.state !== 'due' || parents.has(lock)) continue // B2
+      backed.state = 'going'
+      locks.push(lock)
+    }
+    if (locks.length > 0) this.#services.put({ kind: 'drop-backups', locks, isLost: false })
+  }
+
+  /** The lock has no backup now. Sends the calls whose turn has come. */
+  remove(lock: number): void {
+    const above = this.#backed.get(lock)?.above
+    if (above === undefined) return
+    this.#backed.delete(lock)
+    const top = above[0] ?? lock
+    const waiting = this.#waiting.get(top)
+    if (waiting === undefined) return
+    const blocked = waiting.findIndex((call) => this.#backed.has(call.lock))
+    const ready = waiting.splice(0, blocked < 0 ? waiting.length : blocked)
+    if (waiting.length === 0) this.#waiting.delete(top)
+    for (const call of ready) this.#services.send(call)
+    if (above.length > 0) this.#dropDue()
+  }
+
+  /** Forgets all backups. Returns their locks, and the calls that waited. */
+  clear(): { readonly locks: readonly number[]; readonly calls: readonly LockCall[] } {
+    const all = { locks: [...this.#backed.keys()], calls: [...this.#waiting.values()].flat() }
+    this.#backed.clear()
+    this.#waiting.clear()
+    return all
+  }
+}

@@ -343,13 +343,15 @@ export class SessionKeeper {
   }
 
   async #moveFrom(session: Session): Promise<void> {
-    const { others } = this.#options
+    const { others, portsMax = 1 } = this.#options
     const status = others && (await statusAt(session).catch(() => undefined))
     if (status !== undefined) {
       this.#isFollowing = status.members.length > 1
       void others?.learn(status, this.#closing.signal)
     }
-    if (this.#current === session) this.#replace(session)
+    if (this.#current !== session) return
+    if (portsMax === 1 && !this.#isFollowing) session.abandon('the program knows no other node')
+    this.#replace(session)
   }
 
   /** New calls go to the next session, which then continues this one. */

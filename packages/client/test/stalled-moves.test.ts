@@ -76,3 +76,17 @@ test('a lock does not go on in the old mode of a backup whose session was not tr
   expect([lock.held, await other.lockspace('s').tryAcquire('a')]).toEqual([true, undefined])
   await Promise.all([cluster.close(), other.close()])
 })
+
+test('a program that knows no other node frees its waiting request at once when its node leaves', async () => {
+  const nodes = new SeveralNodes(['n1'])
+  await using cluster = await nodes.connect({
+    portsMax: 1,
+    clock: { now: () => 0, jumps: () => 0 },
+  })
+  const space = cluster.lockspace('s')
+  await space.acquire('a')
+  space.acquire('a').catch(() => undefined)
+  await until(() => nodes.lockCount === 2)
+  nodes.leave('n1')
+  await until(() => nodes.lockCount === 1)
+})

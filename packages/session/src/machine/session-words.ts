@@ -132,7 +132,10 @@ export type SessionInput =
   | DropBackups
   /** The second session has no backups of these locks. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
-  /** No node can be reached, so no other session will continue this one. An adrift session then ends. */
+  /**
+   * No other node can be reached. An adrift session then ends. A session whose node leaves gives up its places in
+   * queues.
+   */
   | { readonly kind: 'abandoned'; readonly reason: string }
 
 /** What the owner has to do for the machine, or what it hears. */

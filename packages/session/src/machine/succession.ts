@@ -100,9 +100,12 @@ export class Succession implements FormerSession {
     else if (input.kind === 'back-up') this.#backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.#backups.drop(input.locks, input)
     else if (input.kind === 'no-backups') this.#backed?.onNone(input.locks)
-    else if (input.kind === 'abandoned' && this.isAdrift) {
-      this.#services.end({ reason: 'connection-lost', detail: input.reason })
-    }
+    else if (input.kind === 'abandoned') this.#onAbandoned(input.reason)
+  }
+
+  #onAbandoned(detail: string): void {
+    if (this.isAdrift) this.#services.end({ reason: 'connection-lost', detail })
+    else this.#withdrawals?.free()
   }
 
   onEvent(event: Event<'leaving' | 'moving' | 'continued' | 'closed'>, now: Instant): void {

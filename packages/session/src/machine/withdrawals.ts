@@ -26,7 +26,7 @@ export class Withdrawals {
   readonly #withdrawn = new Set<number>()
   /** Those of them that the node may have queued or granted. */
   readonly #placed = new Set<number>()
-  #freeAt: Instant
+  #freeAt: Instant | undefined
 
   /** The node has told that it keeps the locks of the session for `forMs`. */
   constructor(services: WithdrawalsServices, forMs: Millis, now: Instant) {
@@ -48,8 +48,13 @@ export class Withdrawals {
 
   /** Call this while no other session continues this one. */
   pass(now: Instant): void {
-    if (now < this.#freeAt) return
-    this.#freeAt = Number.POSITIVE_INFINITY
+    if (this.#freeAt !== undefined && now >= this.#freeAt) this.free()
+  }
+
+  /** No next session will come in time. */
+  free(): void {
+    if (this.#freeAt === undefined) return
+    this.#freeAt = undefined
     for (const lock of this.#placed) this.#send('unlock', lock)
   }
 

@@ -242,6 +242,8 @@ export class Sessions {
   #follow(next: VirtualSession): void {
     const { current } = this
     this.#second.end(0)
+    // The second session may have become ready while the client opened another one.
+    if (this.#next !== next) this.#next?.cut(0)
     this.#next = undefined
     this.#followedAt = this.#setup.now()
     if (current !== undefined) this.#formers.add(current)

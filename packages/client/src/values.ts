@@ -70,20 +70,20 @@ export function json(check: (parsed: unknown) => unknown = (parsed) => parsed): 
 }
 
 /** Reads a value block. Throws `ValueFormatError` when a valid value is not of this type. */
-export function readValue<Value>(copy: ValueBlock, type: ValueType<Value>): ValueReading<Value> {
-  const isEmpty = copy.bytes.length === 0
-  if (!copy.valid) return { state: 'not-valid', last: isEmpty ? undefined : lastOf(copy, type) }
+export function readValue<Value>(block: ValueBlock, type: ValueType<Value>): ValueReading<Value> {
+  const isEmpty = block.bytes.length === 0
+  if (!block.valid) return { state: 'not-valid', last: isEmpty ? undefined : lastOf(block, type) }
   if (isEmpty) return { state: 'empty' }
   try {
-    return { state: 'valid', value: type.from(copy.bytes) }
+    return { state: 'valid', value: type.from(block.bytes) }
   } catch (cause) {
     throw new ValueFormatError('the value block holds something else than expected', { cause })
   }
 }
 
-function lastOf<Value>(copy: ValueBlock, type: ValueType<Value>): Value | undefined {
+function lastOf<Value>(block: ValueBlock, type: ValueType<Value>): Value | undefined {
   try {
-    return type.from(copy.bytes)
+    return type.from(block.bytes)
   } catch {
     // An unreadable last value is treated as none.
     return undefined

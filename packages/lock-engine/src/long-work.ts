@@ -42,23 +42,23 @@ export class LongWork {
   }
 
   /**
-   * Gives each job its turn, so that a short one does not wait for the end of a long one. `settle` handles the
+   * Gives each job its turn, so that a short one does not wait for the end of a long one. `afterPiece` handles the
    * effects of a piece, so that their cost counts before the next piece.
    */
-  goOn(settle: () => void): void {
+  goOn(afterPiece: () => void): void {
     while (this.#left > 0) {
       const job = this.#jobs.shift()
       if (job === undefined) break
-      if (!this.#advance(job, piecesAtATime, settle)) this.#jobs.push(job)
+      if (!this.#advance(job, piecesAtATime, afterPiece)) this.#jobs.push(job)
     }
   }
 
   /** Does some pieces of a job. True when the job is over. */
-  #advance(job: Iterator<unknown>, piecesMax: number, settle?: () => void): boolean {
+  #advance(job: Iterator<unknown>, piecesMax: number, afterPiece?: () => void): boolean {
     for (let pieces = 0; pieces < piecesMax && this.#left > 0; pieces += 1) {
       this.#left -= 1
       if (job.next().done === true) return true
-      settle?.()
+      afterPiece?.()
     }
     return false
   }

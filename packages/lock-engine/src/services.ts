@@ -40,7 +40,7 @@ export interface ClusterView {
   readonly isOpen: boolean
   directoryOf(root: ResourceKey): NodeId
   /** True when the node may become a master and has a part of the directory. That needs weight, too. */
-  isEligible(node: NodeId): boolean
+  isCandidate(node: NodeId): boolean
   /** True when a newer view was installed before the view of that takeover was active. */
   isSuperseded(takenOver: Epoch): boolean
   attributesOf(key: ResourceKey): SpaceAttributes

@@ -142,7 +142,7 @@ export class Tables implements Master, LockTables {
     return directoryNode(key, this.#candidates)
   }
 
-  isEligible(node: NodeId): boolean {
+  isCandidate(node: NodeId): boolean {
     return this.#candidates.some(({ id }) => id === node)
   }
 
@@ -213,12 +213,12 @@ export class Tables implements Master, LockTables {
   }
 
   /** Handles the messages of this node to itself, until none is left. */
-  settle(): void {
-    while (this.settleOne());
+  handleOwnMessages(): void {
+    while (this.handleOwnMessage());
   }
 
   /** Handles one such message. Returns false when there was none. */
-  settleOne(): boolean {
+  handleOwnMessage(): boolean {
     const message = this.#own.take()
     const event = message === undefined ? this.#internal.take() : undefined
     if (message !== undefined) this.#onOwn(message)

@@ -59,6 +59,17 @@ describe.each([
   })
 })
 
+test('a session that another one continues gets no lone lock', () => {
+  const world = new World({ nodes: 2 })
+  const former = ticketed(world, 1)
+  world.unlock(world.hold(former, 'a', 'EX'))
+  world.settle()
+  world.continue(world.session(2), former, TICKET)
+  world.cluster.settle((from) => from.id !== 1)
+  const late = world.request(former, 'a', 'EX')
+  expect([lastOutcome(late), former.process.engine.lockCount]).toEqual([undefined, 0])
+})
+
 test('what the former session waited for is withdrawn, and a conversion leaves what is held', () => {
   const world = new World({ nodes: 2 })
   const other = world.session(2)

@@ -56,8 +56,8 @@ const INBOX_MAX = 50_000
 const SPIN_MAX = 10_000
 /** The precision of clocks, in ms. It is needed because a rate is not a binary fraction. */
 const ROUNDING_MS = 1e-6
-/** How long a turn lasts at most, in virtual ms. */
-const WORK_MS = 8
+/** How long a turn lasts at most, in virtual ms. The driver has the same bound. */
+const WORK_MS = 5
 /** The pause between two turns of a process that always has something to do. */
 const LOOP_MS = 0.01
 

@@ -230,8 +230,8 @@ describe('processes', () => {
     node.give({ kind: 'wake', at: 1 })
     simulation.run(1_000)
     expect(heardBy(simulation, 'a')).toEqual([
-      ...['x:@0', 'wake@4', 'x:@4', 'x:@4', 'tick@4'],
-      ...['y:@20', 'x:@20', 'x:@20', 'x:@32', 'x:@32', 'x:@32', 'x:@44', 'x:@44'],
+      ...['x:@0', 'wake@4', 'x:@4', 'tick@4'],
+      ...['y:@16', 'x:@16', 'x:@24', 'x:@24', 'x:@32', 'x:@32', 'x:@40', 'x:@40', 'x:@48'],
     ])
   })
 

@@ -33,7 +33,7 @@ export interface LockRequest {
   readonly signal: AbortSignal
 }
 
-export interface HeldLock {
+export interface LockOfRun {
   readonly cluster: Cluster
   readonly lock: Lock
 }
@@ -42,7 +42,7 @@ export interface HeldLock {
  * Waits for the lock. Rejects with the errors of `connect` and `acquire`, and with `ExitError` when the time is
  * over. The wait goes on while a node restarts: only the first search for a node ends after a few seconds.
  */
-export async function waitForLock(request: LockRequest): Promise<HeldLock> {
+export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   const { noWait, waitMs = noWait ? PATIENCE_MS : undefined } = request.options
   const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
   for (let patienceMs = waitMs ?? PATIENCE_MS; ; patienceMs = endsAt - performance.now()) {

@@ -87,13 +87,13 @@ export class Batch {
     const question = this.#questionOf(from, told.ask)
     if (question?.kind !== 'deadlock-ask') return
     this.#reading.learn(from, question, told, now)
-    if (told.last) this.#settle(told.ask)
+    if (told.last) this.#noteAnswered(told.ask)
   }
 
   onChecked(from: NodeId, { ask, changed }: Checked): void {
     if (this.#questionOf(from, ask)?.kind !== 'deadlock-check') return
     for (const lock of changed) this.#changed.add(lockKey(lock))
-    this.#settle(ask)
+    this.#noteAnswered(ask)
   }
 
   onEnded(from: NodeId, { ask, denied }: Ended): void {
@@ -104,7 +104,7 @@ export class Batch {
       this.#victims += 1
       this.#reading.remove(question.wait)
     }
-    this.#settle(ask)
+    this.#noteAnswered(ask)
   }
 
   #questionOf(from: NodeId, ask: number): Question | undefined {
@@ -112,7 +112,7 @@ export class Batch {
     return awaited?.to === from ? awaited.question : undefined // D2
   }
 
-  #settle(ask: number): void {
+  #noteAnswered(ask: number): void {
     this.#awaited.delete(ask)
     if (this.#awaited.size > 0) return // D1
     if (this.#phase === 'read') this.#read()

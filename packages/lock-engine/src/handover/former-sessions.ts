@@ -85,9 +85,7 @@ export class FormerSessions {
       this.#orders.send(from, { kind: 'session-told', former, heir, call, isKnown: false })
       return
     }
-    if (!entry.isContinued) this.#orders.tell('session-continued', former)
-    entry.isContinued = true
-    entry.parents ??= parentsIn(entry)
+    if (this.#registry.noteContinued(entry)) this.#orders.tell('session-continued', former)
     const asked = { to: from, former, heir, call }
     const handover: Handover = { ...asked, unsure: new Set(), isListed: false }
     const all = this.#underWay.get(former) ?? new Set()
@@ -208,16 +206,8 @@ export class FormerSessions {
 
 /** A persistent lock would leave two orphans. And the state of a lock with a pending call is not certain. */
 function canHaveBackup({ granted, traits, pending, cancel, unlock }: HeldLock): boolean {
-  const isSettled = pending === undefined && cancel === undefined && unlock === undefined
-  return granted !== undefined && isSettled && !has(traits, flag.persistent)
-}
-
-function parentsIn({ locks }: SessionLocks): ReadonlyMap<number, number> {
-  const parents = new Map<number, number>()
-  for (const { sessionLock, parent } of locks.values()) {
-    if (parent !== undefined) parents.set(sessionLock, parent.sessionLock)
-  }
-  return parents
+  const isAtRest = pending === undefined && cancel === undefined && unlock === undefined
+  return granted !== undefined && isAtRest && !has(traits, flag.persistent)
 }
 
 /** Takes the same time for every wrong ticket, so that an attacker cannot guess a ticket piece by piece. */

@@ -28,7 +28,7 @@ import {
   onUnlocked,
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
-import { type HeldLock, type KnownResource, newUnlock, noteAdopted } from './lock.ts'
+import { type HeldLock, type KnownTree, newUnlock, noteAdopted } from './lock.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { internalSession, SessionCalls } from './session-calls.ts'
@@ -46,7 +46,7 @@ export class HolderTable {
   readonly calls: SessionCalls
   readonly #clocks = new WaitClocks()
   /** Names whose lookups lead nowhere at the moment, and when to look them up again. */
-  readonly #paused = new Map<KnownResource, Instant>()
+  readonly #paused = new Map<KnownTree, Instant>()
 
   constructor(
     engine: Services & ClusterView,
@@ -117,7 +117,7 @@ export class HolderTable {
     }
   }
 
-  #lookUpFor(resource: KnownResource): void {
+  #lookUpFor(resource: KnownTree): void {
     if (resource.lookup !== undefined || resource.unsent.size === 0) return
     // Use the own master table first. A lookup could cross the retirement of the name, and count as a new use.
     resource.mastery = this.#masteryOf(resource.key)
@@ -169,7 +169,7 @@ export class HolderTable {
    * Sends the calls that waited for the master. If a call was sent to the same node for an older takeover, that
    * node will not answer it, so it is sent again.
    */
-  #masterKnown(resource: KnownResource): void {
+  #masterKnown(resource: KnownTree): void {
     const { mastery, locks, unsent, lookup } = resource
     if (mastery === undefined) return
     for (const lock of locks) {
@@ -327,14 +327,14 @@ export class HolderTable {
   }
 
   /** Sends what waits for the master, or asks the directory who that is. */
-  findMaster(resource: KnownResource): void {
+  findMaster(resource: KnownTree): void {
     if (resource.mastery === undefined) this.#lookUpFor(resource)
     else this.#masterKnown(resource)
   }
 }
 
 /** True when the resource has a master for certain. A master cannot give up a resource with granted locks. */
-function hasGranted({ locks }: KnownResource): boolean {
+function hasGranted({ locks }: KnownTree): boolean {
   for (const { granted } of locks) if (granted !== undefined) return true
   return false
 }

@@ -100,7 +100,7 @@ interface Identity {
   /** The key of its own resource. */
   readonly key: ResourceKey
   /** The tree that its resource belongs to. */
-  readonly resource: KnownResource
+  readonly resource: KnownTree
   parent: HeldLock | undefined
   /** The locks one level below. */
   below: Set<HeldLock> | undefined
@@ -159,7 +159,7 @@ export interface HeldLock extends Identity, Grant, Calls, Sent {
 }
 
 /** A tree of resources on which this node has locks. */
-export interface KnownResource {
+export interface KnownTree {
   /** The key of the root. */
   readonly key: ResourceKey
   mastery: Mastery | undefined

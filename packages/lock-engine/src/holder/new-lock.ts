@@ -5,7 +5,7 @@ import type { EngineCall, LockRange, SpaceAttributes } from '../messages.ts'
 import { ownRange, spelled } from '../ranges/range.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import { ownBytes } from '../value-block.ts'
-import { type HeldLock, type KnownResource, noValue, type Pending } from './lock.ts'
+import { type HeldLock, type KnownTree, noValue, type Pending } from './lock.ts'
 
 export type NewLockCall = Extract<EngineCall, { readonly kind: 'request' | 'adopt' }>
 type Convert = Extract<EngineCall, { readonly kind: 'convert' }>
@@ -15,7 +15,7 @@ export interface NewLock {
   readonly session: number
   readonly number: number
   readonly key: ResourceKey
-  readonly resource: KnownResource
+  readonly resource: KnownTree
   readonly parent: HeldLock | undefined
   readonly attributes: SpaceAttributes
 }

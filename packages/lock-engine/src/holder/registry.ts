@@ -3,7 +3,7 @@ import type { LoneLock } from '../lone/lone-lock.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import { SmallSet } from '../small-set.ts'
 import { KnownMasters } from './known-masters.ts'
-import type { HeldLock, KnownResource } from './lock.ts'
+import type { HeldLock, KnownTree } from './lock.ts'
 
 export interface SessionLocks {
   readonly label: string
@@ -30,7 +30,7 @@ export class LockRegistry {
   /** By the number that names the lock between nodes. */
   readonly locks: NumberMap<HeldLock> = new NumberMap()
   /** By the key of the root. */
-  readonly resources: BusyMap<ResourceKey, KnownResource> = new BusyMap()
+  readonly resources: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
@@ -83,10 +83,10 @@ export class LockRegistry {
     return true
   }
 
-  resourceFor(root: ResourceKey): KnownResource {
+  resourceFor(root: ResourceKey): KnownTree {
     const known = this.resources.get(root)
     if (known !== undefined) return known
-    const resource: KnownResource = {
+    const resource: KnownTree = {
       key: root,
       mastery: this.#known.get(root),
       locks: new SmallSet(),
@@ -101,6 +101,14 @@ export class LockRegistry {
   /** Call this after a change of view, because the remembered masters may be out of date. */
   forgetMasters(): void {
     this.#known.clear()
+  }
+
+  /** Another session continues this one, which can make no more calls. Returns false when that was known. */
+  noteContinued(entry: SessionLocks): boolean {
+    const isNews = entry.parents === undefined
+    entry.isContinued = true
+    entry.parents ??= parentsIn(entry)
+    return isNews
   }
 
   holds(session: number): boolean {
@@ -142,4 +150,12 @@ export class LockRegistry {
     locks?.delete(lock)
     if (locks?.size === 0) this.#byOwner.delete(lock.owner)
   }
+}
+
+function parentsIn({ locks }: SessionLocks): ReadonlyMap<number, number> {
+  const parents = new Map<number, number>()
+  for (const { sessionLock, parent } of locks.values()) {
+    if (parent !== undefined) parents.set(sessionLock, parent.sessionLock)
+  }
+  return parents
 }

@@ -2,7 +2,7 @@
 import type { Draft, Epoch } from '@holdfast/primitives'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import type { ClusterView, Services } from '../services.ts'
-import type { HeldLock, KnownResource, Pending } from './lock.ts'
+import type { HeldLock, KnownTree, Pending } from './lock.ts'
 
 /** Leaves out defaults. Sets the fields one by one, because this runs for each call. */
 function addTerms(fields: Draft<Terms>, pending: Pending): void {
@@ -54,7 +54,7 @@ function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): Hol
 }
 
 /** Asks the directory node for the master, with the request of the first waiting lock. */
-export function lookUp(engine: Services & ClusterView, resource: KnownResource): void {
+export function lookUp(engine: Services & ClusterView, resource: KnownTree): void {
   const [lead] = resource.unsent
   if (lead?.pending === undefined) return
   resource.unsent.delete(lead)

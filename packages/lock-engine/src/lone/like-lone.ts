@@ -10,9 +10,9 @@ const loneTraits = flag.notify | flag.alone
 /** True for a granted lock that a lone lock can replace without losing anything. */
 export function isLikeLone(held: HeldLock): boolean {
   const { session, granted, traits, priority, asked, demoted, value } = held
-  const isSettled = granted !== undefined && asked && !value.isUnconfirmed && !demoted
+  const isAtRest = granted !== undefined && asked && !value.isUnconfirmed && !demoted
   const isPlain = (traits & ~loneTraits) === 0 && priority === priorityDefault
-  return isSettled && isPlain && session !== internalSession && !hasMore(held)
+  return isAtRest && isPlain && session !== internalSession && !hasMore(held)
 }
 
 function hasMore(held: HeldLock): boolean {

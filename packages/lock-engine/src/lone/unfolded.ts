@@ -1,5 +1,5 @@
 /** The records that a lone lock would have in the other tables, after an ordinary request and its grant. */
-import type { HeldLock, KnownResource } from '../holder/lock.ts'
+import type { HeldLock, KnownTree } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
@@ -14,7 +14,7 @@ const ask = 1
 export function heldLockOf(
   { view }: ClusterView,
   lone: LoneLock,
-  resource: KnownResource,
+  resource: KnownTree,
   number: number,
 ): HeldLock {
   const { session, lock, name, common } = lone

@@ -138,7 +138,7 @@ export class Adoptions {
    * the adoption, both it and the adopter have reported the lock. `adopted`: the orphans of adopters whose
    * locks have ended.
    */
-  settle(resource: Resource, adopted: readonly (LockId | undefined)[]): void {
+  rebuild(resource: Resource, adopted: readonly (LockId | undefined)[]): void {
     this.#pairBackups(resource)
     pairByTokens([...resource.allCopies()])
     for (const adopter of resource.allCopies()) {

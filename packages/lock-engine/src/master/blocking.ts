@@ -26,7 +26,7 @@ export function notifyHolders(master: Master, resource: Resource): void {
     for (const copy of notices.converting) lower(copy)
     master.looked(notices.converting.size)
   }
-  notices.settle(bits)
+  notices.noteNotified(bits)
 }
 
 function notifyByMode(master: Master, resource: Resource, bits: number): void {

@@ -31,7 +31,7 @@ export function grant(master: Master, copy: MasterCopy, mode: LockMode): void {
   if (move === 'write') writeOnce(copy, wanted)
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
   takeTerms(copy, wanted)
-  settleGranted(master, copy, mode, wanted.range)
+  placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.rebuilt !== undefined)
   if (!isInTurn) watchHolder(master, copy)
   master.send(copy.holder, grantedMessage(copy, withValue, mode !== wanted.mode))
@@ -87,7 +87,7 @@ export function takeTerms(copy: MasterCopy, { flags, priority = priorityDefault 
 }
 
 /** Puts a copy that is in no queue among the granted ones. */
-export function settleGranted(
+export function placeGranted(
   master: Master,
   copy: MasterCopy,
   mode: LockMode,
@@ -115,7 +115,7 @@ export function forgetNotified(copy: MasterCopy): void {
 export function keepGranted(master: Master, copy: MasterCopy): void {
   const { granted, range, queue, since } = copy
   if (granted === undefined) return
-  settleGranted(master, copy, granted, range)
+  placeGranted(master, copy, granted, range)
   if (queue === 'granted') copy.since = since
 }
 

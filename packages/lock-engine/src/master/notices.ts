@@ -85,7 +85,7 @@ export class Notices<Item extends CopyFields> {
   }
 
   /** All holders have been notified; `bits`: the modes that are wanted now. */
-  settle(bits: number): void {
+  noteNotified(bits: number): void {
     this.bits = bits
     this.hasCeased = false
     this.isMixed = this.#particular > 0

@@ -29,7 +29,7 @@ import {
   nextToken,
   noteHeld,
   pass,
-  settleGranted,
+  placeGranted,
   takeTerms,
   watchHolder,
   write,
@@ -171,7 +171,7 @@ function demote(master: Master, copy: WantingCopy): void {
   const { resource, wanted, range } = copy
   copy.demoted = true
   copy.token = undefined
-  settleGranted(master, copy, 'NL', range)
+  placeGranted(master, copy, 'NL', range)
   const freed: Freed[] = [range]
   grantConversions(master, resource, freed, 'queued')
   resource.remove(copy)
@@ -192,7 +192,7 @@ function convertDown(master: Master, copy: MasterCopy, wanted: Terms): void {
   // The lock takes nothing more, but the deadlock search may see it from now on.
   if (has(copy.traits, flag.noDeadlockBlock)) watchHolder(master, copy)
   takeTerms(copy, wanted)
-  settleGranted(master, copy, wanted.mode, wanted.range)
+  placeGranted(master, copy, wanted.mode, wanted.range)
   pass(master, resource, [range])
 }
 
@@ -352,7 +352,7 @@ function take(master: Master, asked: MasterCopy, former: MasterCopy, mode: LockM
   if (!isForBackup) noteSurvival(copy, { adopted: { from: { holder, lock }, ...kept } })
   if (isForBackup) pairUp(former, copy)
   else pairAgain(former, copy)
-  settleGranted(master, copy, mode, range)
+  placeGranted(master, copy, mode, range)
   watchHolder(master, copy)
   const useValue = has(asked.wanted?.flags ?? 0, flag.useValue)
   master.send(copy.holder, grantedMessage(copy, useValue, false))

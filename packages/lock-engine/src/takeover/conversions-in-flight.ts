@@ -15,16 +15,16 @@ import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Master } from '../services.ts'
 import type { RebuiltLock } from './rebuilt.ts'
-import { isAlone } from './surviving-value.ts'
+import { hasWholeResource } from './surviving-value.ts'
 import type { WriterRecord } from './transfer.ts'
 
 /** Gives each lock with such a conversion the mode and range that it has. */
-export function settleConversions(master: Master, resource: Resource): void {
+export function resolveConversions(master: Master, resource: Resource): void {
   const all = [...resource.copies()].filter(({ rebuilt }) => rebuilt?.conversion !== undefined)
-  for (const copy of all) if (!isAlone(copy)) note(copy, { write: 'maybe' })
-  const { writers } = resource.rebuilt?.handedOver ?? {}
+  for (const copy of all) if (!hasWholeResource(copy)) note(copy, { write: 'maybe' })
+  const { writers } = resource.rebuilt?.fromFormerMaster ?? {}
   const known = writers && new Map(writers.map((writer) => [lockKey(writer), writer]))
-  let unsettled = all.filter((copy) => !known || !settleByReport(master, copy, known))
+  let unsettled = all.filter((copy) => !known || !resolveByReport(master, copy, known))
   // Completing one conversion can block another lock, so repeat until nothing changes.
   for (;;) {
     const next = unsettled.find((copy) => {
@@ -41,7 +41,7 @@ export function settleConversions(master: Master, resource: Resource): void {
  * A living former master names every lock that can write, with the last attempt that it carried out. If it
  * does not name a lock that could write, the conversion was carried out. Returns false for other locks.
  */
-function settleByReport(
+function resolveByReport(
   master: Master,
   copy: MasterCopy,
   writers: ReadonlyMap<string, WriterRecord>,

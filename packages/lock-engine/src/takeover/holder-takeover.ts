@@ -5,7 +5,7 @@
 
 import { endUnsent } from '../holder/completions.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
-import type { HeldLock, KnownResource } from '../holder/lock.ts'
+import type { HeldLock, KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { Job } from '../long-work.ts'
 import type { Services } from '../services.ts'
@@ -18,7 +18,7 @@ export class HolderTakeover {
   readonly #engine: Services
   readonly #table: HolderTable
   /** Resources that got a new master in the installed view. */
-  #moved: KnownResource[] = []
+  #moved: KnownTree[] = []
   /** The holder repeats these records in each view, until their takeover is settled. */
   #finalWrites: readonly Transfer[] = []
 

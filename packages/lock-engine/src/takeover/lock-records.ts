@@ -4,7 +4,7 @@ import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import { givesUp, leastMode } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
-import type { HeldLock, KnownResource, Pending } from '../holder/lock.ts'
+import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
 import { priorityDefault } from '../limits.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import type { ViewChange } from './rule.ts'
@@ -24,7 +24,7 @@ type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
  * the reports of the holders are in flight, because it does not know that it is the master. Without the
  * entry, a part of the directory that moves would open without the name, and appoint a second master.
  */
-export function entryOf(resource: KnownResource, change: ViewChange): readonly Transfer[] {
+export function entryOf(resource: KnownTree, change: ViewChange): readonly Transfer[] {
   const { key, mastery } = resource
   if (mastery === undefined || mastery.takenOver === 0) return []
   const to = change.directory(key)
@@ -33,7 +33,7 @@ export function entryOf(resource: KnownResource, change: ViewChange): readonly T
 }
 
 /** What the unlocks in flight write, for locks without a certain master. The holder ends these locks in `resume`. */
-export function finalWritesOf(resource: KnownResource, change: ViewChange): readonly Transfer[] {
+export function finalWritesOf(resource: KnownTree, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
   for (const lock of resource.unsent) {
     const { number, key } = lock

@@ -15,7 +15,7 @@ import type { Master } from '../services.ts'
 import type { Mastery } from '../view.ts'
 import { becomeGhost, freeGhosts } from './ghosts.ts'
 import { handedOverValue, MovedTrees } from './moved-trees.ts'
-import { acceptLock, type FinalWrite, settleTakenOver } from './rebuild.ts'
+import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
@@ -149,10 +149,10 @@ export class MasterTakeover {
     const tree = known ?? trees.takeOver(rootOf(key), takenOver)
     if (record.kind !== 'entry') {
       const resource = trees.resourceIn(tree, key)
-      resource.rebuilt ??= { known: 0, handedOver: undefined }
+      resource.rebuilt ??= { known: 0, fromFormerMaster: undefined }
       if (record.kind === 'value') {
-        resource.rebuilt.handedOver ??= { value: record.value, writers: [] }
-        resource.rebuilt.handedOver.writers.push(...record.writers)
+        resource.rebuilt.fromFormerMaster ??= { value: record.value, writers: [] }
+        resource.rebuilt.fromFormerMaster.writers.push(...record.writers)
         this.#master.send(from, { kind: 'taken', key: tree.key, takenOver })
       } else if (copies.get(from, record.lock) === undefined) {
         copies.add(acceptLock(this.#master, resource, from, record)) // G3
@@ -196,11 +196,11 @@ export class MasterTakeover {
       const last = (writes.get(resource.key) ?? [])
         .filter(isMeant)
         .filter((write) => !adopted.has(lockKey(write)))
-      adoptions.settle(
+      adoptions.rebuild(
         resource,
         last.map(({ adopted }) => adopted),
       )
-      settleTakenOver(this.#master, resource, last)
+      finishRebuild(this.#master, resource, last)
       yield
     }
     for (const { from, message } of messages) {

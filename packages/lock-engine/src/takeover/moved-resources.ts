@@ -1,4 +1,4 @@
-import { type HeldLock, type KnownResource, noteAdopted } from '../holder/lock.ts'
+import { type HeldLock, type KnownTree, noteAdopted } from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -11,7 +11,7 @@ import type { ViewChange } from './rule.ts'
  * node asks the directory again, for every lock. A master that knows a lock already repeats its answer. Lookups
  * in flight are forgotten, because their answers will be dropped with the old view.
  */
-export function moveResource(resource: KnownResource, change: ViewChange): boolean {
+export function moveResource(resource: KnownTree, change: ViewChange): boolean {
   const { mastery, lookup } = resource
   if (lookup !== undefined) {
     resource.lookup = undefined
@@ -25,7 +25,7 @@ export function moveResource(resource: KnownResource, change: ViewChange): boole
   for (const lock of resource.locks) {
     forgetFormerHolder(lock, change)
     if (lock.sentTo === undefined) continue
-    if (moves && next !== undefined) settleAt(lock, next)
+    if (moves && next !== undefined) noteNewMaster(lock, next)
     else if (isCertain ? change.lost.has(lock.sentTo) : mustAskAgain(lock, change)) unsend(lock)
   }
   return moves
@@ -64,7 +64,7 @@ export function isConfirmed({ granted, pending, cancel, unlock }: HeldLock): boo
  * The holder listens only to the new master from now on. The holder counts a new attempt, because a resource may move
  * back to its own master, which could still answer the last attempt.
  */
-function settleAt(lock: HeldLock, { master, takenOver }: Mastery): void {
+function noteNewMaster(lock: HeldLock, { master, takenOver }: Mastery): void {
   lock.sentTo = master
   lock.sentFor = takenOver
   lock.asks += 1
@@ -73,7 +73,7 @@ function settleAt(lock: HeldLock, { master, takenOver }: Mastery): void {
 }
 
 /** The lock with the lookup was asked for before the locks that wait for its answer. */
-function putFirst({ unsent }: KnownResource, lookup: HeldLock): void {
+function putFirst({ unsent }: KnownTree, lookup: HeldLock): void {
   const behind = [...unsent]
   unsent.clear()
   unsend(lookup)

@@ -9,7 +9,7 @@ import { noteSurvival } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { Master } from '../services.ts'
 import { invalidated, written } from '../value-block.ts'
-import { restoreOrder, settleConversions } from './conversions-in-flight.ts'
+import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
 import { survivingValue } from './surviving-value.ts'
 import type { TransferRecord, UnlockInFlight } from './transfer.ts'
 
@@ -60,13 +60,13 @@ function queueOf({ granted, queued }: LockRecord): MasterCopy['queue'] {
 }
 
 /** All transfers have come: restores the queues and the value block, and grants what can be granted. */
-export function settleTakenOver(
+export function finishRebuild(
   master: Master,
   resource: Resource,
   finalWrites: readonly FinalWrite[],
 ): void {
   restoreOrder(resource)
-  settleConversions(master, resource)
+  resolveConversions(master, resource)
   resource.value = survivingValue(resource)
   for (const copy of resource.unlocking ?? []) endLock(resource, copy)
   for (const write of finalWrites) writeFinal(resource, write, write.unlock)
@@ -97,14 +97,14 @@ function endLock(resource: Resource, copy: MasterCopy): void {
  * former master is alive: then this lock is among the writers that it handed over.
  */
 function writeFinal(resource: Resource, lock: LockId, unlock: UnlockInFlight): void {
-  const handedOver = resource.rebuilt?.handedOver
-  if (handedOver === undefined) {
+  const fromFormerMaster = resource.rebuilt?.fromFormerMaster
+  if (fromFormerMaster === undefined) {
     // If the value is valid, a holder read it after this lock had gone.
     if (resource.value.valid || unlock.value === undefined) return
     resource.value = { ...invalidated(resource.value), bytes: unlock.value }
     return
   }
-  const writer = handedOver.writers.find((one) => isSame(one, lock))
+  const writer = fromFormerMaster.writers.find((one) => isSame(one, lock))
   if (writer === undefined) return
   const isFirst = (copy: MasterCopy): boolean =>
     writer.twin !== undefined && isSame(copy, writer.twin)

@@ -1,4 +1,4 @@
-/** Facts that a master needs only because it took a resource over. `settleTakenOver` drops most of them. */
+/** Facts that a master needs only because it took a resource over. `finishRebuild` drops most of them. */
 import type { LockId } from '../lock-id.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ConversionInFlight, UnlockInFlight, WriterRecord } from './transfer.ts'
@@ -27,11 +27,11 @@ export interface RebuiltResource {
   /** The newest sequence number of the value block that any holder knows. */
   known: number
   /** From a former master that is alive. */
-  handedOver: HandedOverValue | undefined
+  fromFormerMaster: ValueOfFormerMaster | undefined
 }
 
 /** The value block, and every lock that could write it. */
-export interface HandedOverValue {
+export interface ValueOfFormerMaster {
   readonly value: ValueBlock
   readonly writers: WriterRecord[]
 }

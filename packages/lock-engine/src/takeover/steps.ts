@@ -74,7 +74,7 @@ export class TakeoverSteps {
       if (next.done === true) this.#entries = undefined
       else if (next.value !== undefined) transfers.push(next.value)
     }
-    this.#tables.settle()
+    this.#tables.handleOwnMessages()
     return { transfers, hasMoreLocks: false, isOver: this.#entries === undefined }
   }
 
@@ -83,7 +83,7 @@ export class TakeoverSteps {
     handovers.install(this.#lost)
     yield* takeover.master.resume()
     yield* takeover.holder.resume()
-    yield* this.#settle()
+    yield* this.#handleOwnMessages()
   }
 
   /**
@@ -111,7 +111,7 @@ export class TakeoverSteps {
   *activate(): Job {
     yield* this.#tables.takeover.master.activate()
     this.#tables.spaces.onActivated()
-    yield* this.#settle()
+    yield* this.#handleOwnMessages()
   }
 
   *open(): Job {
@@ -121,11 +121,11 @@ export class TakeoverSteps {
     yield* directory.open()
     holders.open()
     spaces.onOpened()
-    yield* this.#settle()
+    yield* this.#handleOwnMessages()
   }
 
-  *#settle(): Job {
-    while (this.#tables.settleOne()) yield
+  *#handleOwnMessages(): Job {
+    while (this.#tables.handleOwnMessage()) yield
   }
 
   // --- portions ---------------------------------------------------------------------------------

@@ -35,11 +35,11 @@ export function survivingValue(resource: Resource): ValueBlock {
 function excludesWriters(copy: MasterCopy): boolean {
   const { granted, rebuilt } = copy
   if (granted === undefined || rebuilt?.unlock !== undefined) return false
-  return rankOf(granted) > rankOf('CR') && isAlone(copy)
+  return rankOf(granted) > rankOf('CR') && hasWholeResource(copy)
 }
 
 /** True for a lock on all of the resource without an explicit owner. Not the flag `alone`, and not a lone lock. */
-export function isAlone({ range, owner }: MasterCopy): boolean {
+export function hasWholeResource({ range, owner }: MasterCopy): boolean {
   return range === undefined && owner === undefined
 }
 
@@ -50,15 +50,15 @@ export function isAlone({ range, owner }: MasterCopy): boolean {
  */
 function nextSequence(resource: Resource, known: number): number {
   const isOwned = [...resource.copies()].some(
-    (copy) => canWriteValue(copy.granted) && isAlone(copy),
+    (copy) => canWriteValue(copy.granted) && hasWholeResource(copy),
   )
   return known + (isOwned ? 0 : 1)
 }
 
 function handedOverValue(resource: Resource, newest: ValueBlock): ValueBlock | undefined {
-  const { known = 0, handedOver } = resource.rebuilt ?? {}
-  if (handedOver === undefined) return undefined
-  const { value, writers } = handedOver
+  const { known = 0, fromFormerMaster } = resource.rebuilt ?? {}
+  if (fromFormerMaster === undefined) return undefined
+  const { value, writers } = fromFormerMaster
   if (newest.sequence > value.sequence) return newest
   // A holder that never read the value has marked it not valid in a down-conversion.
   if (known > value.sequence) return { ...value, valid: false, sequence: known }

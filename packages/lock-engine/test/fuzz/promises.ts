@@ -140,7 +140,10 @@ export class Promises {
       clock,
       tokenFloor: this.#tokensOf(resource).top,
       write: writes
-        ? this.#valueOf(resource).begin(text, this.#at, { certain: false, alone: isAlone(known) })
+        ? this.#valueOf(resource).begin(text, this.#at, {
+            certain: false,
+            alone: hasWholeResource(known),
+          })
         : undefined,
     }
   }
@@ -172,7 +175,7 @@ export class Promises {
     const text = textOf(call.value)
     const write = this.#valueOf(known.resource).begin(text, this.#tick(), {
       certain: isSure,
-      alone: isAlone(known),
+      alone: hasWholeResource(known),
     })
     this.#writes.set(`${known.session}/${call.call}`, write)
   }
@@ -543,7 +546,7 @@ function possible({ mode = 'NL', range, pending }: KnownLock): Omit<Orphan, 'cro
 }
 
 /** True when the granted mode blocks all other writers. */
-function isAlone({ range, owner }: KnownLock): boolean {
+function hasWholeResource({ range, owner }: KnownLock): boolean {
   return range === undefined && owner === undefined
 }
 

@@ -40,9 +40,9 @@ export class ValueStory {
     if (found.length === 0) return 'was never written'
     // A writer may be at work beside it.
     if (mayShare('PW', reader.mode)) return undefined
-    const isAlone = reader.range === undefined && reader.owner === undefined
+    const hasWholeResource = reader.range === undefined && reader.owner === undefined
     // Beside it nobody writes: all that began has ended.
-    const before = isAlone ? undefined : called
+    const before = hasWholeResource ? undefined : called
     if (found.some((write) => !this.#isOutdated(write, before))) return undefined
     const last = this.#writes.filter((write) => write.certain && !this.#isOutdated(write, before))
     return `is reported as valid after ${last.map((one) => one.text ?? 'it was spoilt').join(' or ')}`

@@ -34,7 +34,7 @@ export interface Numbers {
 }
 
 /** What another session needs to continue this one. */
-export interface Survival {
+export interface SurvivalOptions {
   /** 16 to 64 random letters and digits. */
   readonly ticket: string
   /** How long the node keeps the locks after the connection has broken, in ms. See the call `ticket`. */
@@ -44,7 +44,7 @@ export interface Survival {
 /** What connects a session with others of the same program. */
 export interface SessionMachineOptions {
   /** Lets another session continue this one. Default: no other session can. */
-  readonly survival?: Survival
+  readonly survival?: SurvivalOptions
   readonly numbers?: Numbers
   /**
    * Wants backups of locks that it has for longer than a ping, in a second session. Needs `survival`. Default false.

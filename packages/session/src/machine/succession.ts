@@ -22,7 +22,7 @@ import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
 import { resumed } from './lost-answers.ts'
-import type { Survival } from './machine-face.ts'
+import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import type { SentCall } from './outgoing.ts'
 import type {
@@ -56,7 +56,7 @@ export interface SuccessionServices {
 }
 
 export interface SuccessionOptions {
-  readonly survival: Survival | undefined
+  readonly survival: SurvivalOptions | undefined
   /** How long a lock is held before it gets a backup. `undefined`: it gets none. */
   readonly backUpAfterMs: Millis | undefined
 }
@@ -68,7 +68,7 @@ export class Succession implements FormerSession {
   /** Why the node has freed the locks of this session. Then only their backups are left. */
   freedBy: SessionEnd | undefined
   readonly #services: SuccessionServices
-  readonly #survival: Survival | undefined
+  readonly #survival: SurvivalOptions | undefined
   readonly #backed: BackedLocks | undefined
   readonly #backups: Backups
   readonly #moving: MovingLocks
@@ -173,7 +173,7 @@ export class Succession implements FormerSession {
     if (this.#survival !== undefined) this.#send({ kind: 'ticket', ...this.#survival })
   }
 
-  #send(call: { readonly kind: 'ticket' } & Survival): void {
+  #send(call: { readonly kind: 'ticket' } & SurvivalOptions): void {
     this.#services.put({ kind: 'send', call: { ...call, call: this.#services.nextNumber() } })
   }
 

@@ -111,7 +111,8 @@ export class Sessions {
   #cutLater(session: VirtualSession): void {
     const { random, now, at, process, outliveMs, connectionMs = 4_000 } = this.#setup
     at(now() + drawExponential(random, connectionMs), () => {
-      if (session !== this.current || session.hasEnded || this.#setup.isClosing()) return
+      const isUsed = session === this.current || this.#second.is(session)
+      if (!isUsed || session.hasEnded || this.#setup.isClosing()) return
       // On one machine only a running program can lose its connection: it ends the connection itself.
       if (outliveMs === 0 && (!process.runs || process.isBlocked)) return
       session.connection?.cut(random.chance(1, 2) ? random.below(50) : undefined)

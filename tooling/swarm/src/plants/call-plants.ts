@@ -73,8 +73,8 @@ export const callPlants: readonly Bug[] = [
   {
     name: 'demoted-keeps-its-mode',
     file: 'packages/lock-engine/src/master/operations.ts',
-    find: "  settleGranted(master, copy, 'NL', range)\n",
-    replace: '  settleGranted(master, copy, copy.granted as LockMode, range)\n',
+    find: "  placeGranted(master, copy, 'NL', range)\n",
+    replace: '  placeGranted(master, copy, copy.granted as LockMode, range)\n',
     note: 'a conversion that was to go down to NL waits in its old mode',
     schedule: 'quiet-conversions',
   },

@@ -15,7 +15,7 @@ export const handoverPlants: readonly Bug[] = [
   },
   {
     name: 'former-session-goes-on',
-    file: former,
+    file: 'packages/lock-engine/src/holder/registry.ts',
     find: '    entry.isContinued = true\n',
     replace: '',
     note: 'a session that another one continues is granted more, and keeps its locks',

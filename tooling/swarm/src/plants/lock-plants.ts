@@ -55,8 +55,8 @@ export const lockPlants: readonly Bug[] = [
   {
     name: 'no-pass-after-down-conversion',
     file: 'packages/lock-engine/src/master/operations.ts',
-    find: '  settleGranted(master, copy, wanted.mode, wanted.range)\n  pass(master, resource, [range])\n',
-    replace: '  settleGranted(master, copy, wanted.mode, wanted.range)\n',
+    find: '  placeGranted(master, copy, wanted.mode, wanted.range)\n  pass(master, resource, [range])\n',
+    replace: '  placeGranted(master, copy, wanted.mode, wanted.range)\n',
     note: 'a lock that gives way wakes nobody',
   },
   {

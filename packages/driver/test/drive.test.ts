@@ -69,6 +69,13 @@ async function endOfTask(): Promise<void> {
 }
 
 describe('a driver', () => {
+  it('sends the outputs of half of many inputs early, and does not cut a few', async () => {
+    const { clock, turns, driver } = start()
+    for (let count = 0; count < 190; count += 1) driver.push(say('a'))
+    await clock.settle()
+    expect(turns.map(({ length }) => length)).toEqual([95, 95])
+  })
+
   it('handles all inputs of a turn, then carries out the orders together', async () => {
     const { clock, turns, driver } = start()
     driver.push(say('a'))

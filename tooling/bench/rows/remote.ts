@@ -26,6 +26,8 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   master.say(`ws://127.0.0.1:${port}`)
   const node = await createNode({
     name: 'near',
+    // Otherwise this node would become the master of the names that it uses, after 8 s.
+    weight: 0,
     listen: { port },
     clientToken: CLIENT_TOKEN,
     peerToken: PEER_TOKEN,
@@ -40,6 +42,9 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
     const pair = unlocking(cluster.lockspace('bench'))
     const { ours, theirs, ratio } = await compare(rate(pair, MANY), rate(echo.pair, MANY), forMs)
     const objects = await compare(rate(pair, MANY), rate(packed.pair, MANY), forMs / 2)
+    const held = await cluster.lockspace('bench').acquire('lane/0')
+    if ((await cluster.locks()).length > 0) throw new Error('the near node has become a master')
+    await held.unlock()
     const detail = `${thousands(ours)}/s, ${thousands(theirs)}/s; ${objects.ratio.toFixed(2)} times an echo of MessagePack`
     return { ratio, detail }
   } finally {

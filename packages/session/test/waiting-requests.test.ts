@@ -74,6 +74,19 @@ describe('when the node leaves', () => {
     expect(kinds(former.event(end(waiting, 'unlocked'), 4))).toEqual(['settled'])
   })
 
+  test('a request with a conversion behind it is granted here, and is not made again', () => {
+    const { former, next } = pair()
+    const first = ask(former, { mode: 'NL', owner: 'a group' })
+    const terms = { mode: 'EX', noQueue: false, queueFair: false, useValue: false } as const
+    const { lock } = first
+    const second: LockCall = { kind: 'convert', call: former.machine.nextNumber(), lock, ...terms }
+    former.put(second)
+    former.event(LEAVING, 3)
+    const heard = [...former.grant(first, 4), ...former.grant(second, 4)]
+    expect(sent(move(former, next, [lock]))).not.toContain('request')
+    expect(kinds(heard)).toEqual(['settled', 'settled'])
+  })
+
   test('a request that never waits is cancelled, and a grant that crosses the news counts', () => {
     const { former } = pair()
     const tried = ask(former, { noQueue: true })

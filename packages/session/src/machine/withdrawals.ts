@@ -33,10 +33,13 @@ export class Withdrawals {
     this.#services = services
     this.#freeAt = now + Math.min(PATIENCE_MS, forMs / 2)
     const given = givenUp(services.pending.values())
-    for (const { call } of services.pending.values()) {
+    const calls = services.pending.values().map(({ call }) => call)
+    // The answer to a later call on a lock would tell the owner of the grant.
+    const busy = new Set(calls.map((call) => !isForAnyNode(call) && 'lock' in call && call.lock))
+    for (const call of calls) {
       if (!isForAnyNode(call) || given.get(call.lock) === 'cancelled') continue
       this.#withdrawn.add(call.lock)
-      if (call.kind === 'request' && !call.noQueue && !given.has(call.lock))
+      if (call.kind === 'request' && !call.noQueue && !busy.has(call.lock))
         this.#placed.add(call.lock)
       else this.#send('cancel', call.lock)
     }

@@ -87,6 +87,15 @@ describe('when the node leaves', () => {
     expect(kinds(heard)).toEqual(['settled', 'settled'])
   })
 
+  test('the owner hears the grant of a persistent request, which would else stay as an unknown orphan', () => {
+    const { former } = pair()
+    const [early, late] = [ask(former, { persistent: true }), ask(former, { persistent: true })]
+    former.event(LEAVING, 3)
+    expect(kinds(former.grant(early, 4))).toEqual(['settled'])
+    expect(sent([...former.tick(500), ...former.pong(500)])).toEqual(['unlock'])
+    expect(former.grant(late, 501)).toEqual([])
+  })
+
   test('a request that never waits is cancelled, and a grant that crosses the news counts', () => {
     const { former } = pair()
     const tried = ask(former, { noQueue: true })

@@ -77,7 +77,10 @@ export class Withdrawals {
     if (!this.#withdrawn.has(call.lock)) return false
     const { outcome } = completion
     const isOfPlace = outcome === 'granted' || outcome === 'unlocked'
-    if (isOfPlace && call.kind === 'request' && this.#placed.has(call.lock)) return true
+    if (isOfPlace && call.kind === 'request' && this.#placed.has(call.lock)) {
+      // A persistent lock that is not being freed would stay as an orphan that the owner does not know.
+      if (call.persistent !== true || this.#freeAt === undefined) return true
+    }
     this.#placed.delete(call.lock)
     if (isWithdrawn(call, completion)) return true
     this.#withdrawn.delete(call.lock)

@@ -65,3 +65,20 @@ test.each([0, 60_000])(
     expect(await inTime(unlocked)).toEqual([undefined, undefined, undefined])
   },
 )
+
+test('the unlock of a top lock leaves no backup when the lock below was revoked a moment ago', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await nodes.connect()
+  const space = cluster.lockspace('s')
+  const top = await space.acquire('a')
+  await until(() => nodes.inherited === 1, 'the backup')
+  nodes.stalls = (_, { kind }) => kind === 'inherited'
+  const low = await space.acquire('b', { parent: top })
+  await until(() => nodes.stalled.length > 0, 'the backup below')
+  const locks = [low.handle.number]
+  nodes.line(0).client.onEvents([{ kind: 'revoking', locks, detail: 'by an operator' }])
+  const unlocked = top.unlock()
+  nodes.goOn()
+  await unlocked
+  expect(nodes.lockCount).toBe(0)
+})

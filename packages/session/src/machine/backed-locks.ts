@@ -137,23 +137,20 @@ export class BackedLocks {
     }
   }
 
-  /** The session does not have this lock any more. The node answers the calls that waited. */
-  left(lock: number, isLost: boolean): void {
+  /**
+   * The session does not have this lock any more. Its backup goes in its turn (B2). The unlock of a backup marks the
+   * value as not valid when the lock itself was lost.
+   */
+  left(lock: number): void {
     if (this.#backed.isEmpty && this.#resting.size === 0) return
     this.#resting.delete(lock)
-    if (!this.#backed.has(lock)) return
-    this.#drop([lock], isLost)
-    this.#backed.remove(lock)
+    this.#backed.drop(lock)
   }
 
   /** The session has ended, and its locks are lost. */
   end(): void {
     const { locks } = this.#backed.clear()
-    if (locks.length > 0) this.#drop(locks, true)
-  }
-
-  #drop(locks: readonly number[], isLost: boolean): void {
-    this.#services.put({ kind: 'drop-backups', locks, isLost })
+    if (locks.length > 0) this.#services.put({ kind: 'drop-backups', locks, isLost: true })
   }
 }
 

@@ -20,7 +20,7 @@ export interface BackupOrderServices {
 interface Backed {
   /** The locks above this one, from the top. */
   readonly above: readonly number[]
-  /** `due`: a call waits for the end of the backup. `going`: the second session has heard that. */
+  /** `due`: the backup has to go. `going`: the second session has heard that. */
   state: 'kept' | 'due' | 'going'
 }
 
@@ -57,18 +57,24 @@ export class BackupOrder {
 
   /** True when the call has to wait. `above`: the locks above its lock. */
   holdsBack(call: LockCall, above: readonly number[]): boolean {
-    const top = above[0] ?? call.lock
+    // The session may have lost the locks above a backup.
+    const top = (this.#backed.get(call.lock)?.above ?? above)[0] ?? call.lock
     const waiting = this.#waiting.get(top)
     if (waiting === undefined && !this.#backed.has(call.lock)) return false
     if (waiting === undefined) this.#waiting.set(top, [call])
     else waiting.push(call) // B3
-    if (!this.keeps(call.lock)) return true
+    this.drop(call.lock)
+    return true
+  }
+
+  /** Ends the backups of this lock and of all below it. */
+  drop(top: number): void {
+    if (!this.keeps(top)) return
     for (const [lock, backed] of this.#backed) {
-      const isMeant = lock === call.lock || backed.above.includes(call.lock) // B1
+      const isMeant = lock === top || backed.above.includes(top) // B1
       if (isMeant && backed.state === 'kept') backed.state = 'due'
     }
     this.#dropDue()
-    return true
   }
 
   #dropDue(): void {

@@ -163,7 +163,7 @@ class OwnedSession implements SessionMachine {
 
   letGo(lock: number): void {
     this.#held.delete(lock)
-    this.#succession.left(lock, false)
+    this.#succession.left(lock)
   }
 
   /**
@@ -357,7 +357,7 @@ class OwnedSession implements SessionMachine {
     this.#pending.delete(completion.call)
     for (const lock of unlockedBy(call, completion)) {
       const listener = this.#held.get(lock)
-      this.#succession.left(lock, false)
+      this.#succession.left(lock)
       if (this.#held.delete(lock)) this.#outputs.push({ kind: 'unlocked', lock, listener })
     }
     if (call.kind === 'unlock') this.#succession.onUnlocked(call.lock)
@@ -375,7 +375,7 @@ class OwnedSession implements SessionMachine {
   #lose(lock: number, end: LockEnd): void {
     const listener = this.#held.get(lock)
     this.#held.delete(lock)
-    this.#succession.left(lock, true)
+    this.#succession.left(lock)
     this.#outputs.push({ kind: 'lost', lock, end, listener })
   }
 

@@ -138,8 +138,8 @@ export class Succession implements FormerSession {
   }
 
   /** The session does not have this lock any more. */
-  left(lock: number, isLost: boolean): void {
-    this.#backed?.left(lock, isLost)
+  left(lock: number): void {
+    this.#backed?.left(lock)
     this.#backups.left(lock)
   }
 

@@ -350,7 +350,9 @@ export class SessionKeeper {
       void others?.learn(status, this.#closing.signal)
     }
     if (this.#current !== session) return
-    if (portsMax === 1 && !this.#isFollowing) session.abandon('the program knows no other node')
+    // An adrift session would end, although the same address may lead to another node.
+    if (portsMax === 1 && !this.#isFollowing && !session.asFormer.isAdrift)
+      session.abandon('the program knows no other node')
     this.#replace(session)
   }
 

@@ -27,3 +27,19 @@ test('a callback finds each lock of its frame in the next session', async () => 
   next.client.onEvents(events.toSpliced(1, 0, notice))
   expect([await told, nodes.lockCount]).toEqual([[true, undefined], 1])
 })
+
+test('a program with one address keeps its lock when one frame has the leave and the stop of its node', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.outliveMs = 60_000
+  await using cluster = await nodes.connect({ portsMax: 1 })
+  const lock = await cluster.lockspace('s').acquire('a')
+  const line = nodes.line(0)
+  line.isOpen = false
+  line.client.onEvents([
+    { kind: 'leaving', forMs: 5_000 },
+    { kind: 'closed', reason: 'node-stopped' },
+  ])
+  expect(lock.held).toBe(true)
+  await until(() => nodes.inherited === 1, 'the move')
+  expect(lock.held).toBe(true)
+})

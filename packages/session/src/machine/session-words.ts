@@ -67,6 +67,8 @@ export interface Credentials {
 
 /** A session, in the form that its successor uses. */
 export interface FormerSession {
+  /** True when the session only waits for the next one. */
+  readonly isAdrift: boolean
   /** True when the session has asked for backups of the locks of another one. */
   readonly hadBackups: boolean
   /** `undefined` when no other session can continue this one. */

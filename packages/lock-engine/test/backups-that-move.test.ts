@@ -168,3 +168,28 @@ describe('a backup of a broken session, whose lock has moved', () => {
     expect(seenAfter(world, second, lock, home)).toEqual({ modes: ['EX'], valid: true })
   })
 })
+
+test.each(['before', 'after'])(
+  'a backup on its way does not stop the unlock above it (the session goes on %s the view)',
+  (when) => {
+    const world = new World({ nodes: 3 })
+    const [main, second] = [ticketed(world, 1), world.session(2)]
+    const top = world.hold(main, 'a', 'EX')
+    const low = world.hold(main, 'b', 'EX', { parent: top })
+    world.continue(second, main, TICKET, [top.number])
+    world.settle()
+    world.continue(second, main, TICKET, [low.number])
+    for (const node of [1, 2]) world.cluster.settle((_, to) => to.id === node)
+    world.halt(1)
+    const early = when === 'before' ? world.continue(second, main, TICKET) : undefined
+    const view = world.propose()
+    world.installAll(view)
+    const asked = early ?? world.continue(second, main, TICKET)
+    world.activateAll(view)
+    while (!second.answers.has(asked) && world.cluster.deliverOne());
+    const unlock = world.call(second, { kind: 'unlock', lock: top.number })
+    world.settle()
+    const outcome = second.completions.get(unlock)?.outcome
+    expect([second.answers.has(asked), outcome]).toEqual([true, 'unlocked'])
+  },
+)

@@ -77,12 +77,7 @@ export class HeirSessions {
 
   call(session: number, { call, session: name, ticket, locks }: ContinueCall): void {
     if (locks === undefined) this.#useBackups(session)
-    const place = this.#find(name)
-    if (place === undefined) {
-      this.#engine.event(session, { kind: 'continued', call, isKnown: false })
-      return
-    }
-    const { node, former } = place
+    const { node, former = 0 } = this.#find(name) ?? {}
     const all = this.#underWay.get(session) ?? new Set()
     this.#underWay.set(session, all)
     all.add({
@@ -93,9 +88,13 @@ export class HeirSessions {
       former,
       adopting: new Map(),
       offered: new Map(),
-      isKnown: undefined,
+      isKnown: node === undefined ? false : undefined,
       places: new AwaitedPlaces(this.#engine, (number) => this.#orders.lockOf(session, number)),
     })
+    if (node === undefined) {
+      this.#goOn(session)
+      return
+    }
     const named = locks === undefined ? {} : { locks }
     this.#orders.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
   }
@@ -169,6 +168,8 @@ export class HeirSessions {
   /** Ends the continuations that are done. */
   #goOn(session: number): void {
     const all = [...(this.#underWay.get(session) ?? [])]
+    // A backup on its way may be below a lock that the program unlocks after `continued`.
+    if (all.some(({ isObsolete, adopting }) => isObsolete && adopting.size > 0)) return
     // The session may have got the lock above by a request of its own.
     for (const one of all.every(isAnswered) ? all : []) {
       for (const awaited of [...one.offered.keys()]) this.#offerAgain(one, awaited)

@@ -167,3 +167,21 @@ test('placeholders close no cycle with the requests that take their places', () 
   world.cluster.pass(10_000)
   expect(waiting.map(lastOutcome)).not.toContain('deadlock')
 })
+
+test('a node forgets unused places when the former session has gone, also without a word of the program', () => {
+  const { world, former, heir } = queue()
+  world.continue(heir, former, TICKET)
+  world.settle()
+  world.close(former)
+  world.cluster.settle((from) => from.id !== 2)
+  expect(world.cluster.underWay(2, 1)).toMatchObject([{ kind: 'session-taken' }])
+})
+
+test('a session that asks again and again keeps no places for each question', () => {
+  const { world, former, heir, last } = queue()
+  for (const _ of [1, 2]) {
+    world.continue(heir, former, TICKET)
+    world.settle()
+  }
+  expect(world.ask(last.session).filter(({ queue }) => queue === 'waiting')).toHaveLength(2)
+})

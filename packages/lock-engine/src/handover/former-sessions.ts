@@ -187,12 +187,13 @@ export class FormerSessions {
    */
   sessionEnded(session: number): void {
     for (const lock of this.#placeholders.get(session) ?? []) lock.unlock ??= newUnlock(lock) // F4
-    this.#placeholders.delete(session)
+    const hadPlaces = this.#placeholders.delete(session)
     const all = this.#underWay.get(session) ?? []
     this.#underWay.delete(session)
     for (const { to, former, heir, call, unsure, isListed } of all) {
-      if (isListed && unsure.size === 0) continue
-      this.#orders.send(to, { kind: 'session-told', former, heir, call, isKnown: true })
+      if (isListed && unsure.size === 0 && !hadPlaces) continue
+      const asked = { former, heir, call }
+      this.#orders.send(to, { kind: 'session-told', ...asked, isKnown: true, isOver: true })
     }
   }
 

@@ -61,8 +61,13 @@ export type HandoverMessage =
     } & Sessions)
   | HandedLock
   | HandedWait
-  /** `isKnown`: the ticket was right, and the receiver still had the session. */
-  | ({ readonly kind: 'session-told'; readonly isKnown: boolean } & Sessions)
+  | ({
+      readonly kind: 'session-told'
+      /** The ticket was right, and the sender still had the session. */
+      readonly isKnown: boolean
+      /** The session has gone, and its placeholders with it. Such a message may follow an earlier one. */
+      readonly isOver?: boolean
+    } & Sessions)
   | ({ readonly kind: 'session-taken' } & Sessions)
 
 const number = isUint()
@@ -85,7 +90,7 @@ const isMessage = isOpenUnion<HandoverMessage>({
     { owner: isOwner, parent: number, ask: number },
   ],
   'session-wait': [{ ...sessions, lock: number, sessionLock: number }, {}],
-  'session-told': [{ ...sessions, isKnown: isFlag }, {}],
+  'session-told': [{ ...sessions, isKnown: isFlag }, { isOver: isFlag }],
   'session-taken': [sessions, {}],
 })
 

@@ -78,6 +78,10 @@ export class HeirSessions {
   call(session: number, { call, session: name, ticket, locks }: ContinueCall): void {
     if (locks === undefined) this.#useBackups(session)
     const { node, former = 0 } = this.#find(name) ?? {}
+    // A program that asks again and again must not fill the memory with places.
+    for (const one of this.#underWay.get(session) ?? []) {
+      if (one.isTold === true && one.node === node && one.former === former) this.#end(one)
+    }
     const all = this.#underWay.get(session) ?? new Set()
     this.#underWay.set(session, all)
     all.add({
@@ -144,6 +148,7 @@ export class HeirSessions {
     const continuation = this.#of(from, message)
     if (continuation === undefined) return
     continuation.isKnown = message.isKnown
+    if (message.isOver === true) continuation.places.clear()
     this.#goOn(message.heir)
   }
 

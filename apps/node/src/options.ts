@@ -12,7 +12,7 @@ export interface NodePeer {
   readonly node: NodeName
   /** The address of the node, in the transport's own form. */
   readonly address: string
-  /** Its votes as one of the first voters. Default 1. */
+  /** The node's votes as one of the first voters. Default 1. */
   readonly votes?: number
 }
 

@@ -424,7 +424,7 @@ export interface LockReport {
   readonly forMs: Millis
   /** The node that knows the master of the name. */
   readonly directory?: NodeName
-  /** Its position in its queue, from 0; absent when granted. */
+  /** The lock's position in its queue, from 0; absent when granted. */
   readonly position?: number
   readonly range?: LockRange
   readonly wantedRange?: LockRange

@@ -12,10 +12,26 @@ export function findLongSentences(files: readonly SourceFile[]): readonly string
   )
 }
 
-/** The texts of the comments. Leaves out indented lines, which are diagrams and tables. */
+/** Finds comments that begin with a pronoun. No noun comes before it, so the reader has to guess. */
+export function findBarePronouns(files: readonly SourceFile[]): readonly string[] {
+  return files.flatMap(({ path, text }) =>
+    (path.endsWith('.md') ? [] : commentsOf(text))
+      .map((comment) => sentencesOf(comment.trim())[0] ?? '')
+      .filter((first) => /^(It|Its|They|Their)\b/.test(first))
+      .map((first) => `${path}: a comment begins with a pronoun: ${first}`),
+  )
+}
+
+/** An item of a list, or an invariant with its label, together with the indented lines that continue it. */
+const item = /^ *(?:- |\d+\. |[A-Z]\d+ {2})(\S.*(?:\n {2,}(?!- |\d+\. |[A-Z]\d+ {2})\S.*)*)/gm
+
+/** The texts of the comments. Leaves out indented lines that belong to no item, which are diagrams and tables. */
 function commentsOf(source: string): readonly string[] {
   return [...source.matchAll(/\/\*\*(.*?)\*\/|((?:^ *\/\/.*?\n)+)/gms)].map(([, block, lines]) =>
-    (block ?? lines ?? '').replace(/^ *(\*|\/\/) ?/gm, '').replace(/^ {2}.*$/gm, ''),
+    (block ?? lines ?? '')
+      .replace(/^ *(\*|\/\/) ?/gm, '')
+      .replace(item, (_, text: string) => `- ${text.replace(/\s+/g, ' ')}`)
+      .replace(/^ {2}.*$/gm, ''),
   )
 }
 

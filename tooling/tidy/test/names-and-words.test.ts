@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { findNameFaults } from '../src/names.ts'
-import { findLongSentences } from '../src/sentences.ts'
+import { findBarePronouns, findLongSentences } from '../src/sentences.ts'
 import { findTopLevelFaults, topLevelEntries } from '../src/top-level.ts'
 import { ignoredNames, listPaths, readFiles, readText } from '../src/tree.ts'
 import { findWordFaults } from '../src/words.ts'
@@ -22,7 +22,7 @@ describe('the repository', () => {
   test('has docs whose sentences are short enough to be read aloud', () => {
     const sources = readFiles((path) => /\/src\/.*\.ts$|^(?!\.changeset).*\.md$/.test(path))
     expect(sources.length).toBeGreaterThan(500)
-    expect(findLongSentences(sources)).toEqual([])
+    expect([...findLongSentences(sources), ...findBarePronouns(sources)]).toEqual([])
   })
 
   test('has only the agreed entries at its top', () => {
@@ -72,12 +72,19 @@ describe('a seeded fault is seen', () => {
     const find = (...lines: readonly string[]): number =>
       findLongSentences([{ path: 'a.ts', text: `/**\n * ${lines.join('\n * ')}\n */` }]).length
     expect(find('First.', words(20), words(6))).toBe(1)
-    expect(find(words(25), `- ${words(20)}`, `  ${words(40)}`)).toBe(0)
+    expect(find(words(25), `- ${words(20)}`, '', `  ${words(40)}`)).toBe(0)
+    expect(find(`- ${words(20)}`, `  ${words(6)}`)).toBe(1)
+    expect(find(`  H1  ${words(20)}`, `      ${words(6)}`, `  H2  ${words(25)}`)).toBe(1)
     const long = [
       { path: 'a.ts', text: `  // ${words(20)}\n  // ${words(6)}\n` },
       { path: 'a.md', text: `${words(26)}\n\n| ${words(30)} |\n` },
     ]
     expect(findLongSentences(long)).toHaveLength(2)
+  })
+
+  test('in a comment that begins with a pronoun', () => {
+    const text = '/** Its place. */\nconst a = 1\n// The lock ends. It leaves no orphan.\n'
+    expect(findBarePronouns([{ path: 'a.ts', text }])).toHaveLength(1)
   })
 
   test('at the top level, in what is too much and in what is missing', () => {

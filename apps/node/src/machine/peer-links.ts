@@ -5,8 +5,8 @@
  *
  * - A link joins two incarnations in the installed view. A node that started again gets a new link. So no
  *   message for its earlier start reaches it.
- * - A message of a newer epoch than the installed one waits, and so do all behind it, because it may depend on
- *   a view that this node does not have yet. It is not acknowledged, so the peer's window limits how many wait.
+ * - A message of a newer epoch than the installed one waits, and so do all behind it. The message may need a view
+ *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
  * - Messages also wait while the node may not act, because a node without authority must promise nothing.
  */
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'

@@ -40,7 +40,7 @@ export function factsOf(copy: MasterCopy): LockFacts {
 
 export interface TellOptions {
   readonly now: Instant
-  /** Its position in its queue, from 0; `undefined` when granted. */
+  /** The lock's position in its queue, from 0; `undefined` when granted. */
   readonly position: number | undefined
   /** The table for the details. Absent: no details. */
   readonly masters?: MasterTable

@@ -6,7 +6,7 @@ import type { Names } from './names.ts'
 
 /** Reads and writes one kind of value. */
 export interface Kind<Value> {
-  /** Its form in the table of flags: `MS`, `FROM-TO`. Empty for a switch. */
+  /** The value's form in the table of flags: `MS`, `FROM-TO`. Empty for a switch. */
   readonly form: string
   /** The allowed values in words, for errors and help. */
   readonly hint: string

@@ -4,7 +4,7 @@ import { Fault } from './fault.ts'
 export interface TypedWord {
   /** The word without its quotes. */
   readonly text: string
-  /** Its place in the line, from 0. */
+  /** The word's place in the line, from 0. */
   readonly at: number
   /** The place in `text` where the first quoted part begins. A quoted part is never the name of a word. */
   readonly quotedFrom?: number

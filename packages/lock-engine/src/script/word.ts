@@ -6,9 +6,9 @@ import type { Names } from './names.ts'
 export interface Word<Value> {
   readonly word: string
   readonly kind: Kind<Value>
-  /** Its meaning, for the help and for the table in the documentation. */
+  /** The word's meaning, for the help and for the table in the documentation. */
   readonly about: string
-  /** Its place in the line, from 1, for a word that is written without its name. */
+  /** The place in the line, from 1, for a word that is written without its name. */
   readonly place?: number
   /** The default value. A word with a place and without a default is required. */
   readonly fallback?: (names: Names) => Value

@@ -308,7 +308,7 @@ export class Succession implements FormerSession {
     const call = { kind: 'continue', call: this.#services.nextNumber(), ...credentials } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
-      // Its requests go first, too: the node may not have freed their locks yet.
+      // The former session's requests go first, too: the node may not have freed their locks yet.
       this.#leave(former, false, now)
       this.#services.send(call)
     }

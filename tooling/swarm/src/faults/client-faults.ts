@@ -27,7 +27,7 @@ export const clientHang: Fault = (world, random) => {
   return () => undefined
 }
 
-/** Its program computes, and lets nothing else run; the thread of its connection goes on. */
+/** The client's program computes, and lets nothing else run; the thread of its connection goes on. */
 export const clientBlock: Fault = (world, random) => {
   const { client } = random.pick(world.residents)
   client.block(world.options.nodeLimits.sessionLeaseMs * random.pick([0.5, 1.5, 3]))

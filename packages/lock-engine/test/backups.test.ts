@@ -163,6 +163,17 @@ test('a lock gets no backup while its down-conversion is on its way to the maste
   expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'PR' })
 })
 
+test('the first lock stays until the grant of its backup is heard, so the death of the master loses nothing', () => {
+  const { world, main, lock, second } = withoutBackup()
+  world.continue(second, main, TICKET, [lock.number])
+  world.cluster.settle(allBut('3>2'))
+  world.continue(second, main, TICKET)
+  world.cluster.settle(allBut('3>2'))
+  world.kill(3)
+  world.settle()
+  expect(second.inherited.get(lock.number)).toMatchObject({ mode: 'EX' })
+})
+
 test('a lock gets a backup from the master that has taken over', () => {
   const { world, main, lock, second } = withoutBackup()
   world.convert(lock, 'PR')

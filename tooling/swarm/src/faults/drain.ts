@@ -1,3 +1,5 @@
+import type { Random } from '@holdfast/primitives'
+import type { World } from '../world.ts'
 import type { Fault } from './fault.ts'
 import { orderAll } from './orders.ts'
 
@@ -12,7 +14,11 @@ const LOOKS = 20
 export const drain: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
-  const { name } = random.pick(running)
+  return drainNode(world, random, random.pick(running).name)
+}
+
+/** Returns the function that ends the drain. */
+export function drainNode(world: World, random: Random, name: string): () => void {
   const isDrained = (): boolean =>
     world.nodes
       .filter((node) => node.state === 'running')

@@ -66,7 +66,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'if (pending === undefined) this.#useBackup(lock)\n        else ',
     replace: 'this.#useBackup(lock)\n        if (pending !== undefined) ',
     note: 'the first lock goes while its backup is on its way, and a move loses the lock',
-    schedule: 'slow-moves',
+    schedule: 'master-dies-unheard',
   },
   {
     name: 'move-meets-leaving-backup',
@@ -90,7 +90,7 @@ export const handoverPlants: readonly Bug[] = [
     find: 'if (this.#registry.adoptedEarly.has(lock)) {',
     replace: 'if (false) {',
     note: 'a persistent lock that has moved stays at its former node as an orphan that nobody can adopt',
-    schedule: 'moves-in-faults',
+    schedule: 'estates-move',
   },
   {
     name: 'stale-backup-spares-value',

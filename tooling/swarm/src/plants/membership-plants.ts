@@ -103,6 +103,7 @@ export const membershipPlants: readonly Bug[] = [
     find: 'const since = sends.get(sequence)',
     replace: 'const since = sends.has(sequence) ? now : undefined',
     note: 'a lease runs from the answer, not from the question',
+    schedule: 'support-comes-late',
   },
   {
     name: 'restart-forgets-promise',

@@ -1,5 +1,5 @@
 /** Clients move their locks to other nodes, and something fails in the middle. */
-import { drain } from '../faults/drain.ts'
+import { drain, drainNode } from '../faults/drain.ts'
 import type { SwarmOptions } from '../options.ts'
 import type { WorldNode } from '../world-node.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
@@ -102,6 +102,47 @@ export const lateConversions: Schedule = inRounds({
   promises: 1.5,
   round: delayLink,
 })
+
+/** A master dies after one node has not heard it for a while. So that node's backups are on their way in a move. */
+export const masterDiesUnheard: Schedule = inRounds({
+  name: 'master-dies-unheard',
+  prepare(options) {
+    const world = lateConversions.prepare(options)
+    const holdMs = 4 * options.timing.promiseMs
+    const workload = {
+      ...world.workload,
+      modes: ['CR', 'PR'] as const,
+      convertShare: 0,
+      closeShare: 0,
+      locksMax: 12,
+      holdMs,
+    }
+    return { ...world, workload, connectionMs: 20 * holdMs, faultMs: 2 * world.faultMs }
+  },
+  promises: 7,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const master = random.pick(stage.others())
+    const to = random.pick(stage.others(master))
+    const drained = random.pick(stage.others(master, to))
+    stage.after(2.6 * promiseMs, () => stage.loseLink({ from: master, to }))
+    stage.after(3 * promiseMs, () => stage.atEnd(drainNode(world, random, drained.name)))
+    stage.after(3.3 * promiseMs, () => master.crash())
+  },
+})
+
+/** Persistent locks move all the time, and the nodes end the former sessions lock by lock. */
+export const estatesMove: Schedule = {
+  name: 'estates-move',
+  prepare(options) {
+    const world = withMovingClients(options)
+    const clients = options.clients.map(
+      (client, place) => ({ ...client, kind: 'testator', place }) as const,
+    )
+    return { ...world, clients, portion: 1, connectionMs: options.timing.promiseMs / 4 }
+  },
+  run: runWithoutFaults,
+}
 
 /** The connections of clients break often, in a world with its own nodes, network and faults. */
 export const movesInFaults: Schedule = {

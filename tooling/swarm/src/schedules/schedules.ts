@@ -20,7 +20,9 @@ import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import {
   brokenMoves,
+  estatesMove,
   lateConversions,
+  masterDiesUnheard,
   movesInFaults,
   nextNodeFails,
   oneNodeFails,
@@ -40,6 +42,7 @@ import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
 import { someForgetful } from './some-forgetful.ts'
+import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
 import { triedAlone } from './tried-alone.ts'
@@ -92,6 +95,9 @@ export const schedules: readonly Schedule[] = [
   rollingRestarts,
   oneNodeFails,
   lateConversions,
+  supportComesLate,
+  masterDiesUnheard,
+  estatesMove,
 ]
 
 export function findSchedule(name: string): Schedule {

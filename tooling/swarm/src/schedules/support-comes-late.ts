@@ -1,0 +1,19 @@
+import { type Schedule, staged, voters } from './schedule.ts'
+import { inRounds } from './stage.ts'
+
+/**
+ * Packets to a member are slow, and then the member's own packets are lost. So it still receives support when
+ * the promises behind that support have nearly ended.
+ */
+export const supportComesLate: Schedule = inRounds({
+  name: 'support-comes-late',
+  prepare: (options) => staged(options, voters(3)),
+  promises: 5,
+  round(stage, leader) {
+    const { promiseMs, random } = stage
+    const { name } = random.pick(stage.others(leader))
+    const lateMs = promiseMs * random.pick([0.3, 0.5])
+    stage.install(({ to }) => (to === name ? { delaysMs: [lateMs] } : 'pass'))
+    stage.after(lateMs, () => stage.install(({ from }) => (from === name ? 'drop' : 'pass')))
+  },
+})

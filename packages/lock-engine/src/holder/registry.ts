@@ -103,9 +103,9 @@ export class LockRegistry {
     this.#known.clear()
   }
 
-  /** Another session continues this one, which can make no more calls. Returns false when that was known. */
+  /** Marks a session as continued, so that the engine takes no more calls from it. Returns true the first time. */
   noteContinued(entry: SessionLocks): boolean {
-    const isNews = entry.parents === undefined
+    const isNews = entry.isContinued !== true
     entry.isContinued = true
     entry.parents ??= parentsIn(entry)
     return isNews

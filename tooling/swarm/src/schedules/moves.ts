@@ -79,7 +79,7 @@ export const brokenMoves: Schedule = inRounds({
 })
 
 /**
- * Workers go up and down with few locks, and write values. Their messages to a master are late, while connections
+ * Workers convert a few locks up and down, and write values. Their messages to a master are late, while connections
  * break and sessions end. So locks move, and get backups, before the master knows their present mode.
  */
 export const lateConversions: Schedule = inRounds({

@@ -2,6 +2,7 @@
 import { createServer, type Server, type Socket, connect as tcpConnect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
+import { webSocketTransport } from '@holdfast/transport-ws'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
 
@@ -63,8 +64,8 @@ afterAll(async () => {
   await node.close()
 })
 
-const away = (mayBlockMs = 0): Promise<Cluster> =>
-  connect(address, { token, outliveMs: 10_000, mayBlockMs })
+/** The line is on loopback, so the client has to notice it. */
+const away = (mayBlockMs = 0): Promise<Cluster> => connect(address, { token, mayBlockMs })
 
 const written = Uint8Array.of(1, 2, 3)
 
@@ -121,6 +122,22 @@ test.each([
     expect(next.held).toBe(true)
   },
 )
+
+test('the dialer tells a direct connection from one through the line', async () => {
+  const isDirectTo = async (at: string): Promise<boolean | undefined> => {
+    const identity = {
+      cluster: 'holdfast',
+      node: 'c',
+      incarnation: 'a'.repeat(16),
+      role: 'client',
+    } as const
+    const transport = webSocketTransport({ identity, tokens: { client: token } })
+    const { isDirect } = await transport.dial({ address: at })
+    await transport.close()
+    return isDirect
+  }
+  expect([await isDirectTo(node.address), await isDirectTo(address)]).toEqual([true, false])
+})
 
 test('under load, a connection that is cut again and again fails no call and loses no lock', async () => {
   await using cluster = await away()

@@ -2,7 +2,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
-import { SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
+import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
 import { delay, performance } from '@holdfast/transport/timers'
 import {
   isLoopback,
@@ -35,7 +35,7 @@ export interface DialOptions {
   readonly patienceMs?: Millis
   /**
    * How long the locks of this program outlive a broken connection, in ms, so that the program can go on with
-   * them over another one. Default 10,000, and 0 on the same machine.
+   * them over another one. Default 10,000, and 0 for a connection on loopback without a tunnel or a proxy.
    *
    * Locks never outlive the program's trust in them, which is 3 s with the default timing. A node cannot tell a
    * broken connection from a killed program. So a killed program blocks others for that long, too. With 0 the
@@ -182,8 +182,11 @@ async function dialOne(
       () => transport.dial({ address }, { ...(signal && { signal }) }),
       signal,
     )
-    const isHere = isLoopback(new URL(address).hostname)
-    return createChannelPort(channel, SHARED_FRAME_BYTES, outliveMs ?? (isHere ? 0 : OUTLIVE_MS))
+    return createChannelPort(
+      channel,
+      SHARED_FRAME_BYTES,
+      outliveMs ?? outliveMsOf(address, channel),
+    )
   } catch (error) {
     await transport.close()
     if (signal?.aborted === true) throw signal.reason
@@ -195,6 +198,11 @@ async function dialOne(
     const isGuess = tokens.has(address)
     return { address, code: error.code, detail, mayPass: isOld || isGuess || mayPass(error) }
   }
+}
+
+/** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
+function outliveMsOf(address: string, { isDirect }: Channel): Millis {
+  return isDirect === true && isLoopback(new URL(address).hostname) ? 0 : OUTLIVE_MS
 }
 
 /** Errors of the system that can pass, because the node is not up yet or is full. */

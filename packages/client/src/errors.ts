@@ -44,7 +44,7 @@ abstract class LockError extends Error {
  * The lock may no longer be trusted. Stop writing: a write without the fencing token may be overwritten.
  *
  * The signal of the lock has this error before the cluster can grant the lock to another program. One case is
- * an exception: a program with `outliveMs: 0` whose connection is ended by a device on the way. See "Who may
+ * an exception: a program with `outliveMs: 0` whose connection is ended from outside. See "Who may
  * connect" in the README of the node.
  */
 export class LockLostError extends LockError {

@@ -17,6 +17,8 @@ export interface WebSocketChannelOptions {
   readonly limits: TransportLimits
   readonly remote: PeerIdentity
   readonly dialed: boolean
+  /** Only a dialer knows this. */
+  readonly isDirect?: boolean
 }
 
 const GOING_AWAY = 1000
@@ -59,6 +61,7 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
     remote: options.remote,
     dialed: options.dialed,
     from: placeOf(socket),
+    isDirect: options.isDirect === true,
     send(frame): SendResult {
       const taken = frame.length > 0 && frame.length <= limits.frameBytesMax
       if (closing || !taken || webSocket.readyState !== webSocket.OPEN) return 'refused'

@@ -11,6 +11,7 @@ import {
   type TransportLimits,
 } from '@holdfast/transport'
 import { type ClientOptions, WebSocket } from 'ws'
+import { isDirect, PORTS_HEADER } from './direct.ts'
 import { isLoopback } from './loopback.ts'
 import { SUBPROTOCOLS, type WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -93,14 +94,14 @@ interface Handshake {
 function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handshake): void {
   const { limits, options } = dialer
   const { address, node } = target
-  let socket: Socket | undefined
+  let upgraded: { readonly socket: Socket; readonly isDirect: boolean } | undefined
 
   const fail = (code: 'unreachable' | 'refused', detail: string, options?: ErrorOptions): void =>
     opening.fail(new TransportError(code, address, detail, options))
 
-  webSocket.once('upgrade', (response: IncomingMessage) => {
-    socket = response.socket
-    if (own?.isRight(response.headers[PROOF_HEADER.toLowerCase()]) === false) {
+  webSocket.once('upgrade', ({ socket, headers }: IncomingMessage) => {
+    upgraded = { socket, isDirect: isDirect(socket, headers[PORTS_HEADER.toLowerCase()]) }
+    if (own?.isRight(headers[PROOF_HEADER.toLowerCase()]) === false) {
       fail('refused', 'the other side does not know the token')
     }
   })
@@ -124,12 +125,12 @@ function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handsha
       opening.fail(new TransportError(answer.code, address, 'the handshake was refused'))
       return
     }
-    if (socket === undefined) {
+    if (upgraded === undefined) {
       fail('refused', 'the connection was not upgraded')
       return
     }
     const { remote } = answer
-    const channel = createWebSocketChannel({ webSocket, socket, limits, remote, dialed: true })
+    const channel = createWebSocketChannel({ webSocket, ...upgraded, limits, remote, dialed: true })
     dialer.onChannel(webSocket, channel)
     opening.open(channel)
   })

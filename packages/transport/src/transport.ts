@@ -95,6 +95,8 @@ export interface Channel {
    * it.
    */
   readonly from?: string
+  /** True when the adapter knows that no tunnel or proxy is between the two sides. */
+  readonly isDirect?: boolean
   /**
    * Sends one frame. Never throws and never waits. The caller must not change the bytes afterwards.
    *

@@ -2,7 +2,7 @@
  * The type and the range of each option of `createNode`. A mistyped `dataDir` would start a node that forgets, and a
  * mistyped `tls.ca` a node that asks for no certificates.
  */
-import { type MembershipTiming, TIMINGS } from '@holdfast/membership'
+import { type MembershipTiming, ORDERED_PROMISE_MAX, TIMINGS } from '@holdfast/membership'
 import {
   type Check,
   isEach,
@@ -47,6 +47,7 @@ const isLimits = isShape<NonNullable<NodeOptions['limits']>>(
   {
     sessionLeaseMs: whole(1, 3_600_000),
     drainMs: millis,
+    restartMs: whole(0, ORDERED_PROMISE_MAX),
     sessionsMax: limit,
     locksMax: limit,
     heldCallsMax: limit,

@@ -11,8 +11,8 @@ import {
 import { isClientLimits } from '@holdfast/session'
 import type { TlsSettings } from '@holdfast/transport-ws'
 import { isSignal } from './check-options.ts'
+import type { ClusterOptions } from './cluster-options.ts'
 import type { DialOptions } from './dial.ts'
-import type { ClusterOptions } from './session-keeper.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
 export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'others'>, DialOptions {

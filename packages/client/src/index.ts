@@ -35,6 +35,7 @@ export { CLIENT_LIMITS, nameOfBytes, nameOfText, textOfName } from '@holdfast/se
 export { readAddresses } from './addresses.ts'
 export type { Cluster } from './cluster.ts'
 export { createCluster } from './cluster.ts'
+export type { ClusterOptions, LeavingNode } from './cluster-options.ts'
 export { connect } from './connect.ts'
 export type { ConnectOptions } from './connect-options.ts'
 export { createPortOpener } from './dial.ts'
@@ -89,6 +90,5 @@ export type {
   EnqueueOptions,
 } from './request-options.ts'
 export type { SessionClock } from './session/session-driver.ts'
-export type { ClusterOptions, LeavingNode } from './session-keeper.ts'
 export type { ValueReading, ValueType } from './values.ts'
 export { bytes, counter, json } from './values.ts'

@@ -18,9 +18,9 @@ import type {
 } from '@holdfast/session'
 import { CLIENT_LIMITS } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
+import type { ClusterOptions } from './cluster-options.ts'
 import { type HandedOn, type SessionClock, SessionDriver } from './session/session-driver.ts'
 import { systemClock } from './session/system-clock.ts'
-import type { ClusterOptions } from './session-keeper.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
 export type RawCall = Exclude<SessionCall, OwnCall>

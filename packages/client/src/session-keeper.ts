@@ -4,8 +4,9 @@ import type { SessionEnd, SessionPort } from '@holdfast/session'
 import { type ClientLimits, clientLimits, type SessionMachineOptions } from '@holdfast/session'
 import { delay, queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
+import type { ClusterOptions, LeavingNode } from './cluster-options.ts'
 import { SessionClosedError } from './errors.ts'
-import { type OtherNodes, statusAt } from './follow.ts'
+import { statusAt } from './follow.ts'
 import { KeptLocks } from './kept-locks.ts'
 import { ReopenPace } from './reopen-pace.ts'
 import { SecondSession } from './second-session.ts'
@@ -15,43 +16,6 @@ import { systemClock } from './session/system-clock.ts'
 import { SessionSearch } from './session-search.ts'
 import { tellCallback } from './tell-callback.ts'
 import { Tenants } from './tenants.ts'
-
-/** How a cluster object opens its sessions. */
-export interface ClusterOptions {
-  /**
-   * Opens a port to a node, for each new session. The signal ends the attempt. It is that of `connect`, or it
-   * aborts when the program closes the cluster.
-   */
-  readonly openPort: (
-    signal: AbortSignal | undefined,
-    others?: ReadonlyMap<string, string>,
-  ) => Promise<SessionPort>
-  /** Learns further addresses from the status of a node. `openPort` gets them with their tokens. */
-  readonly others?: OtherNodes
-  /** The name of this program in lists of sessions and locks. Default: the name of its file. */
-  readonly name?: string
-  /** How many nodes `openPort` tries, one after the other. Default 1. */
-  readonly portsMax?: number
-  /**
-   * Opens a new session when the connection breaks or the node leaves. Locks and waiting requests move to it.
-   * The requests keep their places in the queue, and lost locks stay lost. When several sessions end soon, the
-   * client pauses between them, for up to 5 s. Default true.
-   */
-  readonly reconnect?: boolean
-  /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */
-  readonly onCallbackError?: (error: unknown) => void
-  /** How much a session may ask, and how long it waits. Each limit has its default. */
-  readonly limits?: Partial<ClientLimits>
-  /** Default: the clocks of this machine. */
-  readonly clock?: SessionClock
-}
-
-/** A node that leaves the cluster. */
-export interface LeavingNode {
-  readonly node: NodeName
-  /** How long the node keeps locks that cannot move to another node, in ms. */
-  readonly forMs: Millis
-}
 
 /**
  * Keeps one session for new calls, on a node that can grant. When that session is lost, the next call opens
@@ -366,18 +330,22 @@ export class SessionKeeper {
       this.#promoted = second
       this.#continueIn(second)
     }
-    this.#openAgain().catch((error: unknown) => session.abandon(String(error)))
+    this.#openAgain(session).catch((error: unknown) => session.abandon(String(error)))
   }
 
   /** The session may have been lost while the client still moved to it. */
-  async #openAgain(): Promise<void> {
+  async #openAgain(former: Session): Promise<void> {
     await this.#opening?.catch(() => undefined)
     for (let tries = 1; ; tries += 1) {
       try {
         await this.next(undefined)
         return
       } catch (error) {
-        if (!SessionClosedError.is(error) || this.#isClosed || tries === REOPEN_TRIES) throw error
+        if (this.#isClosed) throw error
+        // A node that has saved the locks may take longer to restart than `patienceMs`.
+        const isAwaited = former.asFormer.isSaved && former.ended === undefined
+        if (isAwaited) await this.#pause(RESTART_PAUSE_MS)
+        else if (!SessionClosedError.is(error) || tries >= REOPEN_TRIES) throw error
       }
     }
   }
@@ -393,6 +361,9 @@ export class SessionKeeper {
 
 /** Each connection that breaks during a move adds this pause. It is short, because the trust in the locks runs out. */
 const BROKEN_PAUSE_MS = 20
+
+/** The pause between two searches for a node that restarts. */
+const RESTART_PAUSE_MS = 100
 
 /** So many sessions in a row may end before they have taken the locks over. */
 const REOPEN_TRIES = 4

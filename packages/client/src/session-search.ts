@@ -71,7 +71,8 @@ export class SessionSearch {
   }
 
   get #isSpareOpen(): boolean {
-    return this.#spare !== undefined && this.#spare.ended === undefined
+    const spare = this.#spare
+    return spare !== undefined && spare.ended === undefined && !spare.asFormer.isAdrift
   }
 
   #take(session: Session): void {
@@ -79,16 +80,17 @@ export class SessionSearch {
     else if (this.#isSpareOpen) session.close()
     else {
       this.#spare = session
-      session.onEnd(() => this.#forgetAnswer())
+      session.onEnd(() => this.#forgetAnswer(session))
+      session.onAdrift(() => this.#forgetAnswer(session))
       void session.authorityOrEnd.then(() => {
         if (session.canGrant) this.#end(session)
       })
     }
   }
 
-  /** The spare has ended. A caller that still waits for an answer gets the next spare. */
-  #forgetAnswer(): void {
-    if (this.#isOver || !this.#isAnswered) return
+  /** The spare has lost its connection. A caller that still waits for an answer gets the next spare. */
+  #forgetAnswer(spare: Session): void {
+    if (spare !== this.#spare || this.#isOver || !this.#isAnswered) return
     this.#isAnswered = false
     this.#answer = newAnswer()
   }
@@ -98,7 +100,7 @@ export class SessionSearch {
     if (this.#isOver) session.close()
     else {
       this.#isOver = true
-      if (this.#spare !== session) this.#spare?.close()
+      if (this.#spare !== session) this.spare?.close()
       this.#found.resolve(session)
       this.#answer.resolve(session)
     }

@@ -3,7 +3,7 @@ import type { Session } from '../src/session/session.ts'
 import { SessionSearch } from '../src/session-search.ts'
 
 /** A session on a node that cannot grant, which the test ends. */
-function poorSession(): { readonly session: Session; end(): void } {
+function poorSession(): { readonly session: Session; end(): void; drift(): void } {
   const { promise, resolve } = Promise.withResolvers<void>()
   const listeners: (() => void)[] = []
   const session = {
@@ -11,17 +11,26 @@ function poorSession(): { readonly session: Session; end(): void } {
     ended: undefined as object | undefined,
     authorityOrEnd: promise,
     onEnd: (listener: () => void) => listeners.push(listener),
+    asFormer: { isAdrift: false },
+    onAdrift: (listener: () => void) => listeners.push(listener),
     close: () => undefined,
   }
-  const end = (): void => {
-    session.ended = { reason: 'authority-lost' }
+  const tell = (): void => {
     for (const listener of listeners) listener()
     resolve()
   }
-  return { session: session as unknown as Session, end }
+  const end = (): void => {
+    session.ended = { reason: 'authority-lost' }
+    tell()
+  }
+  const drift = (): void => {
+    session.asFormer.isAdrift = true
+    tell()
+  }
+  return { session: session as unknown as Session, end, drift }
 }
 
-test('a question that waits for a session is answered by the next one when the first ends', async () => {
+test.each(['end', 'drift'] as const)('a question that waits for a session is answered by the next one (%s of the first)', async (how) => {
   const [first, second] = [poorSession(), poorSession()]
   const sessions = [first.session, second.session]
   const stop = new AbortController()
@@ -32,7 +41,7 @@ test('a question that waits for a session is answered by the next one when the f
   })
   const { answer } = search
   await new Promise((resolve) => setImmediate(resolve))
-  first.end()
+  first[how]()
   expect(await answer).toBe(second.session)
   stop.abort()
 })

@@ -60,7 +60,9 @@ function begin(state: State, loaded: LoadedRecord): void {
     startFullWait(state, view)
     state.waits.formerTimingUntil = formerTimingOverAt(state, undefined, view)
     watchView(state)
-    restartElectionTimer(state)
+    // No other voter could lead, so the only one waits for none.
+    if (view.voters.every(({ node }) => node === state.self.node)) timers.set('election', now)
+    else restartElectionTimer(state)
     return
   }
   if (!isVoter(state) || !isFounder(state)) return

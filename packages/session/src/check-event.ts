@@ -257,7 +257,7 @@ const check = isUnion<SessionEvent>({
     },
   ],
   leaving: [{ forMs: isMillis }, {}],
-  closed: [{ reason: isEnding }, { detail: isReason }],
+  closed: [{ reason: isEnding }, { detail: isReason, keptMs: isMillis }],
 })
 
 type Ending = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']

@@ -175,4 +175,9 @@ export type SessionEvent =
       /** `continued`: another session continues this one. */
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
       readonly detail?: string
+      /**
+       * The node has saved the locks, and its next start keeps them for so long. So the owner may go on trusting
+       * them, and continue the session there.
+       */
+      readonly keptMs?: Millis
     }

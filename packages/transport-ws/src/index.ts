@@ -5,7 +5,9 @@
 export { type AdmissionLimits, admissionLimits } from './admission.ts'
 export { isLoopback } from './loopback.ts'
 export {
+  loopbackMarkAgeMs,
   loopbackPort,
+  markLoopbackPort,
   publishLoopbackToken,
   readLoopbackToken,
   tokenFolders,

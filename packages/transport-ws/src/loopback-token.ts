@@ -8,7 +8,7 @@
  * logout or after some days, so the node writes its files again and again.
  */
 import { chmod, lstat, mkdir, open, readFile, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 
@@ -24,7 +24,7 @@ export async function publishLoopbackToken(
   token: string,
 ): Promise<() => Promise<void>> {
   const writeAll = async (): Promise<readonly PromiseSettledResult<void>[]> =>
-    Promise.allSettled(tokenFolders().map((folder) => write(folder, port, token)))
+    Promise.allSettled(tokenFolders().map((folder) => write(folder, tokenFile(port), token)))
   const results = await writeAll()
   if (results.every(({ status }) => status === 'rejected')) {
     const reasons = results.map((result) => ('reason' in result ? String(result.reason) : ''))
@@ -37,20 +37,38 @@ export async function publishLoopbackToken(
   return async () => {
     clearInterval(timer)
     await writing
-    await Promise.all(tokenFolders().map((folder) => withdraw(tokenPath(folder, port), token)))
+    await Promise.all(
+      tokenFolders().map((folder) => withdraw(join(folder, tokenFile(port)), token)),
+    )
   }
 }
 
 /** The token that a node of this user left for the address; `undefined` when there is none. */
 export async function readLoopbackToken(address: string): Promise<string | undefined> {
   const port = loopbackPort(address)
-  if (port === undefined) return undefined
-  const found = await Promise.all(tokenFolders().map((folder) => read(folder, port)))
+  return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
+}
+
+/** Leaves a mark for the next listener on this port, which may have another data folder. Never rejects. */
+export async function markLoopbackPort(port: number): Promise<void> {
+  await Promise.allSettled(
+    tokenFolders().map((folder) => write(folder, markFile(port), `${uptime()}`)),
+  )
+}
+
+/** The age of the port's last mark in ms, by the time since the boot. `undefined` when this boot has left none. */
+export async function loopbackMarkAgeMs(port: number): Promise<number | undefined> {
+  const ageMs = 1_000 * (uptime() - Number((await readNewest(markFile(port)))?.text))
+  return ageMs >= 0 ? ageMs : undefined
+}
+
+async function readNewest(name: string): Promise<Found | undefined> {
+  const found = await Promise.all(tokenFolders().map((folder) => read(folder, name)))
   // A killed node may have left an older token in a folder that the present node does not use.
   const [newest] = found
     .filter((one) => one !== undefined)
     .sort((a, b) => b.writtenAt - a.writtenAt)
-  return newest?.token
+  return newest
 }
 
 /** The port of an address on this machine; `undefined` for any other address. */
@@ -71,21 +89,20 @@ export function tokenFolders(): readonly string[] {
   return [...new Set([...folders, ...temporary])]
 }
 
-function tokenPath(folder: string, port: number): string {
-  return join(folder, `${port}.token`)
-}
+const tokenFile = (port: number): string => `${port}.token`
+const markFile = (port: number): string => `${port}.mark`
 
-async function write(folder: string, port: number, token: string): Promise<void> {
+async function write(folder: string, name: string, text: string): Promise<void> {
   // The folder around it belongs to the system. Where it does not exist, the token is not needed.
   await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })
   await assertPrivate(folder)
-  const path = tokenPath(folder, port)
+  const path = join(folder, name)
   const draft = `${path}.${process.pid}`
   await rm(draft, { force: true })
   const file = await open(draft, 'wx', 0o600)
-  await file.writeFile(token)
+  await file.writeFile(text)
   await file.close()
   await rename(draft, path)
 }
@@ -97,17 +114,17 @@ async function withdraw(path: string, token: string): Promise<void> {
 }
 
 interface Found {
-  readonly token: string
+  readonly text: string
   readonly writtenAt: number
 }
 
-async function read(folder: string, port: number): Promise<Found | undefined> {
-  const path = tokenPath(folder, port)
+async function read(folder: string, name: string): Promise<Found | undefined> {
+  const path = join(folder, name)
   try {
     await assertPrivate(folder)
     await assertPrivate(path)
     const { mtimeMs: writtenAt } = await lstat(path)
-    return { token: (await readFile(path, 'utf8')).trim(), writtenAt }
+    return { text: (await readFile(path, 'utf8')).trim(), writtenAt }
   } catch {
     // No node of this user left a token here.
     return undefined

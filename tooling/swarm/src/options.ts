@@ -55,7 +55,8 @@ export interface SwarmOptions {
   readonly timing: MembershipTiming
   /** How long a node waits before it helps to found a cluster. Default: two heartbeats. */
   readonly listenMs?: Millis
-  readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs'>
+  /** `restartMs` is 0 unless a script sets it, because these nodes found a cluster sooner than real ones. */
+  readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs' | 'restartMs'>
   /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
   readonly leasesDiffer: boolean
   /** How many pieces of a long task a lock engine does in one turn. */

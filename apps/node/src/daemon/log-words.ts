@@ -76,6 +76,14 @@ const words: WordsByKind = {
   'handing-over': info(
     ({ locks }) => `needs more time to hand over its work: ${locks} locks are left`,
   ),
+  'locks-saved': info(
+    ({ locks, programs, keptMs }) =>
+      `has saved ${locks} locks of ${programs} programs; they keep them if it is back within ${seconds(keptMs)}`,
+  ),
+  'locks-restored': info(
+    ({ locks, programs, keptMs }) =>
+      `keeps ${locks} locks for ${programs} programs of its last start, for ${seconds(keptMs)} at most`,
+  ),
   'disk-hangs': error(
     () => 'waits for its disk, which does not answer; it cannot vote or lead meanwhile',
   ),

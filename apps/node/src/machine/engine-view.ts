@@ -44,3 +44,8 @@ function idOf({ names }: View, node: NodeName): readonly NodeId[] {
 export function nameOf(view: View | undefined, id: NodeId): NodeName {
   return view?.members.find((member) => member.id === id)?.node ?? `node ${id}`
 }
+
+/** True when no other node is a member or a voter. */
+export function isAlone(view: View | undefined, self: NodeName): boolean {
+  return view !== undefined && [...view.members, ...view.voters].every(({ node }) => node === self)
+}

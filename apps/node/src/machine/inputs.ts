@@ -61,6 +61,8 @@ export type NodeInput =
       readonly label: string
       /** The address of the connection. */
       readonly from?: string
+      /** True for a program in the node's own process, which cannot reach a later start. */
+      readonly isEmbedded?: boolean
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
   /** The connection of a session has ended, so its owner is gone. */

@@ -89,6 +89,11 @@ export class LockLayer {
     return this.#takesMessages && !this.links.isCrowded
   }
 
+  /** True when the engine may get a call, and all its trees grant. */
+  get isRecovered(): boolean {
+    return this.takesCalls && this.recovery.describe() === undefined
+  }
+
   // --- views ------------------------------------------------------------------------------------
 
   install(view: View, now: Instant): void {
@@ -99,7 +104,7 @@ export class LockLayer {
   #installViews(now: Instant): void {
     const { self } = this.#node
     // The outputs of a view enter the links before the next view is installed there.
-    for (this.#drain(now); !this.recovery.isBusy(); this.#drain(now)) {
+    for (this.drain(now); !this.recovery.isBusy(); this.drain(now)) {
       const view = this.#views.shift()
       if (view === undefined) return
       const others = view.members.filter(({ node }) => node !== self)
@@ -149,15 +154,15 @@ export class LockLayer {
 
   /** Does a portion of the waiting work. Calls and messages take turns. */
   work(now: Instant): void {
-    this.#drain(now)
+    this.drain(now)
     this.#piecesLeft = this.#portion
-    if (this.#takesMessages && this.#activate(now)) this.#drain(now)
+    if (this.#takesMessages && this.#activate(now)) this.drain(now)
     while (this.#piecesLeft > 0 && this.#takesMessages) {
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
       if (!hadCall && !hadMessage) return
       this.#piecesLeft -= this.engine.isSpent ? this.#portion : 1
-      this.#drain(now)
+      this.drain(now)
     }
   }
 
@@ -176,8 +181,8 @@ export class LockLayer {
 
   // --- outputs ----------------------------------------------------------------------------------
 
-  /** Recovery comes first, because its transfers must be in the link before the repeated calls. */
-  #drain(now: Instant): void {
+  /** Passes the outputs on. Recovery comes first, because its transfers must be in the link before the repeated calls. */
+  drain(now: Instant): void {
     for (const output of this.recovery.drain()) this.#onRecovery(output, now)
     for (const output of this.engine.drain()) this.#onEngine(output, now)
   }

@@ -14,6 +14,11 @@ export interface NodeLimits {
    * that an orderly stop hands a lock on sooner than a crash: 1,750, with `fast` 583, with `wan` 3,500.
    */
   readonly drainMs?: Millis
+  /**
+   * How long programs keep their locks while a node restarts in order, in ms. Only for a node with a disk and
+   * without peers. Default and maximum 10,000. With 0 the programs lose their locks when the node stops.
+   */
+  readonly restartMs: Millis
   /** The most sessions of one node. Default 10,000. */
   readonly sessionsMax: number
   /** The most locks of all sessions of one node. Default 2,000,000. `createNode` computes it from the heap. */
@@ -33,6 +38,7 @@ export interface NodeMachineOptions {
 
 const defaults: NodeLimits = {
   sessionLeaseMs: 10_000,
+  restartMs: 10_000,
   sessionsMax: 10_000,
   heldCallsMax: 10_000,
   reportedLocksMax: 1_000,

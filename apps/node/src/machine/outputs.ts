@@ -1,6 +1,6 @@
 import type { EngineOutput } from '@holdfast/lock-engine'
 import type { MembershipFact } from '@holdfast/membership'
-import type { Epoch, Incarnation, NodeName } from '@holdfast/primitives'
+import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { Packet, SessionNumber } from './inputs.ts'
 
@@ -11,8 +11,14 @@ export type NodeOutput =
       readonly to: { readonly node: NodeName; readonly address: string }
       readonly packet: Packet
     }
-  /** Write this record. Answer with `stored` or `store-failed` and the same number. */
-  | { readonly kind: 'store'; readonly write: number; readonly record: unknown }
+  /** Write this record, after all earlier ones. Answer with `stored` or `store-failed` and the same number. */
+  | {
+      readonly kind: 'store'
+      readonly write: number
+      readonly record: unknown
+      /** After this write, programs trust their locks for so long, even when the node has stopped. */
+      readonly keptMs?: Millis
+    }
   | { readonly kind: 'session'; readonly session: SessionNumber; readonly event: SessionEvent }
   /** Ask an external fence to stop this start of that node. */
   | { readonly kind: 'fence'; readonly node: NodeName; readonly incarnation: Incarnation }
@@ -33,6 +39,9 @@ export type NodeFact =
   | { readonly kind: 'handing-over'; readonly locks: number }
   /** The node has taken so many locks from a session. Its program may have backups of them. */
   | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }
+  /** A node that is alone has saved locks for its next start, or that start has granted them again. */
+  | ({ readonly kind: 'locks-saved' } & SavedCounts)
+  | ({ readonly kind: 'locks-restored' } & SavedCounts)
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }
@@ -49,3 +58,10 @@ export type NodeFact =
   /** Two processes, at these addresses, use the name of one node. */
   | { readonly kind: 'twins'; readonly node: NodeName; readonly addresses: readonly string[] }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
+
+/** How many locks survive a restart, and for how long the node keeps them. */
+export interface SavedCounts {
+  readonly programs: number
+  readonly locks: number
+  readonly keptMs: Millis
+}

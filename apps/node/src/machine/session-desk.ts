@@ -80,7 +80,7 @@ export class SessionDesk {
     this.#sessions = new Sessions(context.limits.sessionLeaseMs)
   }
 
-  open({ session, label, from }: Opening, now: Instant): void {
+  open({ session, label, from, isEmbedded = false }: Opening, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
     const isFull = this.#sessions.size + this.#endings.size >= limits.sessionsMax
     const full = `node ${self} serves ${limits.sessionsMax} sessions already`
@@ -91,7 +91,7 @@ export class SessionDesk {
     }
     // A connection may claim any name, and other nodes get it, so it is cut.
     const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }) }
-    this.#sessions.open(session, program, now)
+    this.#sessions.open({ session, program, isEmbedded }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
     const leaseMs = limits.sessionLeaseMs
     outbox.tell(session, { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self })
@@ -248,6 +248,27 @@ export class SessionDesk {
   closeAll(reason: CloseReason, now: Instant): void {
     for (const session of [...this.#sessions.all()]) this.#endByNode(session, reason, now)
     this.#endings.endMoves()
+  }
+
+  /**
+   * Ends the sessions of a node that is alone. The next start keeps the `saved` ones for `forMs`. The node waits only
+   * for the promises to other holders, so that it stops soon.
+   */
+  closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
+    const kept = { keptMs: lengthForClients(forMs, this.#context.rho()) }
+    const idle = [...this.#sessions.all()].filter((one) => !this.#context.engine.holds(one))
+    for (const [at, session] of [...saved, ...idle].entries()) {
+      if (!this.#sessions.end(session)) continue
+      const promise = at < saved.length ? kept : {}
+      this.#context.outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...promise })
+      this.#free(session, now, false)
+    }
+    this.closeAll('node-stopped', now)
+  }
+
+  /** Keeps the locks of a session of the last start, so that its program can continue it. */
+  keep(session: SessionNumber, until: Instant): void {
+    this.#free(session, until, true)
   }
 
   expire(now: Instant): void {

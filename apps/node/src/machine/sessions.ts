@@ -16,6 +16,7 @@ export interface KnownSession {
   /** The program that has the session. At first the facts of its connection, then its own description. */
   program: Program
   readonly openedAt: Instant
+  readonly isEmbedded: boolean
   /** The instant at which the node last heard the session. */
   readonly at: Instant
 }
@@ -38,10 +39,11 @@ export class Sessions {
     return this.#sessions.size
   }
 
-  open(session: SessionNumber, program: Program, now: Instant): void {
+  open(owner: Pick<KnownSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
+    const { session } = owner
     this.end(session)
     const links = { before: undefined, behind: undefined }
-    const heard: Heard = { session, program, openedAt: now, at: now, outliveMs: 0, ...links }
+    const heard: Heard = { ...owner, openedAt: now, at: now, outliveMs: 0, ...links }
     this.#sessions.set(session, heard)
     this.#byAge.addLast(heard)
   }

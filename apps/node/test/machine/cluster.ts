@@ -29,7 +29,10 @@ type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 export class MachineCluster {
   now = 0
   latencyMs = 1
+  diskMs = 0
   readonly nodes = new Map<string, Running>()
+  /** The last record of each node. */
+  readonly records = new Map<string, unknown>()
   readonly #names: readonly string[]
   readonly #weights: Readonly<Record<string, number>>
   readonly #timing: MembershipTiming
@@ -51,7 +54,7 @@ export class MachineCluster {
   }
 
   /** A node that is not one of the first joins as a member without a vote. */
-  start(name: string): void {
+  start(name: string, record?: unknown): void {
     const random = createRandom(`${name} ${this.now}`)
     const incarnation = random.hex16()
     const address = (node: string): string => `sim://${node}`
@@ -70,6 +73,7 @@ export class MachineCluster {
         seeds: others.map((node) => ({ node, address: address(node) })),
         timing: this.#timing,
         random,
+        record,
       },
     })
     const running = { name, incarnation, machine, events: new Map(), facts: [], up: true }
@@ -208,8 +212,9 @@ export class MachineCluster {
         this.give(to.node, { kind: 'packet', from: source, packet }),
       )
     } else if (output.kind === 'store') {
-      const { write } = output
-      this.#later(0, () => this.give(from.name, { kind: 'stored', write }))
+      const { write, record } = output
+      this.records.set(from.name, record)
+      this.#later(this.diskMs, () => this.give(from.name, { kind: 'stored', write }))
     } else if (output.kind === 'session') {
       const heard = from.events.get(output.session) ?? []
       heard.push(output.event)

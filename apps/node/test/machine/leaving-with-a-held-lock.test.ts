@@ -39,6 +39,17 @@ test('the holder is told at once, and has its lock until the node ends the sessi
   expect(grantMs()).toBeLessThan(20)
 })
 
+test('the holder hears the answer to its last unlock before the node ends its session', () => {
+  const cluster = new MachineCluster(['n1']).ready()
+  const holder = cluster.session('n1')
+  cluster.request('n1', holder, 1, 'job')
+  cluster.give('n1', { kind: 'leave' })
+  cluster.run(drainMs - 1_000)
+  cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
+  cluster.run(50)
+  expect(cluster.kindsHeard('n1', holder).slice(-3)).toEqual(['leaving', 'completion', 'closed'])
+})
+
 test('a holder that closes its connection when its session was ended makes room at once', () => {
   const { cluster, holder, grantMs } = heldOnOne()
   cluster.give('n1', { kind: 'leave' })

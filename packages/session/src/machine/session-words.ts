@@ -69,6 +69,8 @@ export interface Credentials {
 export interface FormerSession {
   /** True when the session only waits for the next one. */
   readonly isAdrift: boolean
+  /** True when the node has stopped, and its next start keeps the locks. */
+  readonly isSaved: boolean
   /** True when the session has asked for backups of the locks of another one. */
   readonly hadBackups: boolean
   /** `undefined` when no other session can continue this one. */

@@ -63,6 +63,7 @@ export interface SuccessionOptions {
 
 export class Succession implements FormerSession {
   isAdrift = false
+  isSaved = false
   /** True when the node has begun to hand the locks over. */
   #isMoving = false
   /** Why the node has freed the locks of this session. Then only their backups are left. */
@@ -203,7 +204,9 @@ export class Succession implements FormerSession {
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
     const isHandedOver = event.reason === 'continued' && this.#survival !== undefined
-    const isKept = event.reason === 'node-stopped' && this.outlives
+    const { keptMs } = event
+    this.isSaved = keptMs !== undefined && this.#services.trust.outlast(keptMs, now)
+    const isKept = event.reason === 'node-stopped' && (this.outlives || this.isSaved)
     if (isHandedOver || isKept) this.#drift(event.reason)
     else if (event.reason === 'node-stopped') this.#endOrUseBackups(toEnd(event), now)
     else this.#services.end(toEnd(event))

@@ -102,6 +102,13 @@ export class Trust {
     return ping
   }
 
+  /** The next start of the node keeps the locks for so long. It begins after each ping that was answered. */
+  outlast(keptMs: Millis, now: Instant): boolean {
+    if (now >= this.#until) return false
+    this.#confirm(this.#confirmedAt, trustUntil(this.#confirmedAt, keptMs, this.#leaseMs))
+    return true
+  }
+
   heard(news: StandInNews): void {
     if (news.kind === 'ended') this.#end ??= news.end
     else if (news.kind === 'asked') this.#noteAsked(news.at)

@@ -39,6 +39,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
     nodeLimits: {
       sessionLeaseMs: timing.promiseMs * random.pick([1, 2, 4]),
       drainMs: timing.promiseMs * random.pick([0.5, 2]),
+      restartMs: 0,
     },
     path,
     disk: drawDisk(random.fork('disk')),

@@ -1,6 +1,6 @@
 /** Collects what an observer outside knows of each lock: the calls of its session, and the events for them. */
 
-import type { Incarnation, NodeName } from '@holdfast/primitives'
+import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, LockRange, SessionCall, SessionEvent } from '@holdfast/session'
 import type { CallFact, EventFact } from '../facts.ts'
 import { Records } from '../records.ts'
@@ -23,13 +23,18 @@ export interface KnownLock {
   shielded: boolean
 }
 
+const FIRST_RESTORED = 1_000_000_000
+
+interface Former {
+  readonly incarnation: Incarnation
+  readonly session: number
+}
+
 export class KnownLocks {
   readonly #processes = new Records<Incarnation, Map<string, KnownLock>>(() => new Map())
-  /** The newest process of each node. */
-  readonly #newest = new Map<NodeName, Incarnation>()
-  /** Which sessions each session continues, by their names: `n1/3`. */
-  readonly #formers = new Map<string, string[]>()
-  readonly #tickets = new Map<string, string>()
+  /** Which sessions each session continues. */
+  readonly #formers = new Map<string, Former[]>()
+  readonly #byTicket = new Map<string, Former>()
   /** Calls without a completion, oldest first. */
   readonly #open = new Map<string, number>()
 
@@ -57,12 +62,12 @@ export class KnownLocks {
 
   onCall({ at, process, session, call }: CallFact): void {
     const { incarnation } = process
-    this.#newest.set(process.node, incarnation)
-    if (call.kind === 'ticket') this.#tickets.set(`${process.node}/${session}`, call.ticket)
-    // A thief names a session of another program, whose locks may have the same numbers as its own.
-    if (call.kind === 'continue' && this.#tickets.get(call.session) === call.ticket) {
+    if (call.kind === 'ticket') this.#byTicket.set(call.ticket, { incarnation, session })
+    // A thief has no ticket of the session that it names.
+    const former = call.kind === 'continue' ? this.#byTicket.get(call.ticket) : undefined
+    if (former !== undefined) {
       const key = `${incarnation}/${session}`
-      this.#formers.set(key, [call.session, ...(this.#formers.get(key) ?? [])])
+      this.#formers.set(key, [former, ...(this.#formers.get(key) ?? [])])
     }
     if (call.kind === 'close') this.#closeSession(incarnation, session, at)
     if (call.kind !== 'request' && call.kind !== 'adopt' && call.kind !== 'convert') return
@@ -73,6 +78,15 @@ export class KnownLocks {
       lock.pending = call
       lock.shielded ||= call.noDeadlockBlock === true
     } else this.#add(incarnation, session, call)
+  }
+
+  /** The record of a process has saved sessions. The node restores them under numbers of its own. */
+  onRecord(incarnation: Incarnation, record: unknown): void {
+    const { saved } = record as { saved?: { sessions: readonly { ticket: string }[] } }
+    for (const [at, { ticket }] of saved?.sessions.entries() ?? []) {
+      const former = this.#byTicket.get(ticket)
+      if (former !== undefined) this.#formers.set(`${incarnation}/${FIRST_RESTORED + at}`, [former])
+    }
   }
 
   #add(
@@ -144,11 +158,7 @@ export class KnownLocks {
   #findFormer(session: string, lock: number, seen = new Set<string>()): KnownLock | undefined {
     if (seen.has(session)) return undefined
     seen.add(session)
-    for (const name of this.#formers.get(session) ?? []) {
-      const slash = name.lastIndexOf('/')
-      const process = this.#newest.get(name.slice(0, slash))
-      if (process === undefined) continue
-      const number = name.slice(slash + 1)
+    for (const { incarnation: process, session: number } of this.#formers.get(session) ?? []) {
       // The former session may have got the lock from an earlier one, and never have heard of it.
       const former =
         this.get(process, number, lock) ?? this.#findFormer(`${process}/${number}`, lock, seen)

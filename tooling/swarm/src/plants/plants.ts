@@ -7,6 +7,7 @@ import { lockPlants } from './lock-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
+import { restartPlants } from './restart-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
@@ -14,7 +15,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   recovery: recoveryPlants,
   calls: callPlants,
   deadlock: deadlockPlants,
-  client: [...clientPlants, ...handoverPlants],
+  client: [...clientPlants, ...handoverPlants, ...restartPlants],
   library: libraryPlants,
 }
 

@@ -103,7 +103,9 @@ export class Ledger {
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
   assertInTurn(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
-    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
+    const { mayLose, nodeLimits } = this.#world.options
+    // A node that is alone saves no waiting requests.
+    if (later !== undefined && mayLose === 'nothing' && nodeLimits.restartMs === 0) {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
     }
     for (const other of earlier) this.#passed.set(other, request)

@@ -12,6 +12,7 @@ const SCRIPTS = [
   'one-node-fails',
   'next-node-fails',
   'broken-moves',
+  'upgraded-alone',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {
@@ -21,10 +22,11 @@ export function scriptForPrograms(seed: number): string | undefined {
 /** The pauses of the client library suit the timing of production. A fence would have to stop the programs. */
 export function withPrograms(options: SwarmOptions): SwarmOptions {
   const random = createRandom(`${options.seed}/programs`)
-  const { sessionLeaseMs } = options.nodeLimits
+  const { sessionLeaseMs, restartMs } = options.nodeLimits
   const drawnMs = random.pick([undefined, 500, 3_000])
-  // A cut would end a backup, and be a second fault.
-  const connectionMs = options.mayLose === 'locks without a backup' ? undefined : drawnMs
+  // A cut would be a second fault: it ends a backup, or leaves a program without the promise of a restart.
+  const isSecondFault = options.mayLose === 'locks without a backup' || restartMs > 0
+  const connectionMs = isSecondFault ? undefined : drawnMs
   return {
     ...options,
     clients: [],
@@ -32,7 +34,7 @@ export function withPrograms(options: SwarmOptions): SwarmOptions {
     calm: false,
     clientLatencyMs: random.pick([0.2, 2, 20]),
     faults: options.faults.filter(({ name }) => !name.startsWith('client-')),
-    nodeLimits: { sessionLeaseMs: Math.max(sessionLeaseMs, TIMING_DEFAULT.promiseMs) },
+    nodeLimits: { sessionLeaseMs: Math.max(sessionLeaseMs, TIMING_DEFAULT.promiseMs), restartMs },
     ...(connectionMs === undefined ? {} : { connectionMs }),
   }
 }

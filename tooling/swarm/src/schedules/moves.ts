@@ -160,7 +160,7 @@ export const movesInFaults: Schedule = {
 }
 
 /** Clients hold their locks for long. Clients that open lockspaces or leave orphans would not move. */
-function withMovingClients(options: SwarmOptions): SwarmOptions {
+export function withMovingClients(options: SwarmOptions): SwarmOptions {
   const { workload, timing } = options
   const terms = { ...workload.terms, persistent: 0, demote: 30 }
   return {

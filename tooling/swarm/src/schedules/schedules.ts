@@ -36,6 +36,7 @@ import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
 import { rangesLoseMasters } from './ranges-lose-masters.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
+import { restartsAlone, upgradedAlone } from './restarts-alone.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
@@ -98,6 +99,8 @@ export const schedules: readonly Schedule[] = [
   supportComesLate,
   masterDiesUnheard,
   estatesMove,
+  restartsAlone,
+  upgradedAlone,
 ]
 
 export function findSchedule(name: string): Schedule {

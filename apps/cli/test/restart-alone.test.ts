@@ -1,0 +1,31 @@
+/** A cluster of one node restarts in order, under a command that runs and one that waits. */
+import { expect, test } from 'vitest'
+import { startPlayCluster } from './play-cluster.ts'
+
+const cluster = await startPlayCluster({ nodes: 1 })
+
+async function queues(): Promise<readonly string[]> {
+  await using client = await cluster.connect()
+  const all = await Array.fromAsync(client.locks({ scope: 'cluster' }))
+  return all.map(({ queue, token }) => `${queue} ${token ?? ''}`.trim())
+}
+
+test('the running command keeps its lock and its token, and the waiting one runs after it', async () => {
+  const running = cluster.holdfast(['run', 'job', 'sh', '-c', 'read line; echo $HOLDFAST_TOKEN'])
+  await expect.poll(queues).toHaveLength(1)
+  const waiting = cluster.holdfast(['run', 'job', 'echo', 'next'])
+  await expect.poll(queues).toHaveLength(2)
+  const before = await queues()
+
+  const node = cluster.nodes.get('n1')
+  node?.kill('SIGTERM')
+  expect(await node?.gone).toBe('exit code 0')
+  cluster.startNode('n1')
+  await cluster.gathered(['n1'])
+  await expect.poll(queues).toEqual(before)
+
+  running.child.stdin?.end('go on\n')
+  const [first, second] = await Promise.all([running.ended, waiting.ended])
+  expect([first.code, first.stderr, second.code, second.stdout]).toEqual([0, '', 0, 'next\n'])
+  expect(before[0]).toBe(`granted ${first.stdout.trim()}`)
+})

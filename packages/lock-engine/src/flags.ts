@@ -33,7 +33,7 @@ const ofCalls: Readonly<Record<FlagName, number>> = {
 
 /**
  * Three more flags. `adopt` stands for the call of that name, and `hashed` comes from the lockspace. `backup` marks
- * the second lock of a program on the same resource, which takes over when the node of the first one dies.
+ * the second lock of a program on the same resource, which the program uses when the node of the first one dies.
  */
 export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'backup', number>> = {
   ...ofCalls,

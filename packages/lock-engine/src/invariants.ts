@@ -6,7 +6,7 @@ import { isFriend } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
 import type { MasterCopy, Resource } from './master/resource.ts'
-import { isGhost, isOrphan } from './master/survival.ts'
+import { isOrphan, isStranded } from './master/survival.ts'
 import { overlaps } from './ranges/range.ts'
 import { keyAbove, type ResourceKey } from './resource-key.ts'
 
@@ -17,7 +17,7 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
     checkQueues(resource)
     if (resource.tree.state === 'open') checkGrants(resource, masters.passes.has(resource))
     copies +=
-      [...resource.copies()].filter((copy) => !isGhost(copy)).length +
+      [...resource.copies()].filter((copy) => !isStranded(copy)).length +
       (resource.unlocking?.size ?? 0)
   }
   invariant(copies === masters.copies.size, 'every master copy is found by its holder')

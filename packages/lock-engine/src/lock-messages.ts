@@ -60,7 +60,7 @@ export interface RequestFields extends Terms {
    */
   readonly parent?: number
   /**
-   * For an adoption: the very lock that its holder hands over. Absent: any orphan will do. For another request: the
+   * For an adoption: the very lock that its holder has offered. Absent: any orphan will do. For another request: the
    * placeholder whose place it takes.
    */
   readonly former?: FormerLock

@@ -2,7 +2,7 @@
  * The calls that a session makes on locks and lockspaces, and the events that answer them. The package `session`
  * has the other words between a client and a node.
  *
- * The session's owner gives each call and each lock a rising number, and never uses a number again in that
+ * The session's program gives each call and each lock a rising number, and never uses a number again in that
  * session. Each call that names a lock ends in exactly one `completion`.
  */
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
@@ -95,7 +95,7 @@ export type EngineCall =
       readonly masterHere?: boolean
     } & GrantTerms)
   /**
-   * Takes over an orphan of that name and granted mode. Its session may have been on any node (dlm ORPHAN). Ends
+   * Adopts an orphan of that name and granted mode. Its session may have been on any node (dlm ORPHAN). Ends
    * `denied` when there are orphans in other modes only, and `not-found` when there is none. With `parent`, the
    * orphan must have the parent's owner, or none if the parent has none.
    */
@@ -354,7 +354,7 @@ export type EngineEvent =
    */
   | { readonly kind: 'purged'; readonly call: number; readonly count: number }
   /**
-   * This session has taken a lock over from the session that it continues. The lock keeps its number, its owner
+   * This session has inherited a lock from the session that it continues. The lock keeps its number, its owner
    * and its parent.
    */
   | {
@@ -428,7 +428,7 @@ export interface LockReport {
   readonly position?: number
   readonly range?: LockRange
   readonly wantedRange?: LockRange
-  /** The explicit owner. */
+  /** The owner that the request named. */
   readonly owner?: string
   readonly priority?: number
   readonly persistent?: boolean

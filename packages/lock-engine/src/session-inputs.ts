@@ -76,24 +76,24 @@ export class SessionInputs {
   }
 
   #call(session: number, call: Exclude<EngineCall, LeaveCall>): void {
-    const { lone, holders, spaces, queries, handovers } = this.#tables
+    const { lone, holders, spaces, queries, continuations } = this.#tables
     if ('lock' in call) {
       if (!lone.call(session, call)) holders.calls.call(session, call)
-    } else if (call.kind === 'continue') handovers.call(session, call)
+    } else if (call.kind === 'continue') continuations.call(session, call)
     else if (call.kind === 'open-space') spaces.open(session, call)
     else queries.call(session, call)
   }
 
   #revoke(session: number, locks: readonly number[]): void {
-    if (locks.length === 0) this.#tables.handovers.dropUnusedPlaces(session)
+    if (locks.length === 0) this.#tables.continuations.dropUnusedPlaces(session)
     for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
     this.#tables.holders.calls.revoke(session, locks)
   }
 
   #close(session: number): void {
-    const { lone, holders, spaces, queries, handovers } = this.#tables
+    const { lone, holders, spaces, queries, continuations } = this.#tables
     const entry = holders.registry.sessions.get(session)
-    handovers.sessionEnded(session)
+    continuations.sessionEnded(session)
     holders.calls.closeSession(session)
     if (entry !== undefined && entry.lone.size > 0)
       this.#tables.begin(lone.freeAll(session, entry.lone))

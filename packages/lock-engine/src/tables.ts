@@ -1,12 +1,12 @@
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
+import type { ContinuationMessage } from './continuation/continuation-messages.ts'
+import { Continuations } from './continuation/continuations.ts'
 import type { DeadlockMessage } from './deadlock/deadlock-messages.ts'
 import { DeadlockSearch, type SearchFact } from './deadlock/deadlock-search.ts'
 import { TablesGraph } from './deadlock/tables-graph.ts'
 import { Directory } from './directory/directory.ts'
 import { dispatch, type LockTables } from './dispatch.ts'
 import { erasAfter, erasToWarnOf } from './fencing-tokens.ts'
-import type { HandoverMessage } from './handover/handover-messages.ts'
-import { Handovers } from './handover/handovers.ts'
 import { HolderTable } from './holder/holder-table.ts'
 import { internalSession } from './holder/session-calls.ts'
 import type { EngineLimits } from './limits.ts'
@@ -70,7 +70,7 @@ export class Tables implements Master, LockTables {
   readonly activity: Activity
   readonly locks: LocksHere
   readonly queries: Queries
-  readonly handovers: Handovers
+  readonly continuations: Continuations
   readonly takeover: TakeoverParts
   readonly proposals: Proposals = new Proposals((notes) =>
     this.#outputs.push({ kind: 'propose', notes }),
@@ -94,7 +94,7 @@ export class Tables implements Master, LockTables {
     this.holders = new HolderTable(
       this,
       (key) => this.masters.masteryOf(key),
-      (lock) => this.handovers.onAnswered(lock),
+      (lock) => this.continuations.onAnswered(lock),
     )
     this.takeover = {
       current: new CurrentTakeovers(),
@@ -113,7 +113,7 @@ export class Tables implements Master, LockTables {
       send: (to, message) => this.#push(to, message),
       purge: (space) => this.holders.calls.purge(space),
     })
-    this.handovers = new Handovers(this, this.holders, {
+    this.continuations = new Continuations(this, this.holders, {
       send: (to, message) => this.#push(to, message),
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
@@ -230,7 +230,8 @@ export class Tables implements Master, LockTables {
     const { self, epoch } = this.view
     if (isOf<DeadlockMessage>(message, 'deadlock-')) this.search.onMessage(self, message, this.now)
     else if (isOf<QueryMessage>(message, 'query-', 'purge-')) this.queries.onMessage(self, message)
-    else if (isOf<HandoverMessage>(message, 'session-')) this.handovers.onMessage(self, message)
+    else if (isOf<ContinuationMessage>(message, 'session-'))
+      this.continuations.onMessage(self, message)
     else dispatch(this, { from: self, epoch, message })
   }
 }

@@ -306,7 +306,7 @@ test.each([true, false])(
   },
 )
 
-test('a value that was written through the backup stays valid when the ghost of the first lock goes', () => {
+test('a value that was written through the backup stays valid when the stranded first lock goes', () => {
   const { world, main, lock, second } = written()
   world.halt(1)
   world.continue(second, main, TICKET)

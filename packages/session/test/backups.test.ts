@@ -243,7 +243,7 @@ test('an unlock waits no longer when there is no backup after all', () => {
   expect(locksIn(second.event(over, 6), 'no-backups')).toEqual([[held.lock]])
 })
 
-test('a lock that gets no backup asks again soon, because a ghost may be in its way, and later seldom', () => {
+test('a lock that gets no backup asks again soon, because a stranded one may be in its way, and later seldom', () => {
   give(first, { kind: 'second', isOpen: true }, 3)
   const askedAt: number[] = []
   for (let now = 400; now <= 30_000; now += 400) {

@@ -77,13 +77,13 @@ function drain(world: World): void {
     world,
     drainBoundMs,
     () => leftBehind(world.nodes),
-    (what) => new Violation('no-ghost-lock', `${what}, and an adopter was there to adopt it`),
+    (what) => new Violation('no-lock-left', `${what}, and an adopter was there to adopt it`),
   )
   endAdoptions()
   within(
     world,
     drainBoundMs,
     () => leftInTables(world.nodes),
-    (what) => new Violation('no-ghost-lock', `${what}, and all sessions were closed`),
+    (what) => new Violation('no-lock-left', `${what}, and all sessions were closed`),
   )
 }

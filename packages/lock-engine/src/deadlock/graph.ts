@@ -6,7 +6,7 @@ import type { Instant, Millis, NodeId } from '@holdfast/primitives'
 import type { LockId } from '../lock-id.ts'
 
 /**
- * The party that a lock belongs to. `=<owner>` is an explicit owner, `<node>/<session>` a session, and
+ * The party that a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a session, and
  * `<node>/<session>/<lock>` a lock that is alone.
  */
 export type Party = string
@@ -110,7 +110,7 @@ export interface WaitGraph {
   deny(lock: LockVersion, cycle: readonly string[]): boolean
 }
 
-/** The only node where the party can wait; `undefined` for an explicit owner, which can wait at any node. */
+/** The only node where the party can wait; `undefined` for an owner, which can wait at any node. */
 export function nodeOfParty(party: Party): NodeId | undefined {
   return party.startsWith('=') ? undefined : Number.parseInt(party, 10)
 }

@@ -2,7 +2,7 @@
 import { flag, has } from '../flags.ts'
 import { deadlockMsDefault } from '../limits.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
-import { isGhost } from '../master/survival.ts'
+import { isStranded } from '../master/survival.ts'
 import type { Blocker, Party } from './graph.ts'
 
 export function partyOf({ owner, holder, session, sessionLock, traits }: MasterCopy): Party {
@@ -18,9 +18,9 @@ export function isWaitSeen(copy: MasterCopy): copy is WantingCopy {
   return deadlockMs !== 0 && !has(flags, flag.noDeadlockWait)
 }
 
-/** True when the lock counts as a blocker. A ghost does not, because it will go by itself. */
+/** True when the lock counts as a blocker. A stranded lock does not, because it will go by itself. */
 export function isBlockSeen(copy: MasterCopy): boolean {
-  return !(isGhost(copy) || has(copy.traits, flag.noDeadlockBlock))
+  return !(isStranded(copy) || has(copy.traits, flag.noDeadlockBlock))
 }
 
 export function blockerOf(copy: MasterCopy, held: boolean): Blocker {

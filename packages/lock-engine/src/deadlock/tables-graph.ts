@@ -56,7 +56,7 @@ export class TablesGraph implements WaitGraph {
     const { resource, queue, wanted, traits, behind, owner } = copy
     const waitMs = deadlockMsOf(copy)
     if (waitMs === undefined) return
-    // A lock that was taken over got its edges earlier, in an unknown order.
+    // A lock on a closed tree got its edges earlier, in an unknown order.
     const isNew = queue === 'waiting' && behind === undefined && resource.tree.state === 'open'
     if (isNew && (has(traits, flag.alone) || !isWaitSeen(copy))) return
     const watched = { copy, wanted, party: partyOf(copy), isNew: isNew && owner === undefined }

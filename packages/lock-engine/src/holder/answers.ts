@@ -69,7 +69,7 @@ function noteValue(
   lock.value = isNone ? noValue : { block, sequence, valid, isUnconfirmed: false }
 }
 
-/** Takes over what a former master had granted, because its answer was lost. */
+/** Notes what a former master had granted, because its answer was lost. */
 function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
   lock.granted = held.mode

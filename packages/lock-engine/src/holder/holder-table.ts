@@ -207,7 +207,7 @@ export class HolderTable {
         if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
         onGranted(this.#engine, lock, answer)
         if (answer.adopted?.from !== undefined) this.#sayTook(lock)
-        else if (lock.beside !== undefined && !has(lock.traits, flag.backup)) this.#useBackup(lock)
+        else if (lock.partner !== undefined && !has(lock.traits, flag.backup)) this.#useBackup(lock)
         break
       case 'queued':
         onQueued(this.#engine, lock, answer)
@@ -249,14 +249,14 @@ export class HolderTable {
   }
 
   #useBackup(lock: HeldLock): void {
-    noteAdopted(lock, lock.beside)
+    noteAdopted(lock, lock.partner)
     this.#sayTook(lock)
   }
 
   /** Confirms that this lock has the orphan now, so that the former holder can let go of it. */
   #sayTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, asks: ask } = lock
-    lock.beside = undefined
+    lock.partner = undefined
     if (sentTo === undefined) return
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }

@@ -116,8 +116,8 @@ interface Grant {
   range: LockRange | undefined
   token: bigint | undefined
   value: KnownValue
-  /** The lock of which this one is a backup, while this node may think that it exists. */
-  beside: LockId | undefined
+  /** For a backup: its partner, while this node may think that the partner exists. */
+  partner: LockId | undefined
 }
 
 /** The part of a lock that exists only after its session has ended, or while it replaces an adopted lock. */

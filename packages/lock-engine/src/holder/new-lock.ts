@@ -49,7 +49,7 @@ export function newLock(given: NewLock): HeldLock {
     cancel: undefined,
     unlock: undefined,
     survival: undefined,
-    beside: undefined,
+    partner: undefined,
     value: noValue,
   }
 }

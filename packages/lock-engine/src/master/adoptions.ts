@@ -5,7 +5,7 @@ import type { Services } from '../services.ts'
 import { pairByTokens, pairUp } from './backups.ts'
 import type { CopyIndex } from './copy-index.ts'
 import type { MasterCopy, Resource } from './resource.ts'
-import { isGhost, noteSurvival } from './survival.ts'
+import { isStranded, noteSurvival } from './survival.ts'
 
 /** A message of an adopter that waits until the former holder has let go of the orphan. */
 export interface WaitingMessage {
@@ -90,7 +90,8 @@ export class Adoptions {
   }
 
   #notifyFormer(orphan: MasterCopy): void {
-    if (!isGhost(orphan)) this.#engine.send(orphan.holder, { kind: 'adopted', lock: orphan.lock })
+    if (!isStranded(orphan))
+      this.#engine.send(orphan.holder, { kind: 'adopted', lock: orphan.lock })
   }
 
   /** Returns true, and keeps the message, when it has to wait. */
@@ -111,7 +112,7 @@ export class Adoptions {
     this.#orphans.delete(adopter)
     const { owner, priority } = adopter
     noteSurvival(adopter, { adopted: owner === undefined ? { priority } : { owner, priority } })
-    return isGhost(adopter) ? [] : messages
+    return isStranded(adopter) ? [] : messages
   }
 
   /** The former holder is lost. The messages of the adopter are handled after the next passes. */
@@ -157,12 +158,12 @@ export class Adoptions {
     const adopters = new Map<string, MasterCopy>()
     const backups: [MasterCopy, LockId][] = []
     for (const copy of resource.allCopies()) {
-      const [from, beside] = [copy.survival?.adopted?.from, copy.rebuilt?.beside]
-      if (beside !== undefined) backups.push([copy, beside])
+      const [from, partner] = [copy.survival?.adopted?.from, copy.rebuilt?.partner]
+      if (partner !== undefined) backups.push([copy, partner])
       else if (from !== undefined) adopters.set(lockKey(from), copy)
     }
-    for (const [backup, beside] of backups) {
-      const lock = adopters.get(lockKey(beside)) ?? this.#find(resource, beside)
+    for (const [backup, partner] of backups) {
+      const lock = adopters.get(lockKey(partner)) ?? this.#find(resource, partner)
       if (lock !== undefined) pairUp(lock, backup)
     }
   }

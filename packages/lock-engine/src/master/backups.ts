@@ -10,9 +10,9 @@ import { flag, has } from '../flags.ts'
 import { lockKey } from '../lock-id.ts'
 import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
-import { isGhost } from './survival.ts'
+import { isStranded } from './survival.ts'
 
-/** True for a backup that nobody uses, beside the lock itself. Lists leave it out. */
+/** True for a backup that has its partner, and that nobody uses. Lists leave it out. */
 export function isBackup({ partner, traits }: MasterCopy): boolean {
   return partner !== undefined && has(traits, flag.backup)
 }
@@ -76,7 +76,7 @@ export function part(copy: MasterCopy): MasterCopy | undefined {
 export function isHeldTwice({ partner, granted, range }: MasterCopy): boolean {
   return (
     partner?.placed === true &&
-    !isGhost(partner) &&
+    !isStranded(partner) &&
     partner.granted === granted &&
     isSame(partner.range, range)
   )

@@ -7,7 +7,7 @@ import { isFriend } from './claims.ts'
 import { isBlocking } from './grant-test.ts'
 import type { CrowdCall } from './notices.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
-import { isGhost } from './survival.ts'
+import { isStranded } from './survival.ts'
 
 /**
  * Notifies holders of the highest waiting mode that they block, when it is higher than the last one. When a
@@ -72,7 +72,7 @@ function notifyGranted(master: Master, copy: MasterCopy, mode: LockMode | undefi
 }
 
 function notify(master: Master, copy: MasterCopy, mode: LockMode | undefined): void {
-  if (!has(copy.traits, flag.notify) || isGhost(copy)) return
+  if (!has(copy.traits, flag.notify) || isStranded(copy)) return
   const isNews = mode !== undefined && isHigher(mode, copy.notified)
   copy.notified = mode
   if (isNews) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
@@ -119,7 +119,7 @@ export function notifyBlockers(master: Master, waiter: WantingCopy): void {
 }
 
 function notifyOfTry(master: Master, copy: MasterCopy, mode: LockMode): void {
-  if (isGhost(copy) || !isHigher(mode, copy.notifiedOfTry)) return
+  if (isStranded(copy) || !isHigher(mode, copy.notifiedOfTry)) return
   copy.notifiedOfTry = mode
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
 }

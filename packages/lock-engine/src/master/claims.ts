@@ -5,7 +5,7 @@ import { IntervalTree } from '../ranges/interval-tree.ts'
 
 /** The field of a lock that decides, besides mode and range, whether two locks conflict. */
 export interface Claimant {
-  /** Locks of one explicit owner never conflict. */
+  /** Locks of one owner never conflict. */
   readonly owner: string | undefined
 }
 
@@ -16,7 +16,7 @@ export interface Claimant {
 export class Claims<Item extends Claimant> {
   /** How many locks have all of the resource, by rank of the mode. */
   #whole: number[] | undefined
-  /** The same for each explicit owner. */
+  /** The same for each owner. */
   #owners: Map<string, number[]> | undefined
   #parts: (IntervalTree<Item> | undefined)[] | undefined
 

@@ -9,7 +9,7 @@ export class CopyIndex {
   readonly #below = new Tally<string>()
   #size = 0
   /** Locks of lost nodes. The index above forgets them, because another process may get the node's id. */
-  ghosts: readonly MasterCopy[] = []
+  stranded: readonly MasterCopy[] = []
 
   get size(): number {
     return this.#size

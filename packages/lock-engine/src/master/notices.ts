@@ -3,7 +3,7 @@ import type { LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { CopyFields } from './copy-fields.ts'
 import { Listeners } from './listeners.ts'
-import { isGhost } from './survival.ts'
+import { isStranded } from './survival.ts'
 
 /** A mode that some call wants, or wanted. */
 export interface Want<Item> {
@@ -39,7 +39,7 @@ export class Notices<Item extends CopyFields> {
   wants: Want<Item>[] | undefined
   /** The calls whose crowds are still to be notified. Present while that work goes on. */
   crowds: Map<string, CrowdCall> | undefined
-  /** Locks and calls that have a part of the resource, or an explicit owner. */
+  /** Locks and calls that have a part of the resource, or an owner. */
   #particular = 0
   /** Some lock was particular since the last notices. Then modes alone do not tell which holder blocks which call. */
   isMixed = false
@@ -101,5 +101,5 @@ function isParticular({ range, wanted, owner }: CopyFields): boolean {
 /** NL conflicts with nothing. */
 function isListening(copy: CopyFields): boolean {
   const { queue, granted, traits } = copy
-  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !isGhost(copy)
+  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !isStranded(copy)
 }

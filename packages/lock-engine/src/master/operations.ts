@@ -38,7 +38,7 @@ import { newCopy } from './new-copy.ts'
 import { anybody } from './orphans.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
-import { isGhost, noteSurvival } from './survival.ts'
+import { isStranded, noteSurvival } from './survival.ts'
 
 type Convert = Extract<HolderMessage, { readonly kind: 'convert' }>
 type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
@@ -252,11 +252,11 @@ export function sendQueued(master: Master, copy: MasterCopy): void {
 /** Frees a lock, in whatever queue it is. */
 export function unlock(master: Master, copy: MasterCopy, message: Unlock): void {
   const { resource, holder, lock } = copy
-  const isOwner = canWriteValue(copy.granted)
-  if (message.invalidate && (isOwner || mayHaveOwned(copy, message))) {
+  const isWriter = canWriteValue(copy.granted)
+  if (message.invalidate && (isWriter || mayHaveBeenWriter(copy, message))) {
     const isSpared = isHeldTwice(copy) && (message.ended === true || isBackup(copy))
     if (!isSpared) resource.value = invalidated(resource.value)
-  } else if (isOwner && message.value !== undefined) {
+  } else if (isWriter && message.value !== undefined) {
     resource.value = written(resource.value, message.value)
   }
   noteHeld(master, copy)
@@ -270,7 +270,7 @@ export function unlock(master: Master, copy: MasterCopy, message: Unlock): void 
  * True when the session ended during a conversion from PW or EX, and may have been about to write a newer
  * value. False when another lock can write now, because its holder has read the value since.
  */
-function mayHaveOwned({ resource }: MasterCopy, { ended }: Unlock): boolean {
+function mayHaveBeenWriter({ resource }: MasterCopy, { ended }: Unlock): boolean {
   if (ended !== true) return false
   return resource.held.count('PW') + resource.held.count('EX') === 0
 }
@@ -326,15 +326,15 @@ export function adopt(master: Master, copy: MasterCopy, mode: LockMode): MasterC
 }
 
 /**
- * Gives a lock that its holder hands over to the new holder. The lock keeps its mode and its token. A backup gets the
- * same, and the former holder keeps its lock.
+ * Gives the lock of a former session to its heir. The lock keeps its mode and its token. A backup gets the same, and
+ * the former holder keeps its lock.
  */
 export function inherit(
   master: Master,
   copy: MasterCopy,
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
-  const isThere = held?.resource === copy.resource && held.wanted === undefined && !isGhost(held)
+  const isThere = held?.resource === copy.resource && held.wanted === undefined && !isStranded(held)
   const hasBackup = has(copy.traits, flag.backup) && held?.partner !== undefined
   if (held?.granted === undefined || !isThere || hasBackup || isBackupInUse(held)) {
     deny(master, copy, { why: 'no-orphan' })

@@ -1,6 +1,6 @@
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
-import { isGhost, isOrphan, type Survivor } from './survival.ts'
+import { isOrphan, isStranded, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable extends Survivor {
@@ -10,7 +10,7 @@ export interface Adoptable extends Survivor {
   readonly placed: boolean
 }
 
-/** The owner of a wanted orphan: `anybody`, an explicit owner, or none (undefined). */
+/** The owner of a wanted orphan: `anybody`, an owner, or none (undefined). */
 export type Whose = typeof anybody | string | undefined
 export const anybody: unique symbol = Symbol('anybody')
 
@@ -50,7 +50,7 @@ export class Orphans<Item extends Adoptable> {
 
 function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   return new Schedule(
-    (item) => isOrphan(item) && !isGhost(item) && item.placed && item.granted === mode,
+    (item) => isOrphan(item) && !isStranded(item) && item.placed && item.granted === mode,
   )
 }
 

@@ -6,7 +6,7 @@ import { isOrphan } from './survival.ts'
 
 /**
  * Describes a lock of the same session that blocks the call, because then the session waits for itself. Calls
- * and locks with an explicit owner do not count. `lookMax` limits the looks at holders of all of the resource,
+ * and locks with an owner do not count. `lookMax` limits the looks at holders of all of the resource,
  * and again at holders of parts.
  */
 export function ownBlockingLock(waiter: WantingCopy, lookMax: number): string | undefined {
@@ -45,7 +45,7 @@ function isOwn(holder: MasterCopy, waiter: MasterCopy): boolean {
   return !has(holder.traits, flag.noDeadlockBlock) && isBlocking(holder, waiter)
 }
 
-/** True when the lock belongs to its session, and not to an explicit owner or to itself alone. */
+/** True when the lock belongs to its session, and not to an owner or to itself alone. */
 export function isOfSession({ owner, traits }: MasterCopy): boolean {
   return owner === undefined && !has(traits, flag.alone)
 }

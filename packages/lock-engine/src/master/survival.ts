@@ -5,7 +5,7 @@ export interface Survival {
   /** The session has ended, and the lock stays. */
   readonly orphan: boolean
   /** The holder's node is lost. The lock blocks others until the view is active. */
-  readonly ghost: boolean
+  readonly stranded: boolean
   /** The orphan that this lock has adopted. */
   readonly adopted: Adopted | undefined
 }
@@ -15,22 +15,22 @@ export interface Survivor {
   survival: Survival | undefined
 }
 
-const ordinary: Survival = { orphan: false, ghost: false, adopted: undefined }
-// One death can leave a million orphans or ghosts, so they share these objects.
+const ordinary: Survival = { orphan: false, stranded: false, adopted: undefined }
+// One death can leave a million orphans or stranded locks, so they share these objects.
 const plainOrphan: Survival = { ...ordinary, orphan: true }
-const plainGhost: Survival = { ...ordinary, ghost: true }
+const plainStranded: Survival = { ...ordinary, stranded: true }
 
 export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
 }
 
-export function isGhost({ survival }: Survivor): boolean {
-  return survival?.ghost === true
+export function isStranded({ survival }: Survivor): boolean {
+  return survival?.stranded === true
 }
 
 export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...news }
-  if (next.adopted !== undefined || (next.orphan && next.ghost)) copy.survival = next
+  if (next.adopted !== undefined || (next.orphan && next.stranded)) copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
-  else copy.survival = next.ghost ? plainGhost : undefined
+  else copy.survival = next.stranded ? plainStranded : undefined
 }

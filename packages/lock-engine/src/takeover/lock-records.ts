@@ -71,7 +71,7 @@ export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
  */
 function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
   const { number, key, granted, pending, resource, priority, value } = lock
-  const { session, sessionLock, owner, parent, range, token, survival, beside } = lock
+  const { session, sessionLock, owner, parent, range, token, survival, partner } = lock
   const queued = pending?.order === undefined ? undefined : queuedRecord(pending, now)
   if (granted === undefined && queued === undefined) return undefined
   return defined<LockRecord>({
@@ -95,7 +95,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     unlock: unlockInFlight(lock),
     orphan: survival?.orphan && true,
     adopted: survival?.adopted,
-    beside,
+    beside: partner,
     known: value.sequence,
     value: value.block,
   })
@@ -109,11 +109,11 @@ export function conversionInFlight(lock: HeldLock): ConversionInFlight | undefin
   const { range: to, firstAsk: ask = lock.asks + 1 } = pending
   const mode = leastMode(pending)
   const changes = demote || givesUp({ mode: granted, range }, { mode, range: to })
-  if (!changes && !writesBesideOthers(lock, pending)) return undefined
+  if (!changes && !isOneOfSeveralWriters(lock, pending)) return undefined
   return { ask, mode, demote, ...(to && { range: to }) }
 }
 
-function writesBesideOthers({ granted, range, owner }: HeldLock, { flags }: Pending): boolean {
+function isOneOfSeveralWriters({ granted, range, owner }: HeldLock, { flags }: Pending): boolean {
   const isShared = range !== undefined || owner !== undefined
   return isShared && canWriteValue(granted) && has(flags, flag.useValue | flag.invalidate)
 }

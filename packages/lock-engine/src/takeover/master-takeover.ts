@@ -1,5 +1,5 @@
 /**
- * The master's part in a change of view. It keeps trees, gives them up, and takes others over. The README of
+ * The master's part in a change of view. It keeps trees, hands them over, and takes others over. The README of
  * this folder has the order of the steps.
  */
 
@@ -13,10 +13,10 @@ import type { MasterCopy, Resource, Tree } from '../master/resource.ts'
 import { type ResourceKey, rootOf } from '../resource-key.ts'
 import type { Master } from '../services.ts'
 import type { Mastery } from '../view.ts'
-import { becomeGhost, freeGhosts } from './ghosts.ts'
-import { handedOverValue, MovedTrees } from './moved-trees.ts'
+import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import type { ViewChange } from './rule.ts'
+import { freeStranded, strand } from './stranded-locks.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
 /** The key of the orphan that the copy has adopted. That orphan must not write the value block any more. */
@@ -48,39 +48,39 @@ export class MasterTakeover {
       const mastery = { master: change.view.self, takenOver: tree.takenOver }
       const next = change.apply(tree.key, mastery)
       const own =
-        next === mastery ? this.#keep(tree, change) : yield* this.#giveUp(tree, next, change)
+        next === mastery ? this.#keep(tree, change) : yield* this.#handOver(tree, next, change)
       // Push one by one: a tree may have a million resources, too many for the arguments of one call.
       for (const transfer of own) transfers.push(transfer)
       yield
     }
-    const ghosts = yield* this.#remainingGhosts()
+    const stranded = yield* this.#remainingStranded()
     for (const copy of copies.takeHolders(change.lost)) {
-      if (this.#lose(copy)) ghosts.push(copy)
+      if (this.#lose(copy)) stranded.push(copy)
       yield
     }
-    copies.ghosts = ghosts
+    copies.stranded = stranded
     adoptions.dropReleased(change.lost)
     return transfers
   }
 
-  /** The ghosts on resources that this node still masters. */
-  *#remainingGhosts(): Job<MasterCopy[]> {
-    const ghosts: MasterCopy[] = []
-    for (const ghost of this.#table.copies.ghosts) {
-      if (this.#table.trees.hasStill(ghost.resource)) ghosts.push(ghost)
+  /** The stranded locks on resources that this node still masters. */
+  *#remainingStranded(): Job<MasterCopy[]> {
+    const stranded: MasterCopy[] = []
+    for (const copy of this.#table.copies.stranded) {
+      if (this.#table.trees.hasStill(copy.resource)) stranded.push(copy)
       yield
     }
-    return ghosts
+    return stranded
   }
 
-  /** Returns true for a lock that stays as a ghost. An adopted orphan goes at once, because its adopter has the lock. */
+  /** Returns true for a lock that is stranded. An adopted orphan goes at once, because its adopter has the lock. */
   #lose(copy: MasterCopy): boolean {
     const { passes, adoptions } = this.#table
     const { resource, range } = copy
     if (!adoptions.isAdopted(copy)) {
       // A granted lock stays where it is, so it lets no other call through.
       if (!copy.placed || copy.queue !== 'granted') passes.add(resource, [])
-      return becomeGhost(copy)
+      return strand(copy)
     }
     resource.remove(copy)
     resource.unlocking?.delete(copy)
@@ -107,12 +107,12 @@ export class MasterTakeover {
   }
 
   /** Hands over the value blocks of an open tree. The holders report the locks of every tree. */
-  *#giveUp(tree: Tree, next: Mastery, change: ViewChange): Job<readonly Transfer[]> {
+  *#handOver(tree: Tree, next: Mastery, change: ViewChange): Job<readonly Transfer[]> {
     const transfers: Transfer[] = []
     const isAdopted = (copy: MasterCopy): boolean => this.#table.adoptions.isAdopted(copy)
     for (const resource of tree.resources) {
       if (tree.state !== 'open' || resource.isEmpty) continue
-      transfers.push(...handedOverValue(resource, next, isAdopted))
+      transfers.push(...valueRecordsOf(resource, next, isAdopted))
       yield
     }
     if (transfers.length > 0) {
@@ -165,10 +165,10 @@ export class MasterTakeover {
   *activate(): Job {
     const { copies, adoptions } = this.#table
     this.#table.runDuePasses()
-    const ghosts = yield* this.#remainingGhosts()
-    copies.ghosts = []
-    for (const ghost of ghosts) yield adoptions.onTook(ghost)
-    for (const resource of yield* freeGhosts(ghosts)) {
+    const stranded = yield* this.#remainingStranded()
+    copies.stranded = []
+    for (const copy of stranded) yield adoptions.onTook(copy)
+    for (const resource of yield* freeStranded(stranded)) {
       if (resource.tree.state === 'open') pass(this.#master, resource, [undefined])
       this.#table.noteIdle(resource)
       yield

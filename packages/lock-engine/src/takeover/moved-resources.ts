@@ -33,7 +33,7 @@ export function moveResource(resource: KnownTree, change: ViewChange): boolean {
 
 /** Another process may get the id of a lost node. */
 function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
-  if (lock.beside !== undefined && lost.has(lock.beside.holder)) lock.beside = undefined
+  if (lock.partner !== undefined && lost.has(lock.partner.holder)) lock.partner = undefined
   const adopted = lock.survival?.adopted
   if (adopted !== undefined && lost.has(adopted.holder)) noteAdopted(lock, undefined)
 }

@@ -41,7 +41,7 @@ export function acceptLock(
   copy.demoted = record.demoted === true
   if (record.orphan === true) noteSurvival(copy, { orphan: true })
   if (record.adopted !== undefined) noteSurvival(copy, { adopted: { from: record.adopted } })
-  copy.rebuilt = { conversion, write: 'due', value, known, unlock, beside: record.beside }
+  copy.rebuilt = { conversion, write: 'due', value, known, unlock, partner: record.beside }
   if (resource.rebuilt !== undefined) {
     resource.rebuilt.known = Math.max(resource.rebuilt.known, known)
   }

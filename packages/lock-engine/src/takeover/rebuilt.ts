@@ -20,7 +20,7 @@ export interface RebuiltLock {
   readonly known: number
   readonly unlock: UnlockInFlight | undefined
   /** The lock of which this one is a backup. */
-  readonly beside: LockId | undefined
+  readonly partner: LockId | undefined
 }
 
 export interface RebuiltResource {

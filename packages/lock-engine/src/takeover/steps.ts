@@ -79,8 +79,8 @@ export class TakeoverSteps {
   }
 
   *resume(): Job {
-    const { handovers, takeover } = this.#tables
-    handovers.install(this.#lost)
+    const { continuations, takeover } = this.#tables
+    continuations.install(this.#lost)
     yield* takeover.master.resume()
     yield* takeover.holder.resume()
     yield* this.#handleOwnMessages()

@@ -38,7 +38,7 @@ function excludesWriters(copy: MasterCopy): boolean {
   return rankOf(granted) > rankOf('CR') && hasWholeResource(copy)
 }
 
-/** True for a lock on all of the resource without an explicit owner. Not the flag `alone`, and not a lone lock. */
+/** True for a lock on all of the resource without an owner. Not the flag `alone`, and not a lone lock. */
 export function hasWholeResource({ range, owner }: MasterCopy): boolean {
   return range === undefined && owner === undefined
 }
@@ -49,10 +49,10 @@ export function hasWholeResource({ range, owner }: MasterCopy): boolean {
  * knows, and nobody else can write.
  */
 function nextSequence(resource: Resource, known: number): number {
-  const isOwned = [...resource.copies()].some(
+  const hasOnlyWriter = [...resource.copies()].some(
     (copy) => canWriteValue(copy.granted) && hasWholeResource(copy),
   )
-  return known + (isOwned ? 0 : 1)
+  return known + (hasOnlyWriter ? 0 : 1)
 }
 
 function handedOverValue(resource: Resource, newest: ValueBlock): ValueBlock | undefined {

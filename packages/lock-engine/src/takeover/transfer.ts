@@ -1,6 +1,8 @@
 /**
  * The records that nodes send each other after a change of view. Recovery carries them, and gives them to
  * `accept`.
+ *
+ * Two fields name the partner of a lock, `beside` and `twin`. They keep these names, because released nodes send them.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { hasShape, isFlag, isListOf, isOpenUnion, isToken, isUint } from '@holdfast/primitives'
@@ -49,7 +51,7 @@ export type TransferRecord =
       readonly orphan?: boolean
       /** The orphan that the lock has adopted. Its former holder may not know that, and report it too. */
       readonly adopted?: LockId
-      /** The lock of which this one is a backup. */
+      /** For a backup: its partner. */
       readonly beside?: LockId
       /** The newest sequence number of the value block that the holder knows. */
       readonly known: number
@@ -100,7 +102,7 @@ export type TransferRecord =
 export interface WriterRecord extends LockId {
   /** The newest attempt of its holder that the former master carried out; 0 while a conversion is queued. */
   readonly done: number
-  /** The partner of the lock. One of the two is enough. The field keeps the name that released nodes send. */
+  /** The partner of the lock. The value stays valid when a holder reports one of the two. */
   readonly twin?: LockId
 }
 
@@ -111,8 +113,8 @@ export interface QueuedRecord extends Terms {
 }
 
 /**
- * A pending conversion that gives up a part of what the lock has, or that writes the value block beside
- * other writers. The former master may have carried it out, and granted other locks since, while the answer
+ * A pending conversion that gives up a part of what the lock has, or that writes the value block as one of
+ * several writers. The former master may have carried it out, and granted other locks since, while the answer
  * was lost. A living master reports that; otherwise the new master infers it from the other locks.
  */
 export interface ConversionInFlight {
@@ -128,7 +130,7 @@ export interface ConversionInFlight {
 export interface UnlockInFlight {
   readonly value?: Uint8Array
   readonly invalidate: boolean
-  /** The lock is a backup. Its unlock changes the value block only when its partner (`twin`) has gone. */
+  /** The lock is a backup. Its unlock changes the value block only when its partner has gone. */
   readonly isBackup?: boolean
 }
 

@@ -16,7 +16,7 @@ const LOCKS_MAX = 1_000
 /** After so many looks, the session asks again for a backup that it did not get. */
 const REST_LOOKS = 25
 /**
- * After so many refusals the session still asks again soon. The backup on a node that has just died stays as a ghost for some
+ * After so many refusals the session still asks again soon. The backup on a node that has just died stays stranded for some
  * seconds, and a lock gets no other backup meanwhile.
  */
 const QUICK_TRIES = 16

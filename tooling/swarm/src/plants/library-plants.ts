@@ -57,7 +57,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'placeholder-goes-early',
-    file: 'packages/lock-engine/src/handover/heir-sessions.ts',
+    file: 'packages/lock-engine/src/continuation/heir-sessions.ts',
     find: 'if (places.isEmpty) this.#end',
     replace: 'this.#end',
     note: 'the former node frees a waiting request before the next session has its place',

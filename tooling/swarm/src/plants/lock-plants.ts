@@ -84,9 +84,9 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'value-outlives-its-dead-writer',
-    file: 'packages/lock-engine/src/takeover/ghosts.ts',
-    find: 'if (canWriteValue(ghost.granted) && !isHeldTwice(ghost)) {',
-    replace: 'if (ghost.placed) {',
+    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
+    find: 'if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {',
+    replace: 'if (copy.placed) {',
     note: 'the value stays valid although a node with a writer died',
   },
   {
@@ -112,7 +112,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'ghosts-block-nobody',
-    file: 'packages/lock-engine/src/takeover/ghosts.ts',
+    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: "  copy.queue = 'granted'\n  copy.resource.insert(copy)\n  return true",
     replace: '  return true',
     note: 'locks of a lost member are free before it has stopped',

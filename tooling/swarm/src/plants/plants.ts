@@ -1,7 +1,7 @@
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
+import { continuationPlants } from './continuation-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
-import { handoverPlants } from './handover-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
@@ -15,7 +15,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   recovery: recoveryPlants,
   calls: callPlants,
   deadlock: deadlockPlants,
-  client: [...clientPlants, ...handoverPlants, ...restartPlants],
+  client: [...clientPlants, ...continuationPlants, ...restartPlants],
   library: libraryPlants,
 }
 

@@ -1,5 +1,5 @@
 /**
- * Ghosts: locks of lost nodes. A lost node may not have noticed that it is out of the view, so its locks
+ * Stranded locks: the locks of lost nodes. A lost node may not have noticed that it is out of the view, so its locks
  * block others until the view is active. Then the master frees all of them at once.
  */
 
@@ -12,11 +12,11 @@ import { invalidated } from '../value-block.ts'
 
 /**
  * Ends what a lost node waited for, and grants it nothing more. Returns true when the lock holds
- * something: then it stays as a ghost.
+ * something: then the lock is stranded.
  */
-export function becomeGhost(copy: MasterCopy): boolean {
+export function strand(copy: MasterCopy): boolean {
   copy.resource.remove(copy)
-  noteSurvival(copy, { ghost: true })
+  noteSurvival(copy, { stranded: true })
   if (copy.resource.unlocking?.delete(copy) === true) return copy.granted !== undefined
   copy.wanted = undefined
   if (copy.granted === undefined) return false
@@ -26,18 +26,18 @@ export function becomeGhost(copy: MasterCopy): boolean {
 }
 
 /**
- * Frees the ghosts. A holder of PW or EX may have been about to write a newer value. So the value block is
+ * Frees stranded locks. A holder of PW or EX may have been about to write a newer value. So the value block is
  * marked not valid, whether or not the holder used it. It stays valid when the program has a backup of its lock.
  */
-export function* freeGhosts(ghosts: readonly MasterCopy[]): Job<ReadonlySet<Resource>> {
+export function* freeStranded(stranded: readonly MasterCopy[]): Job<ReadonlySet<Resource>> {
   const resources = new Set<Resource>()
-  for (const ghost of ghosts) {
-    const { resource } = ghost
-    resource.remove(ghost)
-    if (canWriteValue(ghost.granted) && !isHeldTwice(ghost)) {
+  for (const copy of stranded) {
+    const { resource } = copy
+    resource.remove(copy)
+    if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {
       resource.value = invalidated(resource.value)
     }
-    part(ghost)
+    part(copy)
     resources.add(resource)
     yield
   }

@@ -1,5 +1,5 @@
 /**
- * A session can continue another one, on any node, and take over its locks. The session itself never moves;
+ * A session can continue another one, on any node, and inherit its locks. The session itself never moves;
  * only its locks do:
  *
  *   program ── continue ──► new session ── session-ask ──► former session      heir-sessions.ts
@@ -13,11 +13,11 @@ import { type NodeId, unreachable } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { ClusterView, Services } from '../services.ts'
+import type { ContinuationMessage } from './continuation-messages.ts'
 import { type FormerOrders, FormerSessions } from './former-sessions.ts'
-import type { HandoverMessage } from './handover-messages.ts'
 import { type ContinueCall, HeirSessions } from './heir-sessions.ts'
 
-export class Handovers {
+export class Continuations {
   readonly #formers: FormerSessions
   readonly #heirs: HeirSessions
 
@@ -31,7 +31,7 @@ export class Handovers {
       advance: (lock) => holders.advance(lock),
       letGo: (lock) => holders.letGo(lock),
       tell: (what, session) => {
-        // A session that is continued takes no more locks over: its heir asks for them. If it said that it had
+        // A session that is continued inherits no more locks: its heir asks for them. If it said that it had
         // them, their former node would free them.
         this.#heirs.sessionEnded(session)
         orders.tell(what, session)
@@ -54,7 +54,7 @@ export class Handovers {
     this.#heirs.call(session, call)
   }
 
-  onMessage(from: NodeId, message: HandoverMessage): void {
+  onMessage(from: NodeId, message: ContinuationMessage): void {
     switch (message.kind) {
       case 'session-ask':
         this.#formers.onAsk(from, message)

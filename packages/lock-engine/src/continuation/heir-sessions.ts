@@ -1,6 +1,6 @@
 /**
- * Sessions of this node that continue another one. They ask for its locks, and adopt each lock by its exact
- * name.
+ * The *heirs* of this node: sessions that continue another one. They ask for its locks, and adopt each lock by its
+ * exact name.
  *
  *   continue ──► session-ask to the node of the former session
  *   session-lock ──► an adoption at the master ──► inherited
@@ -20,17 +20,17 @@ import { ownRange } from '../ranges/range.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { ownBytes } from '../value-block.ts'
 import { AwaitedPlaces, isWaiting } from './awaited-places.ts'
-import type { HandedLock, HandedWait, HandoverMessage } from './handover-messages.ts'
+import type { ContinuationMessage, OfferedLock, OfferedPlace } from './continuation-messages.ts'
 
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
-type Told = Extract<HandoverMessage, { readonly kind: 'session-told' }>
+type Told = Extract<ContinuationMessage, { readonly kind: 'session-told' }>
 
 export interface HeirOrders {
-  send(to: NodeId, message: HandoverMessage): void
+  send(to: NodeId, message: ContinuationMessage): void
   /** Asks the master for the lock. Does nothing when the session already uses that number. */
-  adopt(session: number, from: NodeId, lock: HandedLock): HeldLock | undefined
+  adopt(session: number, from: NodeId, lock: OfferedLock): HeldLock | undefined
   /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
-  hasParent(session: number, lock: HandedLock): boolean
+  hasParent(session: number, lock: OfferedLock): boolean
   lockOf(session: number, sessionLock: number): HeldLock | undefined
   /** Makes ordinary locks of the backups that the session has. */
   useBackups(session: number): void
@@ -40,7 +40,7 @@ interface Continuation {
   readonly session: number
   /** The former session goes on, and this one gets backups. */
   readonly backups: boolean
-  /** True when the session wants no more backups, because it takes over all locks. */
+  /** True when the session wants no more backups, because it inherits all locks. */
   isObsolete?: boolean
   readonly call: number
   /** The node of the former session; `undefined` when it is lost. */
@@ -49,11 +49,11 @@ interface Continuation {
   /** Locks for which the master has not answered yet, by the session's number: adoptions, and backups in their way. */
   readonly adopting: Map<number, HeldLock>
   /**
-   * Locks that cannot be adopted yet. A session that breaks while it continues another one has handed on what it
+   * Locks that cannot be adopted yet. A session that breaks while it continues another one has offered what it
    * had got already. So a lock may come before the lock above it, or from both at once. The key is the number
    * of the lock whose adoption they wait for.
    */
-  readonly offered: Map<number, HandedLock[]>
+  readonly postponed: Map<number, OfferedLock[]>
   /** The final answer of the former node; `undefined` until it comes. */
   isKnown: boolean | undefined
   readonly places: AwaitedPlaces
@@ -91,7 +91,7 @@ export class HeirSessions {
       node,
       former,
       adopting: new Map(),
-      offered: new Map(),
+      postponed: new Map(),
       isKnown: node === undefined ? false : undefined,
       places: new AwaitedPlaces(this.#engine, (number) => this.#orders.lockOf(session, number)),
     })
@@ -103,7 +103,7 @@ export class HeirSessions {
     this.#orders.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
   }
 
-  /** A backup that came after this would stay one for ever. The handover brings those locks instead. */
+  /** A backup that came after this would stay one for ever. The session inherits those locks instead. */
   #useBackups(session: number): void {
     this.#orders.useBackups(session)
     for (const one of this.#underWay.get(session) ?? []) one.isObsolete = one.backups
@@ -118,22 +118,22 @@ export class HeirSessions {
     return { node: member.id, former }
   }
 
-  #of(from: NodeId, { heir, call }: Told | HandedLock | HandedWait): Continuation | undefined {
+  #of(from: NodeId, { heir, call }: Told | OfferedLock | OfferedPlace): Continuation | undefined {
     for (const one of this.#underWay.get(heir) ?? []) {
       if (one.node === from && one.call === call) return one
     }
     return undefined
   }
 
-  onLock(from: NodeId, handed: HandedLock): void {
-    const continuation = this.#of(from, handed)
-    if (continuation !== undefined && !continuation.isObsolete) this.#offer(continuation, handed)
+  onLock(from: NodeId, offer: OfferedLock): void {
+    const continuation = this.#of(from, offer)
+    if (continuation !== undefined && !continuation.isObsolete) this.#onOffer(continuation, offer)
   }
 
-  onWait(from: NodeId, handed: HandedWait | HandedLock): void {
+  onWait(from: NodeId, offer: OfferedPlace | OfferedLock): void {
     const { joined = 0 } = this.#engine.view.members.find(({ id }) => id === from) ?? {}
-    const placeholder = { holder: from, lock: handed.lock, joined }
-    this.#of(from, handed)?.places.add(handed.sessionLock, placeholder)
+    const placeholder = { holder: from, lock: offer.lock, joined }
+    this.#of(from, offer)?.places.add(offer.sessionLock, placeholder)
   }
 
   dropUnusedPlaces(session: number): void {
@@ -166,7 +166,7 @@ export class HeirSessions {
     if (by === undefined) return
     by.adopting.delete(lock.sessionLock)
     this.#tell(lock)
-    for (const continuation of all) this.#offerAgain(continuation, lock.sessionLock)
+    for (const continuation of all) this.#retryOffers(continuation, lock.sessionLock)
     this.#goOn(lock.session)
   }
 
@@ -177,44 +177,44 @@ export class HeirSessions {
     if (all.some(({ isObsolete, adopting }) => isObsolete && adopting.size > 0)) return
     // The session may have got the lock above by a request of its own.
     for (const one of all.every(isAnswered) ? all : []) {
-      for (const awaited of [...one.offered.keys()]) this.#offerAgain(one, awaited)
+      for (const awaited of [...one.postponed.keys()]) this.#retryOffers(one, awaited)
     }
     const isLast = all.every(isAnswered)
     for (const continuation of all) {
       // The lock above these is lost. The former node frees them.
-      if (isLast) continuation.offered.clear()
+      if (isLast) continuation.postponed.clear()
       this.#endIfDone(continuation)
     }
   }
 
   /** Adopts the lock, or keeps it until that is possible. */
-  #offer({ session, node, adopting, offered }: Continuation, handed: HandedLock): void {
-    const { sessionLock, parent = sessionLock } = handed
+  #onOffer({ session, node, adopting, postponed }: Continuation, offer: OfferedLock): void {
+    const { sessionLock, parent = sessionLock } = offer
     const all = [...(this.#underWay.get(session) ?? [])]
     const isAdopting = all.some((one) => one.adopting.has(sessionLock))
     const own = isAdopting ? undefined : this.#orders.lockOf(session, sessionLock)
     // The program has asked again, because it has not heard of this grant. So its request is the next one.
-    if (own !== undefined && node !== undefined && isWaiting(own)) this.onWait(node, handed)
+    if (own !== undefined && node !== undefined && isWaiting(own)) this.onWait(node, offer)
     // A lock that is being unlocked is a backup which the program gives back.
     const backup = own?.unlock === undefined ? undefined : own
     if (backup !== undefined) adopting.set(sessionLock, backup)
     const isUnderWay = isAdopting || backup !== undefined
-    if (isUnderWay || !this.#orders.hasParent(session, handed)) {
+    if (isUnderWay || !this.#orders.hasParent(session, offer)) {
       const awaited = isUnderWay ? sessionLock : parent
-      const waiting = offered.get(awaited) ?? []
-      waiting.push(handed)
-      offered.set(awaited, waiting)
+      const waiting = postponed.get(awaited) ?? []
+      waiting.push(offer)
+      postponed.set(awaited, waiting)
       return
     }
-    const lock = node === undefined ? undefined : this.#orders.adopt(session, node, handed)
+    const lock = node === undefined ? undefined : this.#orders.adopt(session, node, offer)
     if (lock !== undefined) adopting.set(sessionLock, lock)
   }
 
-  #offerAgain(continuation: Continuation, awaited: number): void {
-    const waiting = continuation.offered.get(awaited) ?? []
-    continuation.offered.delete(awaited)
+  #retryOffers(continuation: Continuation, awaited: number): void {
+    const waiting = continuation.postponed.get(awaited) ?? []
+    continuation.postponed.delete(awaited)
     if (continuation.isObsolete) return
-    for (const handed of waiting) this.#offer(continuation, handed)
+    for (const offer of waiting) this.#onOffer(continuation, offer)
   }
 
   #tell({ session, sessionLock, granted: mode, token, range, value }: HeldLock): void {
@@ -231,8 +231,8 @@ export class HeirSessions {
   }
 
   #endIfDone(continuation: Continuation): void {
-    const { session, call, adopting, offered, isKnown, isTold, places } = continuation
-    if (isKnown === undefined || adopting.size + offered.size > 0) return
+    const { session, call, adopting, postponed, isKnown, isTold, places } = continuation
+    if (isKnown === undefined || adopting.size + postponed.size > 0) return
     if (isTold !== true) this.#engine.event(session, { kind: 'continued', call, isKnown })
     continuation.isTold = true
     if (places.isEmpty) this.#end(continuation)
@@ -252,7 +252,7 @@ export class HeirSessions {
     this.#underWay.delete(session)
   }
 
-  /** A lost node hands over nothing more. Its locks are lost with it, so nothing has to be freed. */
+  /** A lost node offers nothing more. Its locks are lost with it, so nothing has to be freed. */
   install(lost: ReadonlySet<NodeId>): void {
     for (const [session, all] of [...this.#underWay]) {
       for (const continuation of all) {

@@ -1,6 +1,6 @@
 /**
  * The *former sessions* of this node: sessions that another session continues, here or on another node. This
- * node ends the former session and hands over its locks, one by one:
+ * node ends the former session and offers its locks to the heir, one by one:
  *
  *   session-ask ──► the session ends, and each of its calls is cancelled, except the requests that wait
  *                     ├─ the master has answered, so the state of the lock is certain ──► session-lock
@@ -9,10 +9,10 @@
  *
  * Invariants:
  *   F1  A session gets a lock only if it shows the right ticket. The former session is granted nothing more.
- *   F2  This node hands a lock over when the master has handled all its messages about that lock. The cancel is
+ *   F2  This node offers a lock when the master has handled all its messages about that lock. The cancel is
  *       the last of these messages, and it has an answer. So the new holder learns the real state of the lock.
  *   F3  This node keeps each lock until its master has given it to the new holder, or the session closes.
- *   F4  A placeholder is never handed over as a lock, also when the master grants it. So no program uses it, and
+ *   F4  A placeholder is never offered as a lock, also when the master grants it. So no program uses it, and
  *       it leaves neither an orphan nor a value that is not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
@@ -21,12 +21,12 @@ import { type HeldLock, newUnlock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { isWaiting } from './awaited-places.ts'
-import type { HandoverMessage } from './handover-messages.ts'
+import type { ContinuationMessage } from './continuation-messages.ts'
 
-type Ask = Extract<HandoverMessage, { readonly kind: 'session-ask' }>
+type Ask = Extract<ContinuationMessage, { readonly kind: 'session-ask' }>
 
 export interface FormerOrders {
-  send(to: NodeId, message: HandoverMessage): void
+  send(to: NodeId, message: ContinuationMessage): void
   /** Does for a lock what is possible now. */
   advance(lock: HeldLock): void
   /** Frees a lock that has a new holder. */
@@ -47,8 +47,8 @@ interface Heir {
   readonly call: number
 }
 
-/** A session whose locks are being handed over. */
-interface Handover extends Heir {
+/** A continuation, as the node of the former session sees it. */
+interface Continuation extends Heir {
   /** Locks for which the master has not answered yet. */
   readonly unsure: Set<HeldLock>
   /** True when all locks of the session have been visited. */
@@ -63,7 +63,7 @@ export class FormerSessions {
    * By the former session. A program whose connections break one after the other asks in several sessions, and
    * its questions may come in any order. Each gets an answer, and the master gives each lock to one of them.
    */
-  readonly #underWay = new Map<number, Set<Handover>>()
+  readonly #underWay = new Map<number, Set<Continuation>>()
   /** The placeholders of each former session. */
   readonly #placeholders = new Map<number, Set<HeldLock>>()
 
@@ -87,10 +87,10 @@ export class FormerSessions {
     }
     if (this.#registry.noteContinued(entry)) this.#orders.tell('session-continued', former)
     const asked = { to: from, former, heir, call }
-    const handover: Handover = { ...asked, unsure: new Set(), isListed: false }
+    const continuation: Continuation = { ...asked, unsure: new Set(), isListed: false }
     const all = this.#underWay.get(former) ?? new Set()
-    this.#underWay.set(former, all.add(handover))
-    this.#engine.begin(this.#list(entry, handover))
+    this.#underWay.set(former, all.add(continuation))
+    this.#engine.begin(this.#list(entry, continuation))
   }
 
   /** The session goes on. The other node gets what it needs to ask the masters for backups of these locks. */
@@ -98,28 +98,28 @@ export class FormerSessions {
     for (const number of locks) {
       this.#orders.unfold(to.former, number)
       const lock = entry.locks.get(number)
-      if (lock !== undefined && canHaveBackup(lock)) this.#hand(to, lock, flag.backup)
+      if (lock !== undefined && canHaveBackup(lock)) this.#offer(to, lock, flag.backup)
     }
   }
 
   /** Parents go first, because the new holder cannot have a lock whose parent it does not have. */
-  *#list(entry: SessionLocks, handover: Handover): Generator<void, void> {
+  *#list(entry: SessionLocks, continuation: Continuation): Generator<void, void> {
     for (const lock of entry.lone.each().map((lone) => lone.lock)) {
-      this.#orders.unfold(handover.former, lock)
+      this.#orders.unfold(continuation.former, lock)
       yield
     }
     const locks = [...entry.locks.values()].sort((a, b) => a.key.length - b.key.length)
     for (const lock of locks) {
-      if (this.#underWay.get(handover.former)?.has(handover) !== true) return
+      if (this.#underWay.get(continuation.former)?.has(continuation) !== true) return
       if (this.#registry.adoptedEarly.has(lock)) this.#orders.letGo(lock)
       else if (this.#registry.locks.get(lock.number) === lock && lock.unlock === undefined) {
-        handover.unsure.add(lock)
+        continuation.unsure.add(lock)
         this.#makeSure(lock)
       }
       yield
     }
-    handover.isListed = true
-    this.#endIfTold(handover)
+    continuation.isListed = true
+    this.#endIfTold(continuation)
   }
 
   /** A request needs no cancel, because the master answers the request itself. */
@@ -135,12 +135,13 @@ export class FormerSessions {
   onAnswered(lock: HeldLock): void {
     const isQueued = lock.pending?.order !== undefined && isWaiting(lock)
     if (!isQueued && (lock.pending !== undefined || lock.cancel !== undefined)) return
-    for (const handover of this.#underWay.get(lock.session) ?? []) {
-      if (!handover.unsure.delete(lock)) continue
+    for (const continuation of this.#underWay.get(lock.session) ?? []) {
+      if (!continuation.unsure.delete(lock)) continue
       if (isQueued || this.#placeholders.get(lock.session)?.has(lock))
-        this.#keepPlace(handover, lock) // F4
-      else if (lock.granted !== undefined && lock.unlock === undefined) this.#hand(handover, lock) // F2
-      this.#endIfTold(handover)
+        this.#keepPlace(continuation, lock) // F4
+      else if (lock.granted !== undefined && lock.unlock === undefined)
+        this.#offer(continuation, lock) // F2
+      this.#endIfTold(continuation)
     }
   }
 
@@ -150,7 +151,7 @@ export class FormerSessions {
     this.#orders.send(to, { kind: 'session-wait', former, heir, call, lock, sessionLock })
   }
 
-  #hand({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
+  #offer({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
     const { number, sessionLock, key, granted = 'NL', traits, owner, value } = lock
     const parent =
       this.#registry.sessions.get(former)?.parents?.get(sessionLock) ?? lock.parent?.sessionLock
@@ -170,14 +171,15 @@ export class FormerSessions {
     })
   }
 
-  #endIfTold({ to, former, heir, call, unsure, isListed }: Handover): void {
+  #endIfTold({ to, former, heir, call, unsure, isListed }: Continuation): void {
     if (!isListed || unsure.size > 0) return
     this.#orders.send(to, { kind: 'session-told', former, heir, call, isKnown: true })
   }
 
   onTaken(from: NodeId, { former, heir }: { former: number; heir: number }): void {
-    for (const handover of this.#underWay.get(former) ?? []) {
-      if (handover.to === from && handover.heir === heir) this.#orders.tell('session-taken', former)
+    for (const continuation of this.#underWay.get(former) ?? []) {
+      if (continuation.to === from && continuation.heir === heir)
+        this.#orders.tell('session-taken', former)
     }
   }
 
@@ -197,10 +199,10 @@ export class FormerSessions {
     }
   }
 
-  /** Ends the handovers to lost nodes. */
+  /** Ends the continuations to lost nodes. */
   install(lost: ReadonlySet<NodeId>): void {
     for (const all of this.#underWay.values()) {
-      for (const handover of all) if (lost.has(handover.to)) all.delete(handover)
+      for (const continuation of all) if (lost.has(continuation.to)) all.delete(continuation)
     }
   }
 }

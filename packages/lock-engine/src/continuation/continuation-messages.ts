@@ -1,5 +1,5 @@
 /**
- * The messages between two nodes when a session continues another one and takes over its locks.
+ * The messages between two nodes when a session continues another one and inherits its locks.
  *
  *   new node to former node    session-ask      the ticket of the former session
  *   former node to new node    session-lock     one lock that the former session holds
@@ -30,7 +30,7 @@ interface Sessions {
 }
 
 /** A lock as its former holder knows it. The master knows its other fields. */
-export interface HandedLock extends Sessions {
+export interface OfferedLock extends Sessions {
   readonly kind: 'session-lock'
   /** The number that names the lock between nodes. */
   readonly lock: number
@@ -48,19 +48,19 @@ export interface HandedLock extends Sessions {
 }
 
 /** A request that keeps its place for the new session. A node that drops this message loses only the place. */
-export interface HandedWait extends Sessions, Pick<HandedLock, 'lock' | 'sessionLock'> {
+export interface OfferedPlace extends Sessions, Pick<OfferedLock, 'lock' | 'sessionLock'> {
   readonly kind: 'session-wait'
 }
 
-export type HandoverMessage =
+export type ContinuationMessage =
   | ({
       readonly kind: 'session-ask'
       readonly ticket: string
-      /** The locks of which the new session wants a backup. Absent: it takes over all locks. */
+      /** The locks of which the new session wants a backup. Absent: it inherits all locks. */
       readonly locks?: readonly number[]
     } & Sessions)
-  | HandedLock
-  | HandedWait
+  | OfferedLock
+  | OfferedPlace
   | ({
       readonly kind: 'session-told'
       /** The ticket was right, and the sender still had the session. */
@@ -73,7 +73,7 @@ export type HandoverMessage =
 const number = isUint()
 const sessions = { former: number, heir: number, call: number }
 
-const isMessage = isOpenUnion<HandoverMessage>({
+const isMessage = isOpenUnion<ContinuationMessage>({
   'session-ask': [
     { ...sessions, ticket: isText(ticketLengthMax) },
     { locks: isListOf(number, backupsMax) },
@@ -94,6 +94,6 @@ const isMessage = isOpenUnion<HandoverMessage>({
   'session-taken': [sessions, {}],
 })
 
-export function isHandoverMessage(value: unknown): value is HandoverMessage {
+export function isContinuationMessage(value: unknown): value is ContinuationMessage {
   return isMessage(value)
 }

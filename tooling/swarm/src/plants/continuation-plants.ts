@@ -1,10 +1,10 @@
 import type { Bug } from './plant.ts'
 
-const former = 'packages/lock-engine/src/handover/former-sessions.ts'
-const heir = 'packages/lock-engine/src/handover/heir-sessions.ts'
+const former = 'packages/lock-engine/src/continuation/former-sessions.ts'
+const heir = 'packages/lock-engine/src/continuation/heir-sessions.ts'
 
 /** Bugs of sessions that continue each other. */
-export const handoverPlants: readonly Bug[] = [
+export const continuationPlants: readonly Bug[] = [
   {
     name: 'ticket-not-checked',
     file: former,
@@ -26,7 +26,7 @@ export const handoverPlants: readonly Bug[] = [
     file: former,
     find: 'lock.pending !== undefined || lock.cancel !== undefined',
     replace: 'false',
-    note: 'a lock is handed over while its master still has to hear of a conversion',
+    note: 'a lock is offered to the heir while its master still has to hear of a conversion',
     schedule: 'late-conversions',
   },
   {

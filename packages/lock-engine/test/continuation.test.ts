@@ -9,7 +9,7 @@ function inherited({ inherited: locks }: Session): readonly string[] {
   return [...locks.values()].map(({ lock, mode }) => `${lock} ${mode}`)
 }
 
-function handOver(world: World, heir: Session, former: Session): unknown {
+function continueIn(world: World, heir: Session, former: Session): unknown {
   const call = world.continue(heir, former, TICKET)
   world.settle()
   return heir.answers.get(call)
@@ -36,7 +36,7 @@ describe.each([
   test('the lock keeps mode, token, owner and number, and nobody comes between', () => {
     const { world, former, lock, waiter, heir } = play()
     const [granted] = lock.completions
-    expect(handOver(world, heir, former)).toMatchObject({ kind: 'continued', isKnown: true })
+    expect(continueIn(world, heir, former)).toMatchObject({ kind: 'continued', isKnown: true })
     expect(heir.inherited.get(lock.number)).toMatchObject({ mode: 'EX', token: granted?.token })
     const reports = world.ask(heir, { filter: { resource: { space: 'test', name: 'a' } } })
     const holders = reports.filter(({ granted }) => granted === 'EX')
@@ -82,7 +82,7 @@ test('what the former session waited for is withdrawn, and a conversion leaves w
   world.convert(converting, 'EX')
   world.settle()
   const heir = world.session(2)
-  handOver(world, heir, former)
+  continueIn(world, heir, former)
   expect(inherited(heir)).toEqual(['1 PR'])
   world.unlock(reader)
   const next = world.request(other, 'a', 'PR')
@@ -249,6 +249,6 @@ test('a conversion that is queued and then granted before its cancel goes to the
   const second = world.hold(former, 'a', 'NL')
   world.convert(second, 'EX')
   world.unlock(first)
-  handOver(world, heir, former)
+  continueIn(world, heir, former)
   expect(inherited(heir)).toEqual([`${second.number} EX`])
 })

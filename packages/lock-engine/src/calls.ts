@@ -1,0 +1,257 @@
+/**
+ * The calls that a session makes on locks and lockspaces.
+ *
+ * The session's program gives each call and each lock a rising number, and never uses a number again in that
+ * session. Each call that names a lock ends in exactly one `completion`: see `events.ts`.
+ */
+import type { NodeName } from '@holdfast/primitives'
+import type { LockMode } from './lock-mode.ts'
+import type { SpaceAttributes } from './space-attributes.ts'
+
+/**
+ * The name of a resource. Names are bytes, each as one character U+0000 to U+00FF. The lockspace and each name
+ * have 1 to 255 bytes. `nameOfText` makes a name from text. Two names are the same only when all their bytes
+ * are.
+ */
+export interface ResourceName {
+  readonly space: string
+  readonly name: string
+  /** Names of the resources above it, root first; absent for a root. Among calls, only a filter has this field. */
+  readonly path?: readonly string[]
+}
+
+/** A part of a resource, both ends inclusive: 0 to 2^64 - 1. A lock without one has all of it. */
+export interface LockRange {
+  readonly start: bigint
+  readonly end: bigint
+}
+
+/** How a request or a conversion is granted, and how it waits. */
+export interface GrantTerms {
+  /** The part of the resource. Default: all of it for a request, and the same part as before for a conversion. */
+  readonly range?: LockRange
+  /** Denied instead of queued (dlm NOQUEUE). */
+  readonly noQueue: boolean
+  /** With `noQueue`: notifies the holders that block the call, although it is not queued (dlm NOQUEUEBAST). */
+  readonly tellHolders?: boolean
+  /** Queues at the head instead of the tail (dlm HEADQUE). */
+  readonly atHead?: boolean
+  /** Waits only for conflicting locks, and not for earlier calls (dlm NOORDER). */
+  readonly anyOrder?: boolean
+  /** Takes PR when the wanted mode cannot be granted now (dlm ALTPR). */
+  readonly alternatePR?: boolean
+  /** Takes CW when the wanted mode cannot be granted now (dlm ALTCW). With both: PR, unless the call wants PR. */
+  readonly alternateCW?: boolean
+  /** The deadlock search ignores that this call waits (dlm, VMS NODLCKWT). */
+  readonly noDeadlockWait?: boolean
+  /** The deadlock search ignores that this lock blocks others (VMS NODLCKBLK). Absent in a conversion: as before. */
+  readonly noDeadlockBlock?: boolean
+  /** The lock stays when its session ends, as an orphan (dlm PERSISTENT). Absent in a conversion: as before. */
+  readonly persistent?: boolean
+  /** 0 to 255; in a deadlock the lowest loses. Default 128. Absent in a conversion: as before. */
+  readonly priority?: number
+  /** Ends a waiting call with `timed-out`, ms. Counts only while the call is queued and the resource can grant. */
+  readonly timeoutMs?: number
+}
+
+/** What a session may ask of the engine. `call` is a number that the session has not used before. */
+export type EngineCall =
+  /** Asks for a new lock. */
+  | ({
+      readonly kind: 'request'
+      readonly call: number
+      readonly lock: number
+      readonly resource: ResourceName
+      readonly mode: LockMode
+      /** Takes part in value block transfer (dlm VALBLK), so the value comes with the grant. */
+      readonly useValue: boolean
+      /** Notifies the session when the lock blocks others. */
+      readonly notify: boolean
+      /** Granted past all queues; NL only, without `noQueue` (dlm, VMS EXPEDITE). */
+      readonly expedite?: boolean
+      /** A granted lock of this session: the name is one below that lock's resource. */
+      readonly parent?: number
+      /**
+       * The party that the lock belongs to, in 1 to 64 characters: a transaction or a group. Locks of one owner
+       * never conflict, in whatever sessions they are. Default: the session.
+       */
+      readonly owner?: string
+      /** Makes the lock a party of its own, so the session may wait for itself. Not allowed with `owner`. */
+      readonly alone?: boolean
+      /**
+       * Lets the holder use the lock several times until it blocks others. The grant reserves tokens for that
+       * (`usesFrom`).
+       */
+      readonly keep?: boolean
+      /**
+       * In a lockspace that is mastered by hash: the calling node becomes the master of a new name (o2dlm
+       * LOCAL).
+       */
+      readonly masterHere?: boolean
+    } & GrantTerms)
+  /**
+   * Adopts an orphan of that name and granted mode. Its session may have been on any node (dlm ORPHAN). Ends
+   * `denied` when there are orphans in other modes only, and `not-found` when there is none. With `parent`, the
+   * orphan must have the parent's owner, or none if the parent has none.
+   */
+  | {
+      readonly kind: 'adopt'
+      readonly call: number
+      readonly lock: number
+      readonly resource: ResourceName
+      readonly mode: LockMode
+      readonly useValue: boolean
+      readonly notify: boolean
+      readonly parent?: number
+      readonly owner?: string
+      readonly persistent?: boolean
+    }
+  /**
+   * Changes mode or range of a granted lock. A conversion upwards keeps the old mode until the new one is
+   * granted. A conversion down gives the old mode up at once. A conversion sideways is from PR to CW or back,
+   * or to a range without the old one. Until its answer comes, the session may rely only on the common part.
+   */
+  | ({
+      readonly kind: 'convert'
+      readonly call: number
+      readonly lock: number
+      readonly mode: LockMode
+      /** Takes its turn behind other conversions, instead of being granted in place (dlm QUECVT). */
+      readonly queueFair: boolean
+      /** Goes down to NL instead of losing a conversion deadlock (dlm CONVDEADLK). Not allowed with `noQueue`. */
+      readonly demote?: boolean
+      readonly useValue: boolean
+      /** With `useValue`: the new value. Required where the transfer table says "write", and refused elsewhere. */
+      readonly value?: Uint8Array
+      /**
+       * Marks the value block not valid where the transfer table says "write" (dlm IVVALBLK). Not allowed with
+       * `useValue`.
+       */
+      readonly invalidate?: boolean
+    } & GrantTerms)
+  /**
+   * Frees a lock. If the lock is waiting or converting, its pending call ends `unlocked`. Refused (`children`)
+   * while there are locks below it.
+   */
+  | {
+      readonly kind: 'unlock'
+      readonly call: number
+      readonly lock: number
+      /** Written to the value block when the lock is held in PW or EX. */
+      readonly value?: Uint8Array
+      /** Marks the value block not valid instead (dlm IVVALBLK). */
+      readonly invalidate?: boolean
+      /**
+       * `with`: also frees the locks below, deepest first. `below`: frees only those (VMS DEQALL). The
+       * completion names them in `also`. Not allowed with a value.
+       */
+      readonly subtree?: 'with' | 'below'
+      /**
+       * Allowed for a lock that is being unlocked already. Then both calls end together, and only the first one
+       * can write a value (dlm FORCEUNLOCK).
+       */
+      readonly force?: boolean
+    }
+  /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
+  | {
+      readonly kind: 'cancel'
+      readonly call: number
+      readonly lock: number
+      /** Also cancels the waiting calls below this lock. The completion names their locks in `also`. */
+      readonly subtree?: boolean
+    }
+  /** Frees orphans. Orphans in PW and EX make their values not valid. Answered by `purged` or `refused`. */
+  | {
+      readonly kind: 'purge'
+      readonly call: number
+      /** Only the orphans in this lockspace. */
+      readonly space?: string
+      /** Only the orphans of former sessions of this node, by its id. */
+      readonly node?: number
+    }
+  /** Opens a lockspace. All sessions that open it agree on its attributes. Answered by `space` or `refused`. */
+  | {
+      readonly kind: 'open-space'
+      readonly call: number
+      readonly space: string
+      /**
+       * `new`: refused when another session has it open (dlm NEWEXCL). `existing`: refused when no session has.
+       * Default: neither.
+       */
+      readonly create?: 'new' | 'existing'
+      /** The required attributes. The others are those of the open lockspace, or the defaults. */
+      readonly attributes?: Partial<SpaceAttributes>
+      /** Wants `recovery` events. Default false. */
+      readonly lifecycle?: boolean
+    }
+  /**
+   * Leaves a lockspace. `unused`: refused while the session has a lock in it. `idle`: refused while a lock is
+   * granted in more than NL; the others are freed. `discard`: frees all locks, each with an event `lost`. Freed
+   * PW and EX make values not valid. Answered by `space` or `refused`.
+   */
+  | {
+      readonly kind: 'leave-space'
+      readonly call: number
+      readonly space: string
+      readonly force: 'unused' | 'idle' | 'discard'
+    }
+  /**
+   * Continues an earlier session, named as in its `opened` event. The earlier session ends, and its pending
+   * calls are cancelled. Each of its locks belongs to this session from its `inherited` event on. Answered by
+   * `continued` after the last of them, or by `refused`. A program with several earlier sessions continues the
+   * latest one first: it may have the locks above those that the others still have.
+   *
+   * A request that waits keeps its place. The program makes it again here, with the same number, mode and range.
+   *
+   * With `locks` the earlier session goes on, and this one gets a backup of each of these locks: a second lock with
+   * the same number, mode, range and token. The two do not conflict. When this session continues the earlier one
+   * later, the backups become its ordinary locks.
+   */
+  | {
+      readonly kind: 'continue'
+      readonly call: number
+      readonly session: string
+      readonly ticket: string
+      /**
+       * At most 256 numbers. Persistent locks and those with a pending call are left out. So is a lock whose parent
+       * has no backup in this session. Unlock a backup only after the answers for all backups below it.
+       */
+      readonly locks?: readonly number[]
+    }
+  /** Asks for the locks that the node knows; answered by `report` or `refused`. */
+  | {
+      readonly kind: 'query'
+      readonly call: number
+      /**
+       * `node`: the locks that this node masters. `cluster`: all locks. The locks that keep lockspaces open are
+       * left out. Default `node`.
+       */
+      readonly scope?: 'node' | 'cluster'
+      /** With `cluster`: chooses locks. Default: all. */
+      readonly filter?: LockFilter
+      /** The `next` of the report before, with the same scope and filter. Works once, and only in the same epoch. */
+      readonly after?: string
+      /** The most locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
+      readonly limit?: number
+    }
+
+/** Calls that name a lock: each ends in exactly one completion. */
+export type LockCall = Extract<
+  EngineCall,
+  { readonly kind: 'request' | 'adopt' | 'convert' | 'unlock' | 'cancel' }
+>
+
+/** Chooses locks. All given fields must match. */
+export interface LockFilter {
+  readonly resource?: ResourceName
+  /** With `resource`: also the locks on all names below it. Default false. */
+  readonly below?: boolean
+  /** A session as its `opened` event names it; or, with `node`, as a report does. */
+  readonly session?: string
+  /** With `session`: that session's number of the lock. */
+  readonly lock?: number
+  /** The node of the session. */
+  readonly node?: NodeName
+  /** Adds `value`, `counts`, `blockedBy` and `blocks` to each lock. Default false. */
+  readonly details?: boolean
+}

@@ -1,0 +1,212 @@
+/** The events that answer the calls of a session, and the reports that come with them. */
+import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
+import type { LockCall, LockRange, ResourceName } from './calls.ts'
+import type { LockMode } from './lock-mode.ts'
+import type { SpaceAttributes } from './space-attributes.ts'
+
+/** The outcome of a call, as data. */
+export type Outcome =
+  | 'granted'
+  | 'denied'
+  /**
+   * The call would wait for ever. `reason` describes the cycle. A conversion keeps its old mode; a request is
+   * gone.
+   */
+  | 'deadlock'
+  | 'cancelled'
+  /** The time limit (`timeoutMs`) is over. */
+  | 'timed-out'
+  | 'unlocked'
+  /** The session or the node's authority ended while the call was pending or the lock was held. */
+  | 'lost'
+  /** The cancel came too late. The other call has its own completion. */
+  | 'nothing-to-cancel'
+  /** There is no orphan to adopt. */
+  | 'not-found'
+  /** The call was wrong, and changed nothing. `reason` says why, and what to do. */
+  | 'refused'
+
+/** Reasons of refusals, for programs. */
+export type RefusalCode =
+  /** The session, or the node, has as many locks as it may have. */
+  | 'quota'
+  /** The lock has locks below it. */
+  | 'children'
+  /** The node leaves the cluster: the call was right, and belongs to another node. */
+  | 'leaving'
+
+type Refusal = Extract<EngineEvent, { readonly kind: 'completion' | 'refused' }>
+
+/** The answer to a call that cannot be carried out. `reason` is a sentence for people. */
+export function refusalOf(
+  call: LockCall | { readonly call: number },
+  reason: string,
+  code?: RefusalCode,
+): Refusal {
+  if (!('lock' in call)) return { kind: 'refused', call: call.call, reason }
+  const named = { kind: 'completion', call: call.call, lock: call.lock } as const
+  return { ...named, outcome: 'refused', reason, ...(code === undefined ? {} : { code }) }
+}
+
+/** The value block of a resource. */
+export interface ValueBlock {
+  readonly bytes: Uint8Array
+  /**
+   * False when a writer died or the last value may be lost; the bytes are then the last known ones. After a
+   * down-conversion this is as the holder last saw it.
+   */
+  readonly valid: boolean
+  /** Rises with each write and each invalidation. */
+  readonly sequence: number
+}
+
+/** What the engine tells a session. */
+export type EngineEvent =
+  | {
+      readonly kind: 'completion'
+      readonly call: number
+      readonly lock: number
+      readonly outcome: Outcome
+      /** The mode held after the call; absent when the lock is gone or was never granted. */
+      readonly mode?: LockMode
+      /**
+       * On grants in CW, PW and EX. Strictly rises per resource. A conversion down from PW or EX to
+       * another of these modes keeps the token that the lock has.
+       */
+      readonly token?: bigint
+      /** The part of the resource that the lock has after the call; absent: all of it. */
+      readonly range?: LockRange
+      /** Present when the call was granted and used the value block. */
+      readonly value?: ValueBlock
+      /** The conversion has made the lock go down to NL, so that others could go on (`demote`). */
+      readonly demoted?: boolean
+      /** The granted `mode` is an alternate (`alternatePR`, `alternateCW`). */
+      readonly alternate?: boolean
+      /** Other locks of the session that this unlock freed, or whose calls this cancel ended. */
+      readonly also?: readonly number[]
+      readonly reason?: string
+      readonly code?: RefusalCode
+    }
+  /** Another call waits for a mode that this lock blocks. */
+  | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  /** The lock is gone without an unlock, because its lockspace was left with `discard`. */
+  | { readonly kind: 'lost'; readonly lock: number }
+  /**
+   * `count`: how many orphans the nodes began to free. An adoption at the same moment may have saved one of
+   * them.
+   */
+  | { readonly kind: 'purged'; readonly call: number; readonly count: number }
+  /**
+   * This session has inherited a lock from the session that it continues. The lock keeps its number, its owner
+   * and its parent.
+   */
+  | {
+      readonly kind: 'inherited'
+      readonly lock: number
+      readonly mode: LockMode
+      readonly token?: bigint
+      readonly range?: LockRange
+      /** Present when the lock has used the value block. */
+      readonly value?: ValueBlock
+    }
+  /**
+   * This session has all locks that `inherited` events named. The other locks of the earlier session are gone.
+   * `isKnown` is false when the ticket was wrong, or when the earlier node is lost with its locks.
+   */
+  | { readonly kind: 'continued'; readonly call: number; readonly isKnown: boolean }
+  | {
+      readonly kind: 'space'
+      readonly call: number
+      readonly space: string
+      readonly outcome: 'opened' | 'left'
+      readonly attributes?: SpaceAttributes
+    }
+  /** A call that names no lock was wrong, or is not possible now. Nothing has changed. */
+  | { readonly kind: 'refused'; readonly call: number; readonly reason: string }
+  /**
+   * A change of the cluster, for sessions that opened a lockspace with `lifecycle`. `stopped`: a view is
+   * installed, and resources of lost nodes grant nothing. `lost`: the lost nodes have stopped for certain.
+   * `resumed`: all resources grant again. When a newer view comes before `resumed`, there is another `stopped`,
+   * and one `resumed` for both.
+   */
+  | {
+      readonly kind: 'recovery'
+      readonly space: string
+      readonly phase: 'stopped' | 'lost' | 'resumed'
+      readonly epoch: Epoch
+      /** Ids of the members. */
+      readonly members: readonly number[]
+      /** Ids of the members that were lost without leaving in an orderly way. */
+      readonly lost: readonly number[]
+    }
+  | {
+      readonly kind: 'report'
+      readonly call: number
+      readonly locks?: readonly LockReport[]
+      /** Present when there may be more locks. Give it as `after`. */
+      readonly next?: string
+      /**
+       * Locks may be missing. Either a node still waits for transfers after a takeover, or this node may not act
+       * and reports what it knew.
+       */
+      readonly partial?: boolean
+    }
+
+/** One lock at its master: number `lock` of session `session` on `node`. */
+export interface LockReport {
+  readonly resource: ResourceName
+  readonly node: NodeName
+  readonly session: string
+  readonly lock: number
+  readonly queue: 'granted' | 'converting' | 'waiting'
+  readonly granted?: LockMode
+  readonly wanted?: LockMode
+  readonly token?: bigint
+  readonly master: NodeName
+  /** How long the lock has been in its queue. */
+  readonly forMs: Millis
+  /** The node that knows the master of the name. */
+  readonly directory?: NodeName
+  /** The lock's position in its queue, from 0; absent when granted. */
+  readonly position?: number
+  readonly range?: LockRange
+  readonly wantedRange?: LockRange
+  /** The owner that the request named. */
+  readonly owner?: string
+  readonly priority?: number
+  readonly persistent?: boolean
+  /** The holder asked for the lock with `keep`, and may not be using it. */
+  readonly kept?: boolean
+  /** The session has ended. */
+  readonly orphan?: boolean
+  /** The session's number of the parent lock, as it was in the request. */
+  readonly parent?: number
+  /** The value block of the resource. This field and all that follow come only with `details`. */
+  readonly value?: ValueBlock
+  readonly counts?: LockCounts
+  /** The locks that block this one, up to 64: first by their granted mode, then by their earlier place. */
+  readonly blockedBy?: readonly LockName[]
+  readonly moreBlockedBy?: boolean
+  /** The queued calls that this lock blocks, up to 64. */
+  readonly blocks?: readonly LockName[]
+  readonly moreBlocks?: boolean
+}
+
+/** How many locks are in each queue of the resource, and how many resources and locks are one level below. */
+export interface LockCounts {
+  readonly granted: number
+  readonly converting: number
+  readonly waiting: number
+  readonly resourcesBelow: number
+  readonly locksBelow: number
+}
+
+/** The name of one lock. `mode` is the blocking mode, granted or wanted; in `blocks` it is the wanted one. */
+export interface LockName {
+  readonly node: NodeName
+  readonly session: string
+  readonly lock: number
+  readonly queue: 'granted' | 'converting' | 'waiting'
+  readonly mode: LockMode
+  readonly forMs: Millis
+}

@@ -6,7 +6,7 @@ import { isFriend } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
 import type { MasterCopy, Resource } from './master/resource.ts'
-import { isOrphan, isStranded } from './master/survival.ts'
+import { isOrphan, isStranded, partnerOf } from './master/survival.ts'
 import { overlaps } from './ranges/range.ts'
 import { keyAbove, type ResourceKey } from './resource-key.ts'
 
@@ -80,7 +80,8 @@ function checkGrants(resource: Resource, isChanged: boolean): void {
  * their former holders have let go. So are a lock and its backup.
  */
 function firstFormer(copy: MasterCopy, all: readonly MasterCopy[]): MasterCopy {
-  if (copy.partner !== undefined && isBackup(copy)) return firstFormer(copy.partner, all)
+  const partner = partnerOf(copy)
+  if (partner !== undefined && isBackup(copy)) return firstFormer(partner, all)
   const from = copy.survival?.adopted?.from
   const former =
     from && all.find(({ holder, lock }) => holder === from.holder && lock === from.lock)

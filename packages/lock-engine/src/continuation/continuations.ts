@@ -6,7 +6,7 @@
  *                               │  ◄── session-lock, ... ──────┘               former-sessions.ts
  *                               └── adoption of exactly that lock ──► master   ../master/adoptions.ts
  *
- * `Adoptions` explains where the lock is at each moment, and why no other request is granted in between.
+ * `adoptions.ts` explains where the lock is at each moment, and why no other request is granted in between.
  * `AwaitedPlaces` explains how a waiting request keeps its place.
  */
 import { type NodeId, unreachable } from '@holdfast/primitives'

@@ -15,7 +15,6 @@ import { flag, has } from '../flags.ts'
 import type { MasterMessage } from '../lock-messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
-import { isConfirmed } from '../takeover/moved-resources.ts'
 import type { Mastery } from '../view.ts'
 import {
   isAnswerToLast,
@@ -28,7 +27,7 @@ import {
   onUnlocked,
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
-import { type HeldLock, type KnownTree, newUnlock, noteAdopted } from './lock.ts'
+import { type HeldLock, isConfirmed, type KnownTree, newUnlock, noteAdopted } from './lock.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { internalSession, SessionCalls } from './session-calls.ts'

@@ -178,6 +178,15 @@ export function seenValue({ value }: HeldLock): ValueBlock {
   return { bytes: ownBytes(block.bytes), valid, sequence }
 }
 
+/**
+ * True when the master has answered for the lock, so that it has a copy. False when the lock is being given
+ * up: the master may have freed it already, and may have given the resource up after that.
+ */
+export function isConfirmed({ granted, pending, cancel, unlock }: HeldLock): boolean {
+  if (unlock !== undefined) return false
+  return granted !== undefined || (pending?.order !== undefined && cancel === undefined)
+}
+
 export function noteAdopted(lock: HeldLock, adopted: LockId | undefined): void {
   const orphan = lock.survival?.orphan
   lock.survival = orphan === undefined && adopted === undefined ? undefined : { orphan, adopted }

@@ -24,7 +24,7 @@ function hasMore(held: HeldLock): boolean {
 /** True when an open tree has only this granted lock, and nobody wrote a value there. */
 export function isOnlyLock({ resource, queue, range }: MasterCopy): boolean {
   const { tree, size, unlocking, value } = resource
-  const isOnly = size === 1 && (unlocking?.size ?? 0) === 0 && tree.resources.size === 1
+  const isOnly = size === 1 && unlocking === undefined && tree.resources.size === 1
   const isWhole = queue === 'granted' && range === undefined
   return isOnly && isWhole && tree.state === 'open' && value === emptyValue && !tree.byHash
 }

@@ -1,181 +1,109 @@
+/**
+ * An adoption gives a lock a new holder. The *former* lock is an orphan, the lock of a continued session, or the
+ * partner of a backup. The *adopter* is the lock of the new holder. The master keeps both copies for four steps:
+ *
+ *   1  `begin`    master        ── granted ──► new holder
+ *   2  `onTook`   new holder    ── took ─────► master
+ *   3             master        ── adopted ──► former holder
+ *   4  `end`      former holder ── unlock ───► master
+ *
+ * Invariants:
+ *   A1  The former holder lets go only after the new holder knows of its lock. So a living node knows of the lock,
+ *       whichever master dies meanwhile.
+ *   A2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
+ *       nothing that the adopter gives up. The former holder may still claim all of it, if new holder and master die.
+ */
 import type { NodeId } from '@holdfast/primitives'
-import { type LockId, lockKey } from '../lock-id.ts'
 import type { HolderMessage } from '../lock-messages.ts'
 import type { Services } from '../services.ts'
-import { pairByTokens, pairUp } from './backups.ts'
-import type { CopyIndex } from './copy-index.ts'
-import type { MasterCopy, Resource } from './resource.ts'
-import { isStranded, noteSurvival } from './survival.ts'
+import type { MasterCopy } from './resource.ts'
+import { isStranded, noteAdopted, noteSurvival } from './survival.ts'
 
-/** A message of an adopter that waits until the former holder has let go of the orphan. */
+/** A message of an adopter that waits for step 4. */
 export interface WaitingMessage {
   readonly from: NodeId
   readonly message: Exclude<HolderMessage, { kind: 'request' }>
 }
 
 interface Adoption {
-  /** Absent when the adopter's lock has ended already. */
+  /** Absent when the adopter has ended, or has adopted another lock since. */
   readonly adopter: MasterCopy | undefined
   readonly messages: WaitingMessage[]
 }
 
-/**
- * Orphans that were adopted, until their former holders have let go of them.
- *
- *   master ── granted ──► adopter ── took ──► master ── adopted ──► former holder ── unlock ──► master
- *
- * Until that unlock the orphan keeps blocking others, and the adopter's messages wait. So a living node knows of
- * each lock, whichever master dies meanwhile.
- *
- * For the same time, the master grants nothing that the adopter has given up. Otherwise the former holder could
- * still claim it, when adopter and master die together. Then the orphan is there again, as if it had not been
- * adopted.
- */
+/** The adoptions between step 1 and step 4. */
 export class Adoptions {
   readonly #engine: Services
-  readonly #copies: CopyIndex
-  readonly #byOrphan = new Map<MasterCopy, Adoption>()
-  /** The orphan of each adopter. */
-  readonly #orphans = new Map<MasterCopy, MasterCopy>()
+  readonly #adoptionByFormer = new Map<MasterCopy, Adoption>()
+  readonly #formerByAdopter = new Map<MasterCopy, MasterCopy>()
 
-  /** Messages that waited for a former holder that is lost. */
-  #released: WaitingMessage[] = []
-
-  constructor(engine: Services, copies: CopyIndex) {
+  constructor(engine: Services) {
     this.#engine = engine
-    this.#copies = copies
   }
 
-  /** True for an orphan that was adopted and that its former holder still has. */
+  /** True for a former lock that its holder still has. */
   isAdopted(copy: MasterCopy): boolean {
-    return this.#byOrphan.has(copy)
+    return this.#adoptionByFormer.has(copy)
   }
 
-  begin(adopter: MasterCopy): void {
-    const orphan = this.#find(adopter.resource, adopter.survival?.adopted?.from)
-    if (orphan !== undefined) this.#add(orphan, adopter)
-  }
-
-  /** A program goes on with the backup of its lock. So the holder of the lock itself has to let go. */
-  use(backup: MasterCopy, first: MasterCopy): void {
-    const { holder, lock, owner, priority } = first
-    const kept = owner === undefined ? { priority } : { owner, priority }
-    noteSurvival(backup, { adopted: { from: { holder, lock }, ...kept } })
-    // The new holder of a backup has adopted that one already. From now on its messages wait for the first lock.
-    const earlier = this.#orphans.get(backup)
-    const waiting = earlier && this.#byOrphan.get(earlier)?.messages
-    if (earlier !== undefined) this.#add(earlier)
-    this.#letGo(first, backup)
-    this.#byOrphan.get(first)?.messages.push(...(waiting ?? []))
-  }
-
-  #add(orphan: MasterCopy, adopter?: MasterCopy): void {
-    noteSurvival(orphan, { orphan: false })
-    this.#byOrphan.set(orphan, { adopter, messages: [] })
+  /** Step 1. No other session can adopt either lock from now on. */
+  begin(former: MasterCopy, adopter: MasterCopy | undefined): void {
+    noteSurvival(former, { orphan: false })
+    this.#adoptionByFormer.set(former, { adopter, messages: [] })
     if (adopter === undefined) return
-    this.#orphans.set(adopter, orphan)
-    // If the adopter's lock has become an orphan, its holder sends `orphan` again, and that message waits, too.
+    this.#formerByAdopter.set(adopter, former)
+    // If the adopter has become an orphan, its holder sends `orphan` again, and that message waits, too.
     noteSurvival(adopter, { orphan: false })
   }
 
-  #find(resource: Resource, id: LockId | undefined): MasterCopy | undefined {
-    const orphan = id && this.#copies.get(id.holder, id.lock)
-    return orphan?.resource === resource ? orphan : undefined
-  }
-
-  /** The adopter knows that it has the orphan, or is lost. */
+  /** Step 2. Call this also when the new holder has stopped for certain. */
   onTook(adopter: MasterCopy): void {
-    const orphan = this.#orphans.get(adopter)
-    if (orphan !== undefined) this.#notifyFormer(orphan)
+    const former = this.#formerByAdopter.get(adopter)
+    if (former !== undefined) this.askToLetGo(former)
   }
 
-  #notifyFormer(orphan: MasterCopy): void {
-    if (!isStranded(orphan))
-      this.#engine.send(orphan.holder, { kind: 'adopted', lock: orphan.lock })
+  /** Step 3. */
+  askToLetGo(former: MasterCopy): void {
+    if (isStranded(former)) return
+    this.#engine.send(former.holder, { kind: 'adopted', lock: former.lock })
   }
 
-  /** Returns true, and keeps the message, when it has to wait. */
-  keepsWaiting(adopter: MasterCopy, waiting: WaitingMessage): boolean {
-    const orphan = this.#orphans.get(adopter)
-    if (orphan === undefined) return false
-    this.#byOrphan.get(orphan)?.messages.push(waiting)
-    return true
-  }
-
-  /** The former holder has let go of the orphan, or is lost. Returns the messages that waited for that. */
-  end(orphan: MasterCopy): readonly WaitingMessage[] {
-    const adoption = this.#byOrphan.get(orphan)
+  /** Step 4. Call this also when the former holder is lost. Returns the messages that waited. */
+  end(former: MasterCopy): readonly WaitingMessage[] {
+    const adoption = this.#adoptionByFormer.get(former)
     if (adoption === undefined) return []
     const { adopter, messages } = adoption
-    this.#byOrphan.delete(orphan)
+    this.#adoptionByFormer.delete(former)
     if (adopter === undefined) return []
-    this.#orphans.delete(adopter)
-    const { owner, priority } = adopter
-    noteSurvival(adopter, { adopted: owner === undefined ? { priority } : { owner, priority } })
+    this.#formerByAdopter.delete(adopter)
+    noteAdopted(adopter, undefined)
     return isStranded(adopter) ? [] : messages
   }
 
-  /** The former holder is lost. The messages of the adopter are handled after the next passes. */
-  release(orphan: MasterCopy): void {
-    for (const waiting of this.end(orphan)) this.#released.push(waiting)
+  /** Returns true, and keeps the message, when the message has to wait (A2). */
+  keepsWaiting(adopter: MasterCopy, waiting: WaitingMessage): boolean {
+    const former = this.#formerByAdopter.get(adopter)
+    if (former === undefined) return false
+    this.#adoptionByFormer.get(former)?.messages.push(waiting)
+    return true
   }
 
-  takeReleased(): readonly WaitingMessage[] {
-    return this.#released.splice(0)
+  /** Steps 1 to 3 at once: a program goes on with its backup, so the backup adopts its partner. */
+  adoptPartner(backup: MasterCopy, partner: MasterCopy): void {
+    noteAdopted(backup, partner)
+    // The backup may be the adopter of an earlier backup. Its messages wait for the partner from now on.
+    const earlier = this.#formerByAdopter.get(backup)
+    const waiting = earlier && this.#adoptionByFormer.get(earlier)?.messages
+    if (earlier !== undefined) this.begin(earlier, undefined)
+    this.begin(partner, backup)
+    this.askToLetGo(partner)
+    for (const message of waiting ?? []) this.keepsWaiting(backup, message)
   }
 
-  dropReleased(lost: ReadonlySet<NodeId>): void {
-    this.#released = this.#released.filter(({ from }) => !lost.has(from))
-  }
-
+  /** Forgets the adoptions of a copy whose tree this node drops. */
   forget(copy: MasterCopy): void {
     this.end(copy)
-    const orphan = this.#orphans.get(copy)
-    if (orphan !== undefined) this.end(orphan)
-  }
-
-  /**
-   * Call this when a resource that was taken over opens. If the former holder of an orphan had not heard of
-   * the adoption, both it and the adopter have reported the lock. `adopted`: the orphans of adopters whose
-   * locks have ended.
-   */
-  rebuild(resource: Resource, adopted: readonly (LockId | undefined)[]): void {
-    this.#pairBackups(resource)
-    pairByTokens([...resource.allCopies()])
-    for (const adopter of resource.allCopies()) {
-      const orphan = this.#find(resource, adopter.survival?.adopted?.from)
-      if (orphan !== undefined) this.#letGo(orphan, adopter)
-      else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
-    }
-    for (const id of adopted) {
-      const orphan = this.#find(resource, id)
-      if (orphan !== undefined) this.#letGo(orphan)
-    }
-  }
-
-  /** A backup names the holder that its lock had at first. The lock may have moved to a third session since. */
-  #pairBackups(resource: Resource): void {
-    const adopters = new Map<string, MasterCopy>()
-    const backups: [MasterCopy, LockId][] = []
-    for (const copy of resource.allCopies()) {
-      const [from, partner] = [copy.survival?.adopted?.from, copy.rebuilt?.partner]
-      if (partner !== undefined) backups.push([copy, partner])
-      else if (from !== undefined) adopters.set(lockKey(from), copy)
-    }
-    for (const [backup, partner] of backups) {
-      const lock = adopters.get(lockKey(partner)) ?? this.#find(resource, partner)
-      if (lock !== undefined) pairUp(lock, backup)
-    }
-  }
-
-  /** The former holder's value block no longer counts, nor what its unlock writes. */
-  #letGo(orphan: MasterCopy, adopter?: MasterCopy): void {
-    this.#add(orphan, adopter)
-    const { rebuilt } = orphan
-    if (rebuilt !== undefined) {
-      const unlock = rebuilt.unlock && { invalidate: false }
-      orphan.rebuilt = { ...rebuilt, value: undefined, unlock }
-    }
-    this.#notifyFormer(orphan)
+    const former = this.#formerByAdopter.get(copy)
+    if (former !== undefined) this.end(former)
   }
 }

@@ -4,6 +4,7 @@ import type { Job } from '../long-work.ts'
 import { overlaps } from '../ranges/range.ts'
 import type { Master } from '../services.ts'
 import { isFriend } from './claims.ts'
+import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
 import type { CrowdCall } from './notices.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
@@ -73,9 +74,18 @@ function notifyGranted(master: Master, copy: MasterCopy, mode: LockMode | undefi
 
 function notify(master: Master, copy: MasterCopy, mode: LockMode | undefined): void {
   if (!has(copy.traits, flag.notify) || isStranded(copy)) return
-  const isNews = mode !== undefined && isHigher(mode, copy.notified)
-  copy.notified = mode
+  const isNews = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
+  noteWaiter(copy, mode)
   if (isNews) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
+}
+
+/** Most locks are notified only of waiters. Those locks share these objects, so that a notice allocates none. */
+const ofWaiters: readonly Notified[] = lockModes.map((ofWaiter) => ({ ofWaiter, ofTry: undefined }))
+
+function noteWaiter(copy: MasterCopy, ofWaiter: LockMode | undefined): void {
+  const ofTry = copy.notified?.ofTry
+  if (ofTry !== undefined) copy.notified = { ofWaiter, ofTry }
+  else copy.notified = ofWaiter && ofWaiters[rankOf(ofWaiter)]
 }
 
 function isHigher(mode: LockMode, notified: LockMode | undefined): boolean {
@@ -84,9 +94,10 @@ function isHigher(mode: LockMode, notified: LockMode | undefined): boolean {
 
 /** The holder of a converting lock is not notified. But the noted mode goes down when a waiter has gone. */
 function lower(copy: MasterCopy): void {
-  if (copy.notified === undefined) return
+  const noted = copy.notified?.ofWaiter
+  if (noted === undefined) return
   const mode = highestBlocked(copy)
-  if (mode === undefined || rankOf(mode) < rankOf(copy.notified)) copy.notified = mode
+  if (mode === undefined || rankOf(mode) < rankOf(noted)) noteWaiter(copy, mode)
 }
 
 function highestByMode(granted: LockMode, bits: number): LockMode | undefined {
@@ -113,14 +124,14 @@ export function notifyBlockers(master: Master, waiter: WantingCopy): void {
     notifyLater(master, resource, { mode, range, owner: waiter.owner, isTry: true })
   master.looked(resource.converting.size)
   for (const copy of [...listening, ...resource.converting]) {
-    if (!isHigher(mode, copy.notified) || !isBlocking(copy, waiter)) continue
+    if (!isHigher(mode, copy.notified?.ofWaiter) || !isBlocking(copy, waiter)) continue
     if (has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
   }
 }
 
 function notifyOfTry(master: Master, copy: MasterCopy, mode: LockMode): void {
-  if (isStranded(copy) || !isHigher(mode, copy.notifiedOfTry)) return
-  copy.notifiedOfTry = mode
+  if (isStranded(copy) || !isHigher(mode, copy.notified?.ofTry)) return
+  copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofTry: mode }
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
 }
 
@@ -184,7 +195,7 @@ function notifyInTurn(
   { mode, range, owner, isTry }: CrowdCall,
 ): void {
   if (!isTry) notifyGranted(master, copy, highestBlocked(copy))
-  else if (copy.placed && isHigher(mode, copy.notified) && !isFriend(copy, { owner })) {
+  else if (copy.placed && isHigher(mode, copy.notified?.ofWaiter) && !isFriend(copy, { owner })) {
     const blocks = !isCompatible(copy.granted ?? 'NL', mode) && overlaps(copy.range, range)
     if (blocks && has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
   }

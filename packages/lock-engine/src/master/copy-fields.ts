@@ -1,14 +1,14 @@
 /**
  * The fields of a lock at its master. A node may have millions of these locks, so an ordinary one is one flat
- * object. Rare facts are in two parts that are usually absent. Code that needs a granted mode or a call asks for
- * a lock that is `Holding` or `Wanting`. Each queue of a resource has locks of such a type.
+ * object. Facts with a shorter life are in three parts that are usually absent: `notified`, `corrections` and
+ * `survival`. Code that needs a granted mode or a call asks for a lock that is `Holding` or `Wanting`. Each
+ * queue of a resource has locks of such a type.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../lock-id.ts'
 import type { Terms } from '../lock-messages.ts'
 import type { LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
-import type { RebuiltLock } from '../takeover/rebuilt.ts'
 import type { Survivor } from './survival.ts'
 
 /** From the first message about the lock to its end. */
@@ -32,10 +32,14 @@ interface Grant {
   /** The granted part of the resource; `undefined`: all of it. */
   range: LockRange | undefined
   token: bigint | undefined
-  /** The highest blocked mode that the holder was notified of. */
-  notified: LockMode | undefined
-  /** The same for calls that were denied instead of queued. */
-  notifiedOfTry: LockMode | undefined
+  notified: Notified | undefined
+}
+
+/** From a notice to the holder until the lock changes its mode or range: the highest modes that were named. */
+export interface Notified {
+  readonly ofWaiter: LockMode | undefined
+  /** Of calls that were denied instead of queued. */
+  readonly ofTry: LockMode | undefined
 }
 
 /** From a request or a conversion to its answer. */
@@ -43,9 +47,22 @@ interface Call {
   wanted: Terms | undefined
   /** The place of the call in its queue. */
   order: number
-  /** The conversion has made the lock go down to NL. */
-  demoted: boolean
+  corrections: Corrections | undefined
 }
+
+/** From a change that the holder does not expect until the end of its conversion: see `corrections.ts`. */
+interface Corrections {
+  /** The conversion has made the lock go down to NL. */
+  readonly demoted: boolean
+  /** Present when a former master may have carried the conversion out. */
+  readonly inDoubt: DueWrite | undefined
+}
+
+/**
+ * Whether a conversion in doubt must still write the value block. `maybe`: the former master may have written it,
+ * and others may have written since.
+ */
+export type DueWrite = 'due' | 'maybe' | 'done'
 
 interface Place {
   queue: 'granted' | 'converting' | 'waiting'
@@ -56,13 +73,12 @@ interface Place {
   version: number
 }
 
-/** After the master has changed. */
-interface TakenOver {
-  /** Facts that the master needs only because it took the resource over. */
-  rebuilt: RebuiltLock | undefined
-}
-
-export interface CopyFields extends Identity, Grant, Call, Place, TakenOver, Survivor {}
+export interface CopyFields<Partner = unknown>
+  extends Identity,
+    Grant,
+    Call,
+    Place,
+    Survivor<Partner> {}
 
 /** The lock is granted or converting. */
 export interface Holding {

@@ -1,5 +1,6 @@
 import { BusyMap, type NodeId } from '@holdfast/primitives'
-import type { MasterCopy } from './resource.ts'
+import type { LockId } from '../lock-id.ts'
+import type { MasterCopy, Resource } from './resource.ts'
 import { Tally } from './tally.ts'
 
 /** Finds master copies by holder, so that a lost node costs no more than the locks that it held. */
@@ -17,6 +18,12 @@ export class CopyIndex {
 
   get(holder: NodeId, lock: number): MasterCopy | undefined {
     return this.#byHolder.get(holder)?.get(lock)
+  }
+
+  /** The copy of that name, if it is on this resource. */
+  on(resource: Resource, id: LockId | undefined): MasterCopy | undefined {
+    const copy = id && this.get(id.holder, id.lock)
+    return copy?.resource === resource ? copy : undefined
   }
 
   /** Copies may come and go meanwhile. A copy that is there all the time comes exactly once. */

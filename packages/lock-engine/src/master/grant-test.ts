@@ -7,11 +7,8 @@ import { isFriend } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 
-export type Occasion =
-  | 'new'
-  | 'queued'
-  /** The resource was taken over, so the order of its conversions is that of the former master. */
-  | 'taken-over'
+/** `new`: the call has just come. `queued`: a pass looks at it. */
+type Occasion = 'new' | 'queued'
 
 /** The mode that can be granted now: the wanted one, its alternate, or none. */
 export function grantableMode(
@@ -48,8 +45,6 @@ function canBeGranted(
   if (resource.isBlocked(copy, mode, range)) return false
 
   const isConversion = copy.granted !== undefined
-  // The old order cannot be restored in every case, and a wrong order could block all conversions for ever.
-  if (isConversion && occasion === 'taken-over') return true
   // In place: a conversion without conflicts overtakes other conversions, unless it has `queueFair`.
   if (isConversion && occasion === 'new') {
     return !has(flags, flag.queueFair) || resource.converting.size === 0

@@ -4,13 +4,14 @@ import { forgetsWhatItBlocks } from '../conversion.ts'
 import { eraOf, hasTokenLeft, tokenOf, usesFrom } from '../fencing-tokens.ts'
 import { flag, has, traits } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'
-import type { DenialReason, Held, MasterMessage, Terms } from '../lock-messages.ts'
+import type { DenialReason, MasterMessage, Terms } from '../lock-messages.ts'
 import { canWrite, type LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { Master } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { notifyHolders } from './blocking.ts'
-import { grantableMode, type Occasion } from './grant-test.ts'
+import { correctionsOf, forgetCorrections } from './corrections.ts'
+import { grantableMode } from './grant-test.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
@@ -32,10 +33,10 @@ export function grant(master: Master, copy: MasterCopy, mode: LockMode): void {
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
-  const withValue = useValue && (move === 'read' || copy.rebuilt !== undefined)
+  const withValue = useValue && (move === 'read' || copy.corrections?.inDoubt !== undefined)
   if (!isInTurn) watchHolder(master, copy)
   master.send(copy.holder, grantedMessage(copy, withValue, mode !== wanted.mode))
-  forgetCall(copy)
+  forgetCorrections(copy)
 }
 
 /** Counts how long a lock had its mode, which ends now. A queued conversion has no time of its own. */
@@ -58,8 +59,8 @@ export function write(resource: Resource, { flags, value }: Terms): void {
 }
 
 /** A former master may have written the value already, and granted other writers since. */
-function writeOnce({ resource, rebuilt }: MasterCopy, wanted: Terms): void {
-  const state = rebuilt?.write ?? 'due'
+function writeOnce({ resource, corrections }: MasterCopy, wanted: Terms): void {
+  const state = corrections?.inDoubt ?? 'due'
   if (state === 'due') write(resource, wanted)
   if (state !== 'maybe') return
   const { value: bytes } = wanted
@@ -108,7 +109,6 @@ export function placeGranted(
 /** The master will notify the holder again of what its lock blocks. */
 export function forgetNotified(copy: MasterCopy): void {
   copy.notified = undefined
-  copy.notifiedOfTry = undefined
 }
 
 /** Puts a copy back with the mode that it has. `since` changes only if the copy was queued. */
@@ -124,7 +124,7 @@ export function grantedMessage(
   withValue: boolean,
   alternate: boolean,
 ): MasterMessage {
-  const { lock, ask, granted: mode = 'NL', range, token, demoted, survival, resource } = copy
+  const { lock, ask, granted: mode = 'NL', range, token, corrections, survival, resource } = copy
   const { bytes, valid, sequence } = resource.value
   const { takenOver } = resource.tree
   const message: Draft<MasterMessage> = {
@@ -139,7 +139,7 @@ export function grantedMessage(
   if (token !== undefined) message.token = token
   if (range !== undefined) message.range = range
   if (withValue) message.value = bytes
-  if (demoted) message.demoted = true
+  if (corrections?.demoted === true) message.demoted = true
   if (alternate) message.alternate = true
   if (survival?.adopted !== undefined) message.adopted = survival.adopted
   return message
@@ -155,32 +155,8 @@ export function deny(master: Master, copy: MasterCopy, denial: Denial): void {
   const { holder, lock, ask, resource } = copy
   keepGranted(master, copy)
   const { takenOver } = resource.tree
-  master.send(holder, { kind: 'denied', lock, ask, ...denial, ...corrections(copy), takenOver })
-  forgetCall(copy)
-}
-
-/** Facts that the holder may not know of its lock: the way down to NL, and a grant by a former master. */
-export function corrections(copy: MasterCopy): {
-  readonly demoted?: boolean
-  readonly held?: Held
-} {
-  const { demoted, rebuilt, granted, range, token, resource } = copy
-  if (rebuilt === undefined || granted === undefined) return demoted ? { demoted } : {}
-  const { valid, sequence } = resource.value
-  const held: Held = {
-    mode: granted,
-    ...(range === undefined ? {} : { range }),
-    ...(token === undefined ? {} : { token }),
-    valid,
-    sequence,
-  }
-  return demoted ? { demoted, held } : { held }
-}
-
-/** The call has ended, and its answer has told the holder what the lock has. */
-export function forgetCall(copy: MasterCopy): void {
-  copy.demoted = false
-  copy.rebuilt = undefined
+  master.send(holder, { kind: 'denied', lock, ask, ...denial, ...correctionsOf(copy), takenOver })
+  forgetCorrections(copy)
 }
 
 /**
@@ -194,15 +170,9 @@ export function forgetCall(copy: MasterCopy): void {
  * Granted conversions add to `freed` what they give up. One pass grants a portion at most. With `passAgain`, another pass follows before any new call on the
  * resource is served.
  */
-export function pass(
-  master: Master,
-  resource: Resource,
-  freed: Freed[],
-  occasion: Occasion = 'queued',
-): void {
+export function pass(master: Master, resource: Resource, freed: Freed[]): void {
   const isOver =
-    grantConversions(master, resource, freed, occasion) &&
-    grantAll(master, resource, 'waiting', freed)
+    grantConversions(master, resource, freed) && grantAll(master, resource, 'waiting', freed)
   if (!isOver) master.passAgain(resource, freed)
   notifyHolders(master, resource)
 }
@@ -213,15 +183,7 @@ export const grantsMax = 2_000
 const looksMax = 16_000
 
 /** Returns false when there may be more to grant. */
-export function grantConversions(
-  master: Master,
-  resource: Resource,
-  freed: Freed[],
-  occasion: Occasion,
-): boolean {
-  if (occasion === 'taken-over') {
-    for (const copy of resource.converting) grantIfPossible(master, copy, occasion, freed)
-  }
+export function grantConversions(master: Master, resource: Resource, freed: Freed[]): boolean {
   // Repeat until no conversion can be granted, because requests come after all conversions.
   for (let left = grantsMax; left > 0; left -= master.limits.portion) {
     if (grantAll(master, resource, 'converting', freed)) return true
@@ -255,7 +217,7 @@ function grantHead(
   freed: Freed[],
 ): boolean {
   const head = resource[queue].first
-  return head !== undefined && grantIfPossible(master, head, 'queued', freed)
+  return head !== undefined && grantIfPossible(master, head, freed)
 }
 
 /**
@@ -278,19 +240,14 @@ function grantLoose(
   const most = queue === 'converting' ? 1 : grantsMax
   let grants = 0
   for (const copy of [...found].sort((a, b) => a.order - b.order)) {
-    if (grantIfPossible(master, copy, 'queued', freed)) grants += 1
+    if (grantIfPossible(master, copy, freed)) grants += 1
     if (grants === most) break
   }
   return { isGranted: grants > 0, looks: found.size }
 }
 
-function grantIfPossible(
-  master: Master,
-  copy: MasterCopy,
-  occasion: Occasion,
-  freed: Freed[],
-): boolean {
-  const mode = grantableMode(copy.resource, copy, occasion)
+function grantIfPossible(master: Master, copy: MasterCopy, freed: Freed[]): boolean {
+  const mode = grantableMode(copy.resource, copy, 'queued')
   if (mode === undefined) return false
   const { granted, range } = copy
   grant(master, copy, mode)

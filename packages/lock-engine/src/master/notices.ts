@@ -53,7 +53,7 @@ export class Notices<Item extends CopyFields> {
       this.listeners ??= new Listeners()
       this.listeners.add(copy, copy.granted, copy.range)
     }
-    if (copy.queue === 'converting' && copy.notified !== undefined) {
+    if (copy.queue === 'converting' && copy.notified?.ofWaiter !== undefined) {
       this.converting ??= new Set()
       this.converting.add(copy)
     }

@@ -9,6 +9,7 @@ import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
 import { beginCall } from './copy-fields.ts'
+import { correctionsOf, forgetCorrections, noteDemoted } from './corrections.ts'
 import {
   grantableMode,
   isBlocking,
@@ -16,10 +17,8 @@ import {
   wordsOfConversionDeadlock,
 } from './grant-test.ts'
 import {
-  corrections,
   type Denial,
   deny,
-  forgetCall,
   forgetNotified,
   grant,
   grantConversions,
@@ -38,7 +37,7 @@ import { newCopy } from './new-copy.ts'
 import { anybody } from './orphans.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
-import { isStranded, noteSurvival } from './survival.ts'
+import { isStranded, noteAdopted, noteSurvival } from './survival.ts'
 
 type Convert = Extract<HolderMessage, { readonly kind: 'convert' }>
 type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
@@ -169,11 +168,11 @@ function askToGiveWay(master: Master, { queue, wanted, traits, holder, lock }: M
 /** Takes the lock down to NL, grants other conversions, and tests this one again. */
 function demote(master: Master, copy: WantingCopy): void {
   const { resource, wanted, range } = copy
-  copy.demoted = true
+  noteDemoted(copy)
   copy.token = undefined
   placeGranted(master, copy, 'NL', range)
   const freed: Freed[] = [range]
-  grantConversions(master, resource, freed, 'queued')
+  grantConversions(master, resource, freed)
   resource.remove(copy)
   beginCall(copy, wanted)
   const mode = grantableMode(resource, copy, 'new')
@@ -236,7 +235,7 @@ function judgeBehind(master: Master, head: MasterCopy): readonly Freed[] {
 /** Takes a queued conversion down to NL. It keeps its place. Returns what it gave up. */
 function demoteQueued(master: Master, copy: MasterCopy): Freed {
   copy.resource.demote(copy)
-  copy.demoted = true
+  noteDemoted(copy)
   copy.token = undefined
   forgetNotified(copy)
   sendQueued(master, copy)
@@ -246,7 +245,7 @@ function demoteQueued(master: Master, copy: MasterCopy): Freed {
 export function sendQueued(master: Master, copy: MasterCopy): void {
   const { holder, lock, ask, order, resource } = copy
   const { takenOver } = resource.tree
-  master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...corrections(copy) })
+  master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...correctionsOf(copy) })
 }
 
 /** Frees a lock, in whatever queue it is. */
@@ -260,8 +259,7 @@ export function unlock(master: Master, copy: MasterCopy, message: Unlock): void 
     resource.value = written(resource.value, message.value)
   }
   noteHeld(master, copy)
-  resource.remove(copy)
-  resource.unlocking?.delete(copy)
+  resource.end(copy)
   master.send(holder, { kind: 'unlocked', lock, ask: message.ask })
   pass(master, resource, [copy.granted === undefined ? 'nothing' : copy.range])
 }
@@ -279,9 +277,9 @@ function mayHaveBeenWriter({ resource }: MasterCopy, { ended }: Unlock): boolean
 export function cancel(master: Master, copy: MasterCopy, ask: number): boolean {
   const { holder, lock } = copy
   const cancelled = copy.wanted !== undefined
-  const told = cancelled ? corrections(copy) : {}
+  const told = cancelled ? correctionsOf(copy) : {}
   master.send(holder, { kind: 'cancel-done', lock, ask, cancelled, ...told })
-  if (cancelled) forgetCall(copy)
+  if (cancelled) forgetCorrections(copy)
   return cancelled && withdraw(master, copy)
 }
 
@@ -305,7 +303,7 @@ export function orphan(master: Master, copy: MasterCopy): void {
 /**
  * Gives an orphan a new holder. The orphan has the requested mode, and the same owner if the call or its
  * parent names one. The oldest such orphan is taken. Both copies stay until the former holder has let go:
- * see `Adoptions`.
+ * see `adoptions.ts`.
  */
 export function adopt(master: Master, copy: MasterCopy, mode: LockMode): MasterCopy | undefined {
   const { owner, parent, resource } = copy
@@ -335,7 +333,7 @@ export function inherit(
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
   const isThere = held?.resource === copy.resource && held.wanted === undefined && !isStranded(held)
-  const hasBackup = has(copy.traits, flag.backup) && held?.partner !== undefined
+  const hasBackup = has(copy.traits, flag.backup) && held?.survival?.partner !== undefined
   if (held?.granted === undefined || !isThere || hasBackup || isBackupInUse(held)) {
     deny(master, copy, { why: 'no-orphan' })
     return undefined
@@ -345,13 +343,13 @@ export function inherit(
 }
 
 function take(master: Master, asked: MasterCopy, former: MasterCopy, mode: LockMode): MasterCopy {
-  const { resource, holder, lock, owner, priority, range } = former
-  const kept = owner === undefined ? { priority } : { owner, priority }
-  const isForBackup = has(asked.traits, flag.backup)
+  const { resource, owner, priority, range } = former
   const copy: MasterCopy = { ...asked, owner, priority }
-  if (!isForBackup) noteSurvival(copy, { adopted: { from: { holder, lock }, ...kept } })
-  if (isForBackup) pairUp(former, copy)
-  else pairAgain(former, copy)
+  if (has(asked.traits, flag.backup)) pairUp(former, copy)
+  else {
+    noteAdopted(copy, former)
+    pairAgain(former, copy)
+  }
   placeGranted(master, copy, mode, range)
   watchHolder(master, copy)
   const useValue = has(asked.wanted?.flags ?? 0, flag.useValue)

@@ -6,7 +6,6 @@ import type { LockRange, ValueBlock } from '../messages.ts'
 import { IntervalTree } from '../ranges/interval-tree.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import { SmallSet } from '../small-set.ts'
-import type { RebuiltResource } from '../takeover/rebuilt.ts'
 import { emptyValue } from '../value-block.ts'
 import { Claims } from './claims.ts'
 import type { CopyFields, Holding, Wanting } from './copy-fields.ts'
@@ -15,10 +14,8 @@ import { Orphans } from './orphans.ts'
 import { isOrphan } from './survival.ts'
 
 /** A lock as its master keeps it. `Queue` links the copies through themselves. */
-export interface MasterCopy extends CopyFields {
+export interface MasterCopy extends CopyFields<MasterCopy> {
   readonly resource: Resource
-  /** The other lock of a program that has a backup: see `backups.ts`. */
-  partner: MasterCopy | undefined
   before: this | undefined
   behind: this | undefined
 }
@@ -108,9 +105,10 @@ export class Resource {
   loose: { converting?: IntervalTree<MasterCopy>; waiting?: IntervalTree<MasterCopy> } | undefined
   readonly notices: Notices<MasterCopy> = new Notices()
   orphans: Orphans<MasterCopy> | undefined
-  /** Facts from a takeover. They are gone when the tree is open. */
-  rebuilt: RebuiltResource | undefined
-  /** After a takeover: locks whose unlock is in flight. They block nothing, and wait for that message. */
+  /**
+   * After a takeover: locks whose unlock is in flight. They block nothing, and keep the resource until that message
+   * comes. Never empty.
+   */
   unlocking: Set<MasterCopy> | undefined
 
   constructor(key: ResourceKey, tree: Tree) {
@@ -124,7 +122,7 @@ export class Resource {
   }
 
   get isEmpty(): boolean {
-    return this.size === 0 && (this.unlocking?.size ?? 0) === 0
+    return this.size === 0 && this.unlocking === undefined
   }
 
   *copies(): Iterable<MasterCopy> {
@@ -183,6 +181,12 @@ export class Resource {
       }
     }
     this.notices.removed(copy)
+  }
+
+  /** Takes an ending copy out of its queue, or out of `unlocking`. */
+  end(copy: MasterCopy): void {
+    this.remove(copy)
+    if (this.unlocking?.delete(copy) && this.unlocking.size === 0) this.unlocking = undefined
   }
 
   /** A converting lock gives up its granted mode, and keeps its place in the queue. */

@@ -1,24 +1,32 @@
-/** The part of a copy that exists only after its session has ended, its node was lost, or it has adopted a lock. */
+/** The part of a copy that exists only for a lock that outlives its session or its node, or is prepared for that. */
+import type { LockId } from '../lock-id.ts'
 import type { Adopted } from '../lock-messages.ts'
 
-export interface Survival {
+interface Survival<Copy> {
   /** The session has ended, and the lock stays. */
   readonly orphan: boolean
   /** The holder's node is lost. The lock blocks others until the view is active. */
   readonly stranded: boolean
-  /** The orphan that this lock has adopted. */
+  /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
+  /** The other lock of a program that has a backup: see `backups.ts`. */
+  readonly partner: Copy | undefined
 }
 
-export interface Survivor {
+export interface Survivor<Copy = unknown> {
   /** Absent for an ordinary lock. Only `noteSurvival` sets it. */
-  survival: Survival | undefined
+  survival: Survival<Copy> | undefined
 }
 
-const ordinary: Survival = { orphan: false, stranded: false, adopted: undefined }
+const ordinary: Survival<never> = {
+  orphan: false,
+  stranded: false,
+  adopted: undefined,
+  partner: undefined,
+}
 // One death can leave a million orphans or stranded locks, so they share these objects.
-const plainOrphan: Survival = { ...ordinary, orphan: true }
-const plainStranded: Survival = { ...ordinary, stranded: true }
+const plainOrphan: Survival<never> = { ...ordinary, orphan: true }
+const plainStranded: Survival<never> = { ...ordinary, stranded: true }
 
 export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
@@ -28,9 +36,30 @@ export function isStranded({ survival }: Survivor): boolean {
   return survival?.stranded === true
 }
 
-export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
+export function partnerOf<Copy>({ survival }: Survivor<Copy>): Copy | undefined {
+  return survival?.partner
+}
+
+export function noteSurvival<Copy>(copy: Survivor<Copy>, news: Partial<Survival<Copy>>): void {
   const next = { ...(copy.survival ?? ordinary), ...news }
-  if (next.adopted !== undefined || (next.orphan && next.stranded)) copy.survival = next
+  const namesOthers = next.adopted !== undefined || next.partner !== undefined
+  if (namesOthers || (next.orphan && next.stranded)) copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
   else copy.survival = next.stranded ? plainStranded : undefined
+}
+
+interface Terms {
+  readonly owner: string | undefined
+  readonly priority: number
+}
+
+/**
+ * Notes what the adopter's grant says: the name, owner and priority of the former lock. After the end of the former
+ * lock, a repeated grant has no name, and the adopter's own owner and priority.
+ */
+export function noteAdopted(adopter: Survivor & Terms, former: (LockId & Terms) | undefined): void {
+  const { owner, priority } = former ?? adopter
+  const from = former && { from: { holder: former.holder, lock: former.lock } }
+  const adopted = { ...from, ...(owner !== undefined && { owner }), priority }
+  noteSurvival(adopter, { adopted })
 }

@@ -10,49 +10,62 @@
  */
 import { lockKey } from '../lock-id.ts'
 import { canWrite, canWriteValue } from '../lock-mode.ts'
+import { noteDemoted, noteInDoubt } from '../master/corrections.ts'
 import { lacksToken, nextToken } from '../master/granting.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Master } from '../services.ts'
-import type { RebuiltLock } from './rebuilt.ts'
+import type { RebuiltLock, RebuiltResource } from './rebuilt.ts'
 import { hasWholeResource } from './surviving-value.ts'
-import type { WriterRecord } from './transfer.ts'
+import type { ConversionInFlight, WriterRecord } from './transfer.ts'
+
+/** A lock with such a conversion, and the rest of its holder's record. */
+interface InFlight {
+  readonly copy: MasterCopy
+  readonly lock: RebuiltLock
+  readonly conversion: ConversionInFlight
+}
 
 /** Gives each lock with such a conversion the mode and range that it has. */
-export function resolveConversions(master: Master, resource: Resource): void {
-  const all = [...resource.copies()].filter(({ rebuilt }) => rebuilt?.conversion !== undefined)
-  for (const copy of all) if (!hasWholeResource(copy)) note(copy, { write: 'maybe' })
-  const { writers } = resource.rebuilt?.fromFormerMaster ?? {}
-  const known = writers && new Map(writers.map((writer) => [lockKey(writer), writer]))
-  let unsettled = all.filter((copy) => !known || !resolveByReport(master, copy, known))
+export function resolveConversions(master: Master, rebuilt: RebuiltResource): void {
+  const { resource, locks, handedOver } = rebuilt
+  const all = [...resource.copies()].flatMap((copy): InFlight[] => {
+    const lock = locks.get(copy)
+    return lock?.conversion === undefined ? [] : [{ copy, lock, conversion: lock.conversion }]
+  })
+  for (const { copy, lock } of all) if (!hasWholeResource(copy)) lock.write = 'maybe'
+  const writers = handedOver && new Map(handedOver.writers.map((one) => [lockKey(one), one]))
+  let unsettled = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
   // Completing one conversion can block another lock, so repeat until nothing changes.
   for (;;) {
-    const next = unsettled.find((copy) => {
+    const next = unsettled.find(({ copy }) => {
       const { granted, range } = copy
       return granted !== undefined && resource.isBlocked(copy, granted, range)
     })
-    if (next === undefined) return
+    if (next === undefined) break
     complete(master, next)
-    unsettled = unsettled.filter((copy) => copy !== next)
+    unsettled = unsettled.filter((one) => one !== next)
   }
+  // The holders may not know what their locks have, so the answers to these conversions have to tell them.
+  for (const { copy, lock } of all) if (lock.conversion !== undefined) noteInDoubt(copy, lock.write)
 }
 
 /**
  * A living former master names every lock that can write, with the last attempt that it carried out. If it
  * does not name a lock that could write, the conversion was carried out. Returns false for other locks.
  */
-function resolveByReport(
+function resolveByHandover(
   master: Master,
-  copy: MasterCopy,
+  inFlight: InFlight,
   writers: ReadonlyMap<string, WriterRecord>,
 ): boolean {
-  const conversion = copy.rebuilt?.conversion
-  if (conversion === undefined || !canWriteValue(copy.granted)) return false
+  const { copy, lock, conversion } = inFlight
+  if (!canWriteValue(copy.granted)) return false
   const writer = writers.get(lockKey(copy))
   if (writer === undefined || writer.done >= conversion.ask) {
-    complete(master, copy)
-    note(copy, { write: 'done' })
-  } else note(copy, { conversion: undefined, write: 'due' })
+    complete(master, inFlight)
+    lock.write = 'done'
+  } else lock.conversion = undefined
   return true
 }
 
@@ -60,27 +73,21 @@ function resolveByReport(
  * Carries out what the former master had carried out. The call itself stays queued, or is asked again. What
  * it wrote on the way is lost, so the holder's value block does not count.
  */
-function complete(master: Master, copy: MasterCopy): void {
-  const { resource, queue, rebuilt } = copy
-  const conversion = rebuilt?.conversion
-  if (conversion === undefined) return
+function complete(master: Master, { copy, lock, conversion }: InFlight): void {
+  const { resource, queue } = copy
   resource.remove(copy)
-  if (canWriteValue(copy.granted)) note(copy, { value: undefined })
+  if (canWriteValue(copy.granted)) lock.value = undefined
   copy.granted = conversion.demote ? 'NL' : conversion.mode
   if (!conversion.demote) copy.range = conversion.range
   if (!canWrite(copy.granted)) copy.token = undefined
   else if (!lacksToken(master, copy.granted, resource)) {
     copy.token = nextToken(master, resource, copy.traits)
   }
-  if (conversion.demote) copy.demoted = true
+  if (conversion.demote) noteDemoted(copy)
   resource.insert(copy)
   // A queued conversion goes back to its place.
   if (queue === 'converting') restoreOrder(resource)
   master.watch(copy)
-}
-
-function note(copy: MasterCopy, news: Partial<RebuiltLock>): void {
-  if (copy.rebuilt !== undefined) copy.rebuilt = { ...copy.rebuilt, ...news }
 }
 
 /** Calls keep the order in which the former master queued them. Each record has the place of its call. */

@@ -3,8 +3,7 @@
  * this folder has the order of the steps.
  */
 
-import type { Epoch, NodeId } from '@holdfast/primitives'
-import { lockKey } from '../lock-id.ts'
+import type { NodeId } from '@holdfast/primitives'
 import type { Job } from '../long-work.ts'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
@@ -15,20 +14,17 @@ import type { Master } from '../services.ts'
 import type { Mastery } from '../view.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
+import { newRebuilt, type RebuiltResource } from './rebuilt.ts'
 import type { ViewChange } from './rule.ts'
 import { freeStranded, strand } from './stranded-locks.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
-
-/** The key of the orphan that the copy has adopted. That orphan must not write the value block any more. */
-function formerName({ survival }: MasterCopy): string | undefined {
-  const from = survival?.adopted?.from
-  return from && lockKey(from)
-}
 
 export class MasterTakeover {
   readonly #master: Master
   readonly #table: MasterTable
   readonly movedTrees: MovedTrees = new MovedTrees()
+  /** What the transfers say of the resources that are not open yet. */
+  readonly #rebuilt = new Map<Resource, RebuiltResource>()
   /** Writes of unlocks in flight, for resources that are not open yet. */
   #finalWrites: FinalWrite[] = []
 
@@ -39,7 +35,7 @@ export class MasterTakeover {
 
   /** Returns the values that were handed over, and the entries of names for their directory nodes. */
   *install(change: ViewChange): Job<readonly Transfer[]> {
-    const { trees, copies, adoptions } = this.#table
+    const { trees, copies } = this.#table
     const transfers = yield* this.movedTrees.install(change)
     this.#finalWrites = this.#finalWrites.filter(
       ({ takenOver }) => !this.#master.isSuperseded(takenOver),
@@ -59,7 +55,7 @@ export class MasterTakeover {
       yield
     }
     copies.stranded = stranded
-    adoptions.dropReleased(change.lost)
+    this.#table.released = this.#table.released.filter(({ from }) => !change.lost.has(from))
     return transfers
   }
 
@@ -73,18 +69,17 @@ export class MasterTakeover {
     return stranded
   }
 
-  /** Returns true for a lock that is stranded. An adopted orphan goes at once, because its adopter has the lock. */
+  /** Returns true for a lock that is stranded. An adopted lock goes at once, because its adopter has the lock. */
   #lose(copy: MasterCopy): boolean {
-    const { passes, adoptions } = this.#table
+    const { passes, adoptions, released } = this.#table
     const { resource, range } = copy
     if (!adoptions.isAdopted(copy)) {
       // A granted lock stays where it is, so it lets no other call through.
       if (!copy.placed || copy.queue !== 'granted') passes.add(resource, [])
       return strand(copy)
     }
-    resource.remove(copy)
-    resource.unlocking?.delete(copy)
-    adoptions.release(copy)
+    resource.end(copy)
+    for (const message of adoptions.end(copy)) released.push(message)
     passes.add(resource, [range])
     return false
   }
@@ -111,6 +106,7 @@ export class MasterTakeover {
     const transfers: Transfer[] = []
     const isAdopted = (copy: MasterCopy): boolean => this.#table.adoptions.isAdopted(copy)
     for (const resource of tree.resources) {
+      this.#rebuilt.delete(resource)
       if (tree.state !== 'open' || resource.isEmpty) continue
       transfers.push(...valueRecordsOf(resource, next, isAdopted))
       yield
@@ -149,13 +145,14 @@ export class MasterTakeover {
     const tree = known ?? trees.takeOver(rootOf(key), takenOver)
     if (record.kind !== 'entry') {
       const resource = trees.resourceIn(tree, key)
-      resource.rebuilt ??= { known: 0, fromFormerMaster: undefined }
+      const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
+      this.#rebuilt.set(resource, rebuilt)
       if (record.kind === 'value') {
-        resource.rebuilt.fromFormerMaster ??= { value: record.value, writers: [] }
-        resource.rebuilt.fromFormerMaster.writers.push(...record.writers)
+        rebuilt.handedOver ??= { value: record.value, writers: [] }
+        rebuilt.handedOver.writers.push(...record.writers)
         this.#master.send(from, { kind: 'taken', key: tree.key, takenOver })
       } else if (copies.get(from, record.lock) === undefined) {
-        copies.add(acceptLock(this.#master, resource, from, record)) // G3
+        copies.add(acceptLock(this.#master, rebuilt, from, record)) // G3
       }
     }
     return known === undefined ? tree.key : undefined
@@ -186,21 +183,14 @@ export class MasterTakeover {
   }
 
   *#open(tree: Tree, writes: ReadonlyMap<ResourceKey, readonly FinalWrite[]>): Job {
-    const { early, adoptions } = this.#table
-    const messages = early.take(tree)
+    const messages = this.#table.early.take(tree)
     tree.state = 'open'
     const resources: readonly Resource[] = [...tree.resources]
     for (const resource of resources) {
-      const isMeant = ({ takenOver }: { readonly takenOver: Epoch }) => takenOver === tree.takenOver
-      const adopted = new Set([...resource.allCopies()].map(formerName))
-      const last = (writes.get(resource.key) ?? [])
-        .filter(isMeant)
-        .filter((write) => !adopted.has(lockKey(write)))
-      adoptions.rebuild(
-        resource,
-        last.map(({ adopted }) => adopted),
-      )
-      finishRebuild(this.#master, resource, last)
+      const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
+      this.#rebuilt.delete(resource)
+      const own = writes.get(resource.key)?.filter(({ takenOver }) => takenOver === tree.takenOver)
+      finishRebuild(this.#master, this.#table, rebuilt, own ?? [])
       yield
     }
     for (const { from, message } of messages) {

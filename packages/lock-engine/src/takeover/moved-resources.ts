@@ -1,4 +1,4 @@
-import { type HeldLock, type KnownTree, noteAdopted } from '../holder/lock.ts'
+import { type HeldLock, isConfirmed, type KnownTree, noteAdopted } from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -49,15 +49,6 @@ function mustAskAgain(
   if (granted === undefined || sentTo === undefined) return true
   const asked = { master: sentTo, takenOver: sentFor }
   return change.apply(resource.key, asked) !== asked
-}
-
-/**
- * True when the master has answered for the lock, so that it has a copy. False when the lock is being given
- * up: the master may have freed it already, and may have given the resource up after that.
- */
-export function isConfirmed({ granted, pending, cancel, unlock }: HeldLock): boolean {
-  if (unlock !== undefined) return false
-  return granted !== undefined || (pending?.order !== undefined && cancel === undefined)
 }
 
 /**

@@ -2,6 +2,7 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { partnerOf } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
@@ -53,7 +54,8 @@ export function valueRecordsOf(
   const { key, value } = resource
   const all: WriterRecord[] = []
   for (const copy of resource.copies()) {
-    const { holder, lock, granted, wanted, ask, partner } = copy
+    const { holder, lock, granted, wanted, ask } = copy
+    const partner = partnerOf(copy)
     // A queued conversion was not carried out, whatever number its last attempt has.
     const done = wanted === undefined ? ask : 0
     if (!canWriteValue(granted) || isAdopted(copy)) continue

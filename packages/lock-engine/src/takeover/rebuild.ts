@@ -1,15 +1,20 @@
 /** Rebuilds a resource that was taken over, from what its holders and a living former master report. */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
+import { alternateOf } from '../conversion.ts'
+import { type LockId, lockKey } from '../lock-id.ts'
 import { canWriteValue } from '../lock-mode.ts'
-import { pass } from '../master/granting.ts'
+import { noteDemoted } from '../master/corrections.ts'
+import { grant, pass } from '../master/granting.ts'
+import type { MasterTable } from '../master/master-table.ts'
 import { newCopy } from '../master/new-copy.ts'
-import type { MasterCopy, Resource } from '../master/resource.ts'
+import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { Master } from '../services.ts'
 import { invalidated, written } from '../value-block.ts'
 import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
+import { formersOf, joinPairs } from './pairs.ts'
+import type { RebuiltResource } from './rebuilt.ts'
 import { survivingValue } from './surviving-value.ts'
 import type { TransferRecord, UnlockInFlight } from './transfer.ts'
 
@@ -26,11 +31,12 @@ type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 /** Makes the copy of a lock that a holder reports. */
 export function acceptLock(
   master: Master,
-  resource: Resource,
+  rebuilt: RebuiltResource,
   from: NodeId,
   record: LockRecord,
 ): MasterCopy {
-  const { queued, unlock, granted, conversion, value, known } = record
+  const { resource } = rebuilt
+  const { queued, unlock, granted, conversion, value, known, beside: partner } = record
   const copy = newCopy(resource, from, record, master.now - (queued?.waitedMs ?? 0))
   copy.queue = queueOf(record)
   copy.granted = granted
@@ -38,13 +44,11 @@ export function acceptLock(
   copy.wanted = unlock === undefined ? queued : undefined
   copy.token = record.token
   copy.order = queued?.order ?? 0
-  copy.demoted = record.demoted === true
+  if (record.demoted === true) noteDemoted(copy)
   if (record.orphan === true) noteSurvival(copy, { orphan: true })
   if (record.adopted !== undefined) noteSurvival(copy, { adopted: { from: record.adopted } })
-  copy.rebuilt = { conversion, write: 'due', value, known, unlock, partner: record.beside }
-  if (resource.rebuilt !== undefined) {
-    resource.rebuilt.known = Math.max(resource.rebuilt.known, known)
-  }
+  rebuilt.locks.set(copy, { conversion, write: 'due', value, known, unlock, partner })
+  rebuilt.known = Math.max(rebuilt.known, known)
   if (unlock === undefined) resource.insert(copy)
   else {
     resource.unlocking ??= new Set()
@@ -59,56 +63,69 @@ function queueOf({ granted, queued }: LockRecord): MasterCopy['queue'] {
   return granted === undefined ? 'waiting' : 'converting'
 }
 
-/** All transfers have come: restores the queues and the value block, and grants what can be granted. */
+/** All transfers have come: restores the pairs, the queues and the value block, and grants what can be granted. */
 export function finishRebuild(
   master: Master,
-  resource: Resource,
+  table: MasterTable,
+  rebuilt: RebuiltResource,
   finalWrites: readonly FinalWrite[],
 ): void {
+  const { resource } = rebuilt
+  // A former lock must not overwrite the value of its adopter.
+  const formers = formersOf(resource.allCopies())
+  const writes = finalWrites.filter((write) => !formers.has(lockKey(write)))
+  const ofEnded = writes.flatMap(({ adopted }) => adopted ?? [])
+  joinPairs(table, rebuilt, ofEnded)
   restoreOrder(resource)
-  resolveConversions(master, resource)
-  resource.value = survivingValue(resource)
-  for (const copy of resource.unlocking ?? []) endLock(resource, copy)
-  for (const write of finalWrites) writeFinal(resource, write, write.unlock)
-  for (const copy of resource.copies()) {
-    if (copy.rebuilt?.conversion === undefined) copy.rebuilt = undefined
-  }
+  resolveConversions(master, rebuilt)
+  resource.value = survivingValue(rebuilt)
+  for (const copy of resource.unlocking ?? []) endLock(rebuilt, copy)
+  for (const write of writes) writeFinal(rebuilt, write, write.unlock)
   for (const copy of resource.granted) resource.notices.noteGranted(copy)
   for (const copy of resource.parts) resource.notices.noteGranted(copy)
-  resource.rebuilt = undefined
-  pass(master, resource, [undefined], 'taken-over')
+  for (const copy of resource.converting) grantOutOfTurn(master, copy)
+  pass(master, resource, [undefined])
+}
+
+/**
+ * Grants a conversion that no granted lock blocks, wherever it is in the queue. The old order cannot be restored in
+ * every case, and a wrong order could block all conversions for ever.
+ */
+function grantOutOfTurn(master: Master, copy: WantingCopy): void {
+  const { resource, wanted } = copy
+  const mode = [wanted.mode, alternateOf(wanted)].find(
+    (one) => one !== undefined && !resource.isBlocked(copy, one, wanted.range),
+  )
+  if (mode !== undefined) grant(master, copy, mode)
 }
 
 /**
  * Frees a lock whose unlock was in flight when the master changed. The unlock itself follows the transfers,
  * and the master only has to answer it.
  */
-function endLock(resource: Resource, copy: MasterCopy): void {
-  const { granted, rebuilt } = copy
-  copy.rebuilt = undefined
+function endLock(rebuilt: RebuiltResource, copy: MasterCopy): void {
+  const unlock = rebuilt.locks.get(copy)?.unlock
+  if (unlock !== undefined && canWriteValue(copy.granted)) writeFinal(rebuilt, copy, unlock)
   copy.granted = undefined
-  if (rebuilt?.unlock !== undefined && canWriteValue(granted)) {
-    writeFinal(resource, copy, rebuilt.unlock)
-  }
 }
 
 /**
  * Writes what an unlock in flight writes, unless the former master has done so. That is certain only if the
  * former master is alive: then this lock is among the writers that it handed over.
  */
-function writeFinal(resource: Resource, lock: LockId, unlock: UnlockInFlight): void {
-  const fromFormerMaster = resource.rebuilt?.fromFormerMaster
-  if (fromFormerMaster === undefined) {
+function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlight): void {
+  const { resource, handedOver } = rebuilt
+  if (handedOver === undefined) {
     // If the value is valid, a holder read it after this lock had gone.
     if (resource.value.valid || unlock.value === undefined) return
     resource.value = { ...invalidated(resource.value), bytes: unlock.value }
     return
   }
-  const writer = fromFormerMaster.writers.find((one) => isSame(one, lock))
+  const writer = handedOver.writers.find((one) => isSame(one, lock))
   if (writer === undefined) return
-  const isFirst = (copy: MasterCopy): boolean =>
-    writer.twin !== undefined && isSame(copy, writer.twin)
-  if (unlock.isBackup === true && [...resource.copies()].some(isFirst)) return
+  const { twin: partner } = writer
+  const isPartner = (copy: MasterCopy): boolean => partner !== undefined && isSame(copy, partner)
+  if (unlock.isBackup === true && [...resource.copies()].some(isPartner)) return
   if (unlock.invalidate) resource.value = invalidated(resource.value)
   else if (unlock.value !== undefined) resource.value = written(resource.value, unlock.value)
 }

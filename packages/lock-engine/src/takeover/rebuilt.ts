@@ -1,37 +1,37 @@
-/** Facts that a master needs only because it took a resource over. `finishRebuild` drops most of them. */
+/**
+ * What a new master knows of a closed resource, and needs only to rebuild it. No copy and no resource points to these
+ * objects. `MasterTakeover` keeps them, and drops them when it opens the tree.
+ */
 import type { LockId } from '../lock-id.ts'
+import type { DueWrite } from '../master/copy-fields.ts'
+import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ConversionInFlight, UnlockInFlight, WriterRecord } from './transfer.ts'
 
+export interface RebuiltResource {
+  readonly resource: Resource
+  readonly locks: Map<MasterCopy, RebuiltLock>
+  /** The newest sequence number of the value block that any holder knows. */
+  known: number
+  /** From a former master that is alive: the value block, and every lock that could write it. */
+  handedOver: { readonly value: ValueBlock; readonly writers: WriterRecord[] } | undefined
+}
+
+/** The part of a holder's record that the copy does not have. */
 export interface RebuiltLock {
-  /**
-   * A conversion that the former master may have carried out. Until it ends, the holder may not know what
-   * its lock has. Only a lock with such a conversion keeps this object after the resource was opened.
-   */
-  readonly conversion: ConversionInFlight | undefined
-  /**
-   * Whether that conversion must still write the value block. `maybe`: the former master may have written
-   * it, and others may have written since.
-   */
-  readonly write: 'due' | 'maybe' | 'done'
+  /** A conversion that the former master may have carried out. */
+  conversion: ConversionInFlight | undefined
+  /** Whether that conversion must still write the value block. */
+  write: DueWrite
   /** The value block as the holder last read or wrote it. */
-  readonly value: ValueBlock | undefined
+  value: ValueBlock | undefined
   /** The newest sequence number of the value block that the holder knows. */
   readonly known: number
-  readonly unlock: UnlockInFlight | undefined
-  /** The lock of which this one is a backup. */
+  unlock: UnlockInFlight | undefined
+  /** For a backup: its partner. */
   readonly partner: LockId | undefined
 }
 
-export interface RebuiltResource {
-  /** The newest sequence number of the value block that any holder knows. */
-  known: number
-  /** From a former master that is alive. */
-  fromFormerMaster: ValueOfFormerMaster | undefined
-}
-
-/** The value block, and every lock that could write it. */
-export interface ValueOfFormerMaster {
-  readonly value: ValueBlock
-  readonly writers: WriterRecord[]
+export function newRebuilt(resource: Resource): RebuiltResource {
+  return { resource, locks: new Map(), known: 0, handedOver: undefined }
 }

@@ -15,9 +15,10 @@ import { invalidated } from '../value-block.ts'
  * something: then the lock is stranded.
  */
 export function strand(copy: MasterCopy): boolean {
-  copy.resource.remove(copy)
+  const isUnlocking = copy.resource.unlocking?.has(copy) === true
+  copy.resource.end(copy)
   noteSurvival(copy, { stranded: true })
-  if (copy.resource.unlocking?.delete(copy) === true) return copy.granted !== undefined
+  if (isUnlocking) return copy.granted !== undefined
   copy.wanted = undefined
   if (copy.granted === undefined) return false
   copy.queue = 'granted'

@@ -14,31 +14,32 @@ import { canWriteValue, rankOf } from '../lock-mode.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { ValueBlock } from '../messages.ts'
 import { emptyValue, invalidated } from '../value-block.ts'
+import type { RebuiltLock, RebuiltResource } from './rebuilt.ts'
 import type { WriterRecord } from './transfer.ts'
 
-export function survivingValue(resource: Resource): ValueBlock {
+export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
+  const { resource, locks, known } = rebuilt
   let newest: ValueBlock = { ...emptyValue, valid: false }
   let current: ValueBlock | undefined
   for (const copy of resource.allCopies()) {
-    const value = copy.rebuilt?.value
-    if (value === undefined) continue
+    const lock = locks.get(copy)
+    if (lock?.value === undefined) continue
+    const { value } = lock
     if (value.sequence > newest.sequence) newest = value
     const isNewer = current === undefined || value.sequence > current.sequence
-    if (isNewer && excludesWriters(copy) && value.sequence === copy.rebuilt?.known) current = value
+    if (isNewer && excludesWriters(copy, lock) && value.sequence === lock.known) current = value
   }
-  const known = resource.rebuilt?.known ?? 0
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
-  const survivor = handedOverValue(resource, newest) ?? (isOutdated ? undefined : current)
+  const survivor = handedOverValue(rebuilt, newest) ?? (isOutdated ? undefined : current)
   return survivor ?? { bytes: newest.bytes, sequence: nextSequence(resource, known), valid: false }
 }
 
-function excludesWriters(copy: MasterCopy): boolean {
-  const { granted, rebuilt } = copy
-  if (granted === undefined || rebuilt?.unlock !== undefined) return false
-  return rankOf(granted) > rankOf('CR') && hasWholeResource(copy)
+function excludesWriters(copy: MasterCopy, { unlock }: RebuiltLock): boolean {
+  if (copy.granted === undefined || unlock !== undefined) return false
+  return rankOf(copy.granted) > rankOf('CR') && hasWholeResource(copy)
 }
 
-/** True for a lock on all of the resource without an owner. Not the flag `alone`, and not a lone lock. */
+/** True for a lock on all of the resource without an owner. */
 export function hasWholeResource({ range, owner }: MasterCopy): boolean {
   return range === undefined && owner === undefined
 }
@@ -55,10 +56,10 @@ function nextSequence(resource: Resource, known: number): number {
   return known + (hasOnlyWriter ? 0 : 1)
 }
 
-function handedOverValue(resource: Resource, newest: ValueBlock): ValueBlock | undefined {
-  const { known = 0, fromFormerMaster } = resource.rebuilt ?? {}
-  if (fromFormerMaster === undefined) return undefined
-  const { value, writers } = fromFormerMaster
+function handedOverValue(rebuilt: RebuiltResource, newest: ValueBlock): ValueBlock | undefined {
+  const { resource, known, handedOver } = rebuilt
+  if (handedOver === undefined) return undefined
+  const { value, writers } = handedOver
   if (newest.sequence > value.sequence) return newest
   // A holder that never read the value has marked it not valid in a down-conversion.
   if (known > value.sequence) return { ...value, valid: false, sequence: known }

@@ -1,9 +1,9 @@
 import type { NodeId } from '@holdfast/primitives'
 import { lockKey } from '../lock-id.ts'
 import type { HolderMessage } from '../lock-messages.ts'
-import type { Tree } from '../master/resource.ts'
+import type { Tree } from './resource.ts'
 
-export interface EarlyMessage {
+interface EarlyMessage {
   readonly from: NodeId
   readonly message: HolderMessage
 }

@@ -1,11 +1,26 @@
 import { fnv1a, type NodeId } from '@holdfast/primitives'
 import type { ResourceKey } from './resource-key.ts'
+import type { EngineMember, EngineView } from './view.ts'
 
 /** A node that may have a part of the directory. Its weight says how large that part is. */
 export interface Candidate {
   readonly id: NodeId
   /** 1 to 10. */
   readonly weight: number
+}
+
+/** The members that may be masters. When all members are leaving, they go on until the end. */
+export function possibleMasters(view: EngineView): readonly EngineMember[] {
+  const eligible = view.members.filter((member) => member.eligible)
+  return eligible.length > 0 ? eligible : view.members
+}
+
+/** The nodes that can get names and resources. Nodes without weight get none, unless all are without. */
+export function candidatesOf(view: EngineView): readonly Candidate[] {
+  const masters = possibleMasters(view)
+  const weighty = masters.filter(({ weight }) => weight > 0)
+  if (weighty.length === 0) return masters.map(({ id }) => ({ id, weight: 1 }))
+  return weighty.map(({ id, weight }) => ({ id, weight }))
 }
 
 /**

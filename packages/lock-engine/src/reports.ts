@@ -143,7 +143,7 @@ function reliable(lock: HeldLock): Pick<HeldReport, 'granted' | 'range'> {
 
 /** The tables in words, one resource a line: for transcripts and failure reports. */
 export function describeTables({ masters, holders, directory, lone }: AllLocks): string {
-  const lines = [`${holders.lockCount} locks held, ${directory.size} names indexed`]
+  const lines = [`${holders.lockCount} locks held, ${directory.entries.size} names indexed`]
   for (const lock of lone.reader.locks()) {
     lines.push(`${showKey(keyOfLone(lock))} lone: ${lock.session}.${lock.lock} ${modeOf(lock)}`)
   }

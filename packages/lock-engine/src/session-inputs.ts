@@ -92,11 +92,10 @@ export class SessionInputs {
 
   #close(session: number): void {
     const { lone, holders, spaces, queries, continuations } = this.#tables
-    const entry = holders.registry.sessions.get(session)
+    const locks = holders.lone.of(session)
     continuations.sessionEnded(session)
     holders.calls.closeSession(session)
-    if (entry !== undefined && entry.lone.size > 0)
-      this.#tables.begin(lone.freeAll(session, entry.lone))
+    if (locks !== undefined && locks.size > 0) this.#tables.begin(lone.freeAll(session, locks))
     spaces.sessionEnded(session)
     queries.sessionEnded(session)
   }

@@ -23,7 +23,7 @@ import { LocksHere } from './queries/locks-here.ts'
 import { Queries } from './queries/queries.ts'
 import type { QueryMessage } from './queries/query-messages.ts'
 import { Activity, type MasteryTuning } from './remastering/activity.ts'
-import { type Candidate, directoryNode } from './rendezvous.ts'
+import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
 import { type ResourceKey, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
 import type { EngineFact, Master } from './services.ts'
@@ -31,10 +31,11 @@ import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { spacesPort } from './spaces/spaces-port.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
+import { DirectoryTakeover } from './takeover/directory-takeover.ts'
 import { HolderTakeover } from './takeover/holder-takeover.ts'
+import { LoneTakeover } from './takeover/lone-takeover.ts'
 import { MasterTakeover } from './takeover/master-takeover.ts'
 import type { MovedTrees } from './takeover/moved-trees.ts'
-import { candidatesOf } from './takeover/rule.ts'
 import type { EngineView } from './view.ts'
 
 /** The view of an engine that has not joined a cluster yet. */
@@ -52,6 +53,8 @@ interface TakeoverParts {
   readonly current: CurrentTakeovers
   readonly master: MasterTakeover
   readonly holder: HolderTakeover
+  readonly directory: DirectoryTakeover
+  readonly lone: LoneTakeover
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
@@ -96,12 +99,14 @@ export class Tables implements Master, LockTables {
       (key) => this.masters.masteryOf(key),
       (lock) => this.continuations.onAnswered(lock),
     )
+    this.lone = new LoneLocks(this, this, loneLocks)
     this.takeover = {
       current: new CurrentTakeovers(),
       master: new MasterTakeover(this, this.masters),
       holder: new HolderTakeover(this, this.holders),
+      directory: new DirectoryTakeover(this, this.directory),
+      lone: new LoneTakeover(this.lone),
     }
-    this.lone = new LoneLocks(this, this, loneLocks)
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, {
       send: (to, message) => this.#push(to, message),

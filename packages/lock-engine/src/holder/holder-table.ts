@@ -28,6 +28,7 @@ import {
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
 import { type HeldLock, isConfirmed, type KnownTree, newUnlock, noteAdopted } from './lock.ts'
+import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { internalSession, SessionCalls } from './session-calls.ts'
@@ -43,6 +44,7 @@ export class HolderTable {
   readonly #onAnswered: (lock: HeldLock) => void
   readonly registry: LockRegistry
   readonly calls: SessionCalls
+  readonly lone: LoneIndex
   readonly #clocks = new WaitClocks()
   /** Names whose lookups lead nowhere at the moment, and when to look them up again. */
   readonly #paused = new Map<KnownTree, Instant>()
@@ -57,6 +59,7 @@ export class HolderTable {
     this.#onAnswered = onAnswered
     this.registry = new LockRegistry(engine.limits.knownMastersMax)
     this.calls = new SessionCalls(engine, this.registry, (lock) => this.advance(lock))
+    this.lone = new LoneIndex(engine, this.registry, this.calls)
   }
 
   get lockCount(): number {

@@ -12,6 +12,7 @@ export interface SessionLocks {
    * because the deadlock search reads it lock by lock, and may stop early.
    */
   readonly locks: BusyMap<number, HeldLock>
+  /** Only `LoneIndex` changes this map, and `loneCount`. */
   readonly lone: NumberMap<LoneLock>
   /** Another session must show this ticket to continue this one. */
   ticket?: string | undefined

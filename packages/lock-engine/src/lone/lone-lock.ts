@@ -34,6 +34,9 @@ export interface Common {
   readonly entryAt: NodeId
 }
 
+/** The number of the attempt at which the request of a lone lock counts as granted. */
+export const onlyAsk = 1
+
 const rankBits = 7
 
 export function keyOfLone({ name, common }: LoneLock): ResourceKey {

@@ -5,9 +5,9 @@ import { type MasterCopy, Tree } from '../master/resource.ts'
 import type { AskedFilter } from '../queries/query-messages.ts'
 import { nameOf, type ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
+import { masterCopyOf } from './lone-copy.ts'
 import { keyOfLone, type LoneLock } from './lone-lock.ts'
 import type { LoneTable } from './lone-table.ts'
-import { masterCopyOf } from './unfolded.ts'
 
 interface OtherTables {
   readonly holders: HolderTable
@@ -65,26 +65,20 @@ export class LoneReader {
     const { session, lock } = lone
     const full = holders.registry.lockOf(session, lock)
     if (full !== undefined) return masters.copies.get(this.#engine.view.self, full.number)
-    return this.isHeld(lone) ? copyOfLone(this.#engine, lone) : undefined
-  }
-
-  /** False for a name without a lock, and for a lock of a session that has ended. */
-  isHeld(lone: LoneLock): boolean {
-    return this.#tables.holders.registry.sessions.get(lone.session)?.lone.get(lone.lock) === lone
+    return holders.lone.isHeld(lone) ? copyOfLone(this.#engine, lone) : undefined
   }
 
   copyAt(key: ResourceKey): MasterCopy | undefined {
     const { space, name, path } = nameOf(key)
     const lone = path === undefined ? this.#locks.get(space, name) : undefined
-    return lone === undefined || !this.isHeld(lone) ? undefined : copyOfLone(this.#engine, lone)
+    const isHeld = lone !== undefined && this.#tables.holders.lone.isHeld(lone)
+    return isHeld ? copyOfLone(this.#engine, lone) : undefined
   }
 
   /** True while the lone lock exists from which that copy was made. */
   has({ holder, session, sessionLock }: MasterCopy): boolean {
     const isOwn = holder === this.#engine.view.self
-    return (
-      isOwn && this.#tables.holders.registry.sessions.get(session)?.lone.has(sessionLock) === true
-    )
+    return isOwn && this.#tables.holders.lone.of(session)?.get(sessionLock) !== undefined
   }
 
   /** Checks L1, and that each session finds its lone locks. Throws `InvariantViolation`. */
@@ -98,9 +92,9 @@ export class LoneReader {
       if (lone.session === 0) continue
       held += 1
       const isEnded = !holders.registry.sessions.has(lone.session)
-      invariant(isEnded || this.isHeld(lone), 'a lone lock is found by its session')
+      invariant(isEnded || holders.lone.isHeld(lone), 'a lone lock is found by its session')
     }
-    invariant(held === holders.registry.loneCount, 'the count of lone locks is right')
+    invariant(held === holders.lone.count, 'the count of lone locks is right')
   }
 }
 

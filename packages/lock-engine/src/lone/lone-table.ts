@@ -1,3 +1,4 @@
+import type { Epoch } from '@holdfast/primitives'
 import { eraOf } from '../fencing-tokens.ts'
 import type { EngineView } from '../view.ts'
 import { type Common, counterOf, type LoneLock } from './lone-lock.ts'
@@ -7,6 +8,8 @@ export class LoneTable {
   /** By lockspace and name. So a lookup does not have to build a key. */
   readonly #spaces = new Map<string, Map<string, LoneLock>>()
   #size = 0
+  /** The newest takeover by which this node has mastered one of these names. */
+  newestTakeover: Epoch = 0
   readonly #commons = new Map<string, Common>()
   /** The newest one. Most names want the same. */
   #common: Common | undefined
@@ -20,7 +23,7 @@ export class LoneTable {
   }
 
   add(lone: LoneLock): void {
-    const { space } = lone.common
+    const { space, takenOver } = lone.common
     let names = this.#spaces.get(space)
     if (names === undefined) {
       names = new Map()
@@ -28,6 +31,7 @@ export class LoneTable {
     }
     names.set(lone.name, lone)
     this.#size += 1
+    this.newestTakeover = Math.max(this.newestTakeover, takenOver)
   }
 
   remove({ name, common: { space } }: LoneLock): void {

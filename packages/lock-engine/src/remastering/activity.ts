@@ -16,8 +16,8 @@
  * has no record at all, and an unused tree loses its record.
  */
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
+import { candidatesOf } from '../rendezvous.ts'
 import type { ResourceKey } from '../resource-key.ts'
-import { candidatesOf } from '../takeover/rule.ts'
 import type { EngineView } from '../view.ts'
 import { type Move, moveIn, noteOf } from './move.ts'
 

@@ -94,8 +94,7 @@ export class MasterTakeover {
     tree.counter = 0
     if (tree.state === 'retiring') return []
     const to = change.directory(key)
-    // After a skipped view, the directory node may have forgotten the name.
-    if (change.followsActive && to === entryAt && !change.lost.has(to)) return []
+    if (change.keepsEntry(entryAt, to)) return []
     tree.entryAt = to
     const { self: master, epoch } = change.view
     return [entryFor(to, key, { master, takenOver }, epoch)]

@@ -16,9 +16,9 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { type Move, moveIn } from '../remastering/move.ts'
-import { type Candidate, directoryNode } from '../rendezvous.ts'
+import { type Candidate, candidatesOf, directoryNode, possibleMasters } from '../rendezvous.ts'
 import { type ResourceKey, rootOf } from '../resource-key.ts'
-import type { EngineMember, EngineView, Mastery } from '../view.ts'
+import type { EngineView, Mastery } from '../view.ts'
 
 /** A new view and the one installed before it, prepared for many questions. */
 export interface ViewChange {
@@ -31,8 +31,11 @@ export interface ViewChange {
   /** The new master of the resource, if it moves. */
   goal(key: ResourceKey): NodeId
   readonly takenAway: readonly ResourceKey[]
-  /** True when every member has installed the view before this one. Then no member has skipped a view. */
-  readonly followsActive: boolean
+  /**
+   * True when the directory node of a name (`now`) still has the entry that its master gave to the node `before`.
+   * After a skipped view, even the same node may have forgotten the name.
+   */
+  keepsEntry(before: NodeId | undefined, now: NodeId): boolean
   /**
    * True when every name keeps its master and its directory node. It is so when a node joins, because the new
    * member gets its share of the names in a later view.
@@ -53,6 +56,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
     const to = moves.get(rootOf(key))?.at(-1)?.to
     return candidates.some(({ id }) => id === to) && to !== undefined ? to : directory(key)
   }
+  // Every member has installed the view before this one, so no member has skipped a view.
   const followsActive = view.settled === view.epoch - 1 && before?.epoch === view.epoch - 1
   const mastersStay =
     lost.size === 0 &&
@@ -65,7 +69,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
     directory,
     goal,
     takenAway: [...moves.keys()].filter((key) => leaves(key, view.self)),
-    followsActive,
+    keepsEntry: (at, now) => followsActive && now === at && !lost.has(now),
     movesNothing: followsActive && moves.size === 0 && mastersStay,
     apply(key, mastery) {
       const { master, takenOver } = mastery
@@ -75,20 +79,6 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
       return { master: goal(key), takenOver: view.epoch }
     },
   }
-}
-
-/** The members that may be masters. When all members are leaving, they go on until the end. */
-function possibleMasters(view: EngineView): readonly EngineMember[] {
-  const eligible = view.members.filter((member) => member.eligible)
-  return eligible.length > 0 ? eligible : view.members
-}
-
-/** The nodes that can get names and resources. Nodes without weight get none, unless all are without. */
-export function candidatesOf(view: EngineView): readonly Candidate[] {
-  const masters = possibleMasters(view)
-  const weighty = masters.filter(({ weight }) => weight > 0)
-  if (weighty.length === 0) return masters.map(({ id }) => ({ id, weight: 1 }))
-  return weighty.map(({ id, weight }) => ({ id, weight }))
 }
 
 function areSame(some: readonly Candidate[], others: readonly Candidate[]): boolean {

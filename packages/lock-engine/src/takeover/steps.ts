@@ -40,16 +40,16 @@ export class TakeoverSteps {
 
   *install(view: EngineView): Job {
     const tables = this.#tables
-    const before = tables.view
+    const { view: before, takeover } = tables
     const change = changeTo(view, before === noView ? undefined : before)
     tables.holders.pause()
-    yield* tables.lone.install(change)
-    tables.takeover.current.install(change)
+    yield* takeover.lone.install(change)
+    takeover.current.install(change)
     tables.setView(view)
     tables.activity.install(view, tables.now)
-    const values = yield* tables.takeover.master.install(change)
-    yield* tables.directory.install(change)
-    const locks = yield* tables.takeover.holder.install(change)
+    const values = yield* takeover.master.install(change)
+    yield* takeover.directory.install(change)
+    const locks = yield* takeover.holder.install(change)
     tables.search.install(view)
     tables.queries.install()
     tables.spaces.onInstalled({
@@ -59,7 +59,7 @@ export class TakeoverSteps {
     })
     this.#lost = change.lost
     this.#locks = values.concat(locks).reverse()
-    this.#entries = chain(tables.directory.entries(), tables.lone.entries(change))
+    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
   }
 
   transfers(): Portion {
@@ -98,7 +98,7 @@ export class TakeoverSteps {
     }
     const { key, takenOver } = record
     if (record.kind === 'entry' && record.master !== view.self) {
-      directory.learn(key, record, record.toldIn)
+      takeover.directory.accept(key, record, record.toldIn)
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).
       directory.index(key, record)
@@ -115,10 +115,10 @@ export class TakeoverSteps {
   }
 
   *open(): Job {
-    const { takeover, directory, holders, spaces } = this.#tables
+    const { takeover, holders, spaces } = this.#tables
     takeover.current.open()
     yield* takeover.master.open()
-    yield* directory.open()
+    yield* takeover.directory.open()
     holders.open()
     spaces.onOpened()
     yield* this.#handleOwnMessages()

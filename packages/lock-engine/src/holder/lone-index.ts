@@ -1,0 +1,142 @@
+/** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
+import type { NumberMap } from '@holdfast/primitives'
+import { flag } from '../flags.ts'
+import { priorityDefault } from '../limits.ts'
+import {
+  isAlone,
+  isNotified,
+  type LoneLock,
+  modeOf,
+  onlyAsk,
+  tokenOfLone,
+} from '../lone/lone-lock.ts'
+import type { ResourceKey } from '../resource-key.ts'
+import type { ClusterView } from '../services.ts'
+import { defaultAttributes as attributes } from '../spaces/attributes.ts'
+import type { HeldLock } from './lock.ts'
+import { newLock } from './new-lock.ts'
+import type { LockRegistry, SessionLocks } from './registry.ts'
+import { internalSession, type SessionCalls } from './session-calls.ts'
+
+/** The lone locks of one session, by its numbers, for reading. */
+export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'each' | 'size'>
+
+export class LoneIndex {
+  readonly #engine: ClusterView
+  readonly #registry: LockRegistry
+  readonly #calls: SessionCalls
+
+  constructor(engine: ClusterView, registry: LockRegistry, calls: SessionCalls) {
+    this.#engine = engine
+    this.#registry = registry
+    this.#calls = calls
+  }
+
+  /** The locks of an ended session count until `removeEnded`. */
+  get count(): number {
+    return this.#registry.loneCount
+  }
+
+  /** Returns nothing for a session that has ended. */
+  of(session: number): LoneOfSession | undefined {
+    return this.#registry.sessions.get(session)?.lone
+  }
+
+  /** False for a name without a lock, and for a lock of a session that has ended. */
+  isHeld(lone: LoneLock): boolean {
+    return this.of(lone.session)?.get(lone.lock) === lone
+  }
+
+  /** Returns the session for `add`, if it may have a new lock of that number. */
+  admit(session: number, lock: number): SessionLocks | undefined {
+    const entry = this.#registry.sessions.get(session)
+    if (entry === undefined || entry.isContinued) return undefined
+    if (entry.lone.has(lock) || entry.locks.has(lock)) return undefined
+    return this.#calls.roomFault(entry) === undefined ? entry : undefined
+  }
+
+  add(entry: SessionLocks, lone: LoneLock): void {
+    entry.lone.set(lone.lock, lone)
+    this.#registry.loneCount += 1
+  }
+
+  /** Returns nothing when the session has no lone lock of that number. */
+  remove(session: number, lock: number): LoneLock | undefined {
+    const locks = this.#registry.sessions.get(session)?.lone
+    const lone = locks?.get(lock)
+    if (locks === undefined || lone === undefined) return undefined
+    locks.delete(lock)
+    this.#registry.loneCount -= 1
+    return lone
+  }
+
+  /** Call this once for each lone lock of a session that has ended. */
+  removeEnded(): void {
+    this.#registry.loneCount -= 1
+  }
+
+  // --- folding and unfolding ----------------------------------------------------------------------
+
+  hasFullLocksOn(root: ResourceKey): boolean {
+    return this.#registry.resources.has(root)
+  }
+
+  /** The only lock of this node on a tree, if a lone lock can replace it without losing anything. */
+  foldableOn(root: ResourceKey): HeldLock | undefined {
+    const [held, ...others] = this.#registry.resources.get(root)?.locks ?? []
+    const isOnly = held !== undefined && others.length === 0
+    return isOnly && isLikeLone(held) && this.of(held.session) !== undefined ? held : undefined
+  }
+
+  /** Replaces the lock that `foldableOn` has returned. */
+  fold(held: HeldLock, lone: LoneLock): void {
+    this.#registry.remove(held)
+    this.add(this.#registry.sessions.get(held.session) as SessionLocks, lone)
+  }
+
+  /** Replaces a held lone lock by the lock that an ordinary request would have made. Returns its number. */
+  unfold(lone: LoneLock, key: ResourceKey): number {
+    const { session, lock, name, common } = lone
+    const { self } = this.#engine.view
+    const call = {
+      kind: 'request',
+      call: 0,
+      lock,
+      resource: { space: common.space, name },
+      mode: modeOf(lone),
+      noQueue: false,
+      useValue: false,
+      notify: isNotified(lone),
+      alone: isAlone(lone),
+    } as const
+    const resource = this.#registry.resourceFor(key)
+    const number = this.#registry.nextNumber()
+    const held = newLock({ call, session, number, key, resource, parent: undefined, attributes })
+    resource.mastery = { master: self, takenOver: common.takenOver }
+    held.sentTo = self
+    held.sentFor = common.takenOver
+    held.asked = true
+    held.asks = onlyAsk
+    held.pending = undefined
+    held.granted = call.mode
+    held.token = tokenOfLone(lone)
+    this.remove(session, lock)
+    this.#registry.add(this.#registry.sessions.get(session) as SessionLocks, held)
+    return number
+  }
+}
+
+const loneTraits = flag.notify | flag.alone
+
+function isLikeLone(held: HeldLock): boolean {
+  const { session, granted, traits, priority, asked, demoted, value } = held
+  const isAtRest = granted !== undefined && asked && !value.isUnconfirmed && !demoted
+  const isPlain = (traits & ~loneTraits) === 0 && priority === priorityDefault
+  return isAtRest && isPlain && session !== internalSession && !hasMore(held)
+}
+
+function hasMore(held: HeldLock): boolean {
+  const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
+  const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
+  return others.some((each) => each !== undefined)
+}

@@ -1,0 +1,30 @@
+/** A lone lock as the master table would keep it. `holder/lone-index.ts` has the same for the holder's table. */
+import { newCopy } from '../master/new-copy.ts'
+import type { MasterCopy, Resource } from '../master/resource.ts'
+import type { ClusterView } from '../services.ts'
+import { emptyValue } from '../value-block.ts'
+import { onlyAsk as ask, type LoneLock, modeOf, tokenOfLone } from './lone-lock.ts'
+
+/** Puts the copy among the granted locks of the resource. */
+export function masterCopyOf(
+  { view }: ClusterView,
+  lone: LoneLock,
+  resource: Resource,
+  lock: number,
+): MasterCopy {
+  const { session, lock: sessionLock, terms: flags, since } = lone
+  const copy = newCopy(resource, view.self, { lock, ask, session, sessionLock, flags }, since)
+  copy.queue = 'granted'
+  copy.granted = modeOf(lone)
+  copy.token = tokenOfLone(lone)
+  resource.insert(copy)
+  return copy
+}
+
+/** True when an open tree has only this granted lock, and nobody wrote a value there. */
+export function isOnlyLock({ resource, queue, range }: MasterCopy): boolean {
+  const { tree, size, unlocking, value } = resource
+  const isOnly = size === 1 && unlocking === undefined && tree.resources.size === 1
+  const isWhole = queue === 'granted' && range === undefined
+  return isOnly && isWhole && tree.state === 'open' && value === emptyValue && !tree.byHash
+}

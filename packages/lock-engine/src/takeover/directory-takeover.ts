@@ -1,0 +1,102 @@
+/**
+ * The directory node's part in a change of view. The node closes the names whose entries it may lack (D2), and learns
+ * those entries. It applies the takeover rule to the entries that it has (D3, D4).
+ */
+import type { Epoch } from '@holdfast/primitives'
+import type { Directory, Entry } from '../directory/directory.ts'
+import type { Job } from '../long-work.ts'
+import { candidatesOf } from '../rendezvous.ts'
+import type { ResourceKey } from '../resource-key.ts'
+import type { ClusterView, Services } from '../services.ts'
+import type { Mastery } from '../view.ts'
+import type { ViewChange } from './rule.ts'
+import { entryFor, type Transfer } from './transfer.ts'
+
+/** If so many views pass and none opens, this node closes all its names. */
+const unopenedViewsMax = 16
+
+export class DirectoryTakeover {
+  readonly #engine: Services & ClusterView
+  readonly #table: Directory
+  #change: ViewChange | undefined
+  /** Updates the entries of an older view; `undefined` when all are up to date. */
+  #updating: Generator<Transfer | undefined, void> | undefined
+
+  constructor(engine: Services & ClusterView, table: Directory) {
+    this.#engine = engine
+    this.#table = table
+  }
+
+  *install(change: ViewChange): Job {
+    const table = this.#table
+    // Finish the older view first, because each entry has to pass through every view.
+    while (this.#updating?.next().done === false) yield
+    table.isUpdating = table.entries.size > 0 && !change.movesNothing
+    this.#updating = table.isUpdating ? this.#bringUpToDate(change) : undefined
+    this.#change = change
+    table.beginView()
+    if (table.openThrough.length === 0) return
+    table.openThrough.push(candidatesOf(change.view))
+    if (table.openThrough.length > unopenedViewsMax) table.openThrough = []
+  }
+
+  /** Updates the entries, piece by piece. Yields records for the new masters that notes have named (D3). */
+  *entries(): Generator<Transfer | undefined, void> {
+    if (this.#updating !== undefined) yield* this.#updating
+    this.#updating = undefined
+    this.#table.isUpdating = false
+    for (const { from, lookup } of this.#table.takeWaiting()) this.#table.onLookup(from, lookup)
+  }
+
+  *#bringUpToDate(change: ViewChange): Generator<Transfer | undefined, void> {
+    const { epoch } = change.view
+    for (const [key, entry] of this.#table.entries) {
+      // Update after the yield, because another entry may have replaced this one meanwhile.
+      yield entry.toldIn === epoch ? undefined : this.#update(key, entry, change)
+    }
+  }
+
+  /** Returns a record for the new master, if a note has moved the name there. */
+  #update(key: ResourceKey, entry: Entry, change: ViewChange): Transfer | undefined {
+    const { self, epoch } = change.view
+    if (change.directory(key) !== self) {
+      this.#table.forget(key)
+      return undefined
+    }
+    const mastery = change.apply(key, entry)
+    if (mastery === entry) return undefined
+    this.#table.entries.set(key, { ...mastery, toldIn: epoch })
+    return mastery.master === self ? undefined : entryFor(mastery.master, key, mastery)
+  }
+
+  /**
+   * Learns the master of a name that this node must index from now on. The record may come from an older view.
+   * Then a record of a newer view replaces it, and a later takeover makes it void, because the other nodes
+   * report again. For names that are open there is nothing to learn (D2).
+   */
+  accept(key: ResourceKey, { master, takenOver }: Mastery, toldIn: Epoch): void {
+    const { view } = this.#engine
+    if (this.#engine.directoryOf(key) !== view.self || this.#table.isOpen(key)) return
+    const known = this.#table.entries.get(key)
+    if (known !== undefined && known.toldIn > toldIn) return
+    const entry = { master, takenOver, toldIn }
+    const stands = takenOver === view.epoch || this.#change?.apply(key, entry) === entry
+    if (stands) this.#table.entries.set(key, entry)
+  }
+
+  *open(): Job {
+    const table = this.#table
+    table.openThrough = [candidatesOf(this.#engine.view)]
+    for (const { from, lookup } of table.takeWaiting()) yield table.onLookup(from, lookup)
+    this.#engine.begin(this.#forgetUnreported())
+  }
+
+  /** Deletes names that this node took over and no holder has reported. So the next view need not close them. */
+  *#forgetUnreported(): Job {
+    for (const key of this.#table.entries.keys()) {
+      yield
+      if (!this.#engine.isOpen) return
+      this.#table.forgetIfUnreported(key)
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * The part of lone locks in a change of view. The node unfolds the names that it will not master any more (L2), so the
+ * other tables hand them over. For the names that stay, the node sends entries to their new directory nodes.
+ */
+import { keyOfLone, type LoneLock } from '../lone/lone-lock.ts'
+import type { LoneLocks } from '../lone/lone-locks.ts'
+import type { Job } from '../long-work.ts'
+import type { ViewChange } from './rule.ts'
+import { entryFor, type Transfer } from './transfer.ts'
+
+export class LoneTakeover {
+  readonly #table: LoneLocks
+  /** True when the entries for the view before were not all sent. */
+  #isBehind = false
+  /** Entries of locks that were unfolded before their turn. */
+  #early: Transfer[] = []
+
+  constructor(table: LoneLocks) {
+    this.#table = table
+  }
+
+  /** Call this before the other tables install the view. */
+  *install(change: ViewChange): Job {
+    const table = this.#table
+    const { view, takenAway } = change
+    this.#isBehind = table.onUnfold !== undefined
+    table.onUnfold = undefined
+    this.#early = []
+    table.names.forgetShared()
+    if (table.names.size === 0) return
+    for (const root of takenAway) table.unfoldKey(root)
+    const isStaying = view.members.some(({ id, eligible }) => id === view.self && eligible)
+    if (!isStaying) yield* this.#unfoldAll()
+    else if (table.names.newestTakeover > view.settled) {
+      for (const lone of table.names) {
+        if (lone.common.takenOver > view.settled) table.unfold(lone)
+        yield
+      }
+    }
+    // The master table prepares its entries next. A lock that unfolds after that needs an entry of its own.
+    table.onUnfold = (lone) => {
+      const entry = this.#entryOf(lone, change)
+      if (entry !== undefined) this.#early.push(entry)
+    }
+  }
+
+  /** This node hands all its trees over. A name without locks needs no master. */
+  *#unfoldAll(): Job {
+    for (const lone of this.#table.names) {
+      if (lone.session === 0) this.#table.names.remove(lone)
+      else this.#table.unfold(lone)
+      yield
+    }
+  }
+
+  /** Yields the entries of all names for the directory nodes of the installed view, piece by piece. */
+  *entries(change: ViewChange): Generator<Transfer | undefined, void> {
+    // When nothing moves, the directory nodes know all names from the view before.
+    const names = change.movesNothing && !this.#isBehind ? [] : this.#table.names
+    for (const lone of names) {
+      yield this.#entryOf(lone, change)
+      yield* this.#early.splice(0)
+    }
+    yield* this.#early.splice(0)
+    this.#table.onUnfold = undefined
+    this.#isBehind = false
+  }
+
+  /** Returns nothing when the directory node knows the name already. */
+  #entryOf(lone: LoneLock, change: ViewChange): Transfer | undefined {
+    const { self: master, epoch } = change.view
+    const key = keyOfLone(lone)
+    const { takenOver, entryAt } = lone.common
+    const to = change.directory(key)
+    if (!this.#isBehind && change.keepsEntry(entryAt, to)) return undefined
+    lone.common = this.#table.names.share({ ...lone.common, entryAt: to })
+    return to === master ? undefined : entryFor(to, key, { master, takenOver }, epoch)
+  }
+}

@@ -1,5 +1,6 @@
 import { invariant } from '@holdfast/primitives'
 import type { HolderTable } from './holder/holder-table.ts'
+import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
 import { isBackup } from './master/backups.ts'
 import { isFriend } from './master/claims.ts'
@@ -76,15 +77,14 @@ function checkGrants(resource: Resource, isChanged: boolean): void {
 }
 
 /**
- * The orphan of an adopter, or the orphan that this one had adopted, and so on. All of them are one lock until
+ * The former lock of an adopter, or the lock that this one had adopted, and so on. All of them are one lock until
  * their former holders have let go. So are a lock and its backup.
  */
 function firstFormer(copy: MasterCopy, all: readonly MasterCopy[]): MasterCopy {
   const partner = partnerOf(copy)
   if (partner !== undefined && isBackup(copy)) return firstFormer(partner, all)
   const from = copy.survival?.adopted?.from
-  const former =
-    from && all.find(({ holder, lock }) => holder === from.holder && lock === from.lock)
+  const former = from && all.find((one) => isSameLock(one, from))
   return former === undefined || isOrphan(former) ? copy : firstFormer(former, all)
 }
 

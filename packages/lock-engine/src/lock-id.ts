@@ -10,3 +10,7 @@ export interface LockId {
 export function lockKey({ holder, lock }: LockId): string {
   return `${holder}.${lock}`
 }
+
+export function isSameLock(a: LockId, b: LockId): boolean {
+  return a.holder === b.holder && a.lock === b.lock
+}

@@ -113,7 +113,7 @@ export type HolderMessage =
   | ({ readonly kind: 'cancel' } & HolderFields)
   /** The session has ended, and the lock stays. */
   | ({ readonly kind: 'orphan' } & HolderFields)
-  /** The holder knows that it has adopted the orphan, so the former holder can let go of it. */
+  /** The holder knows of its adoption, so the former holder can let go of its lock. */
   | ({ readonly kind: 'took' } & HolderFields)
 
 interface HolderFields {
@@ -140,7 +140,7 @@ export type MasterMessage =
       readonly demoted?: boolean
       /** The granted mode is the alternate. */
       readonly alternate?: boolean
-      /** The orphan that this lock has adopted, and what it keeps of it. */
+      /** The former lock that this lock has adopted, and what it keeps of it. */
       readonly adopted?: Adopted
       /** The takeover by which the sender is the master. */
       readonly takenOver: Epoch
@@ -176,7 +176,7 @@ export type MasterMessage =
     }
   | { readonly kind: 'not-master'; readonly lock: number; readonly ask: number }
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
-  /** Another lock has adopted this orphan, so this node must let go of it. */
+  /** Another lock has adopted this one, so this node must let go of it. */
   | { readonly kind: 'adopted'; readonly lock: number }
 
 /**
@@ -192,7 +192,7 @@ export interface Held {
 }
 
 export interface Adopted {
-  /** The orphan's former name. Absent when that name is not in use any more. */
+  /** The name of the former lock. Absent when that name is not in use any more. */
   readonly from?: LockId
   readonly owner?: string
   readonly priority?: number

@@ -255,7 +255,7 @@ export class HolderTable {
     this.#sayTook(lock)
   }
 
-  /** Confirms that this lock has the orphan now, so that the former holder can let go of it. */
+  /** Confirms the adoption, so that the former holder can let go of its lock. */
   #sayTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, asks: ask } = lock
     lock.partner = undefined
@@ -263,7 +263,7 @@ export class HolderTable {
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }
 
-  /** Another lock has adopted the orphan. Frees the orphan without marking the value not valid. */
+  /** Another lock has adopted this one. Frees it without marking the value not valid. */
   #onAdopted(lock: HeldLock): void {
     // A faulty master could send this for a lock whose session is still there.
     const isContinued = this.registry.sessions.get(lock.session)?.isContinued === true

@@ -124,7 +124,7 @@ interface Grant {
 interface Survival {
   /** The session has ended and the lock stays; `sent`: the master knows. */
   orphan: 'unsent' | 'sent' | undefined
-  /** The orphan that the lock has adopted, while its former holder may still know of it. */
+  /** The former lock that this lock has adopted, while its holder may still know of it. */
   readonly adopted: LockId | undefined
 }
 

@@ -43,7 +43,7 @@ export class MovedTrees {
 
 /**
  * The value block of a resource, for its new master, with every lock that can write it. A stranded lock is
- * among them, and its holder will report nothing. An orphan that was adopted is not: its former holder must not
+ * among them, and its holder will report nothing. A lock that was adopted is not: its former holder must not
  * overwrite the value of the adopter.
  */
 export function valueRecordsOf(

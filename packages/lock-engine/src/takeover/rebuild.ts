@@ -1,7 +1,7 @@
 /** Rebuilds a resource that was taken over, from what its holders and a living former master report. */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { alternateOf } from '../conversion.ts'
-import { type LockId, lockKey } from '../lock-id.ts'
+import { isSameLock, type LockId, lockKey } from '../lock-id.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import { noteDemoted } from '../master/corrections.ts'
 import { grant, pass } from '../master/granting.ts'
@@ -121,15 +121,12 @@ function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlig
     resource.value = { ...invalidated(resource.value), bytes: unlock.value }
     return
   }
-  const writer = handedOver.writers.find((one) => isSame(one, lock))
+  const writer = handedOver.writers.find((one) => isSameLock(one, lock))
   if (writer === undefined) return
   const { twin: partner } = writer
-  const isPartner = (copy: MasterCopy): boolean => partner !== undefined && isSame(copy, partner)
+  const isPartner = (copy: MasterCopy): boolean =>
+    partner !== undefined && isSameLock(copy, partner)
   if (unlock.isBackup === true && [...resource.copies()].some(isPartner)) return
   if (unlock.invalidate) resource.value = invalidated(resource.value)
   else if (unlock.value !== undefined) resource.value = written(resource.value, unlock.value)
-}
-
-function isSame(a: LockId, b: LockId): boolean {
-  return a.holder === b.holder && a.lock === b.lock
 }

@@ -49,7 +49,7 @@ export type TransferRecord =
       readonly demoted?: boolean
       readonly unlock?: UnlockInFlight
       readonly orphan?: boolean
-      /** The orphan that the lock has adopted. Its former holder may not know that, and report it too. */
+      /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
       /** For a backup: its partner. */
       readonly beside?: LockId
@@ -69,7 +69,7 @@ export type TransferRecord =
       readonly takenOver: Epoch
       readonly lock: number
       readonly unlock: UnlockInFlight
-      /** The orphan that the lock had adopted. It ends with the lock. */
+      /** The former lock that this lock had adopted. Both end together. */
       readonly adopted?: LockId
     }
   /** A former master that is alive to the new one: the value block. One record for each 64 writers. */

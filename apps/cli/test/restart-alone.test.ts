@@ -6,8 +6,11 @@ const cluster = await startPlayCluster({ nodes: 1 })
 
 async function queues(): Promise<readonly string[]> {
   await using client = await cluster.connect()
-  const all = await Array.fromAsync(client.locks({ scope: 'cluster' }))
-  return all.map(({ queue, token }) => `${queue} ${token ?? ''}`.trim())
+  const all: string[] = []
+  for await (const { queue, token = '' } of client.locks({ scope: 'cluster' })) {
+    all.push(`${queue} ${token}`)
+  }
+  return all
 }
 
 test('the running command keeps its lock and its token, and the waiting one runs after it', async () => {

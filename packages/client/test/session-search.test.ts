@@ -30,18 +30,21 @@ function poorSession(): { readonly session: Session; end(): void; drift(): void 
   return { session: session as unknown as Session, end, drift }
 }
 
-test.each(['end', 'drift'] as const)('a question that waits for a session is answered by the next one (%s of the first)', async (how) => {
-  const [first, second] = [poorSession(), poorSession()]
-  const sessions = [first.session, second.session]
-  const stop = new AbortController()
-  const search = new SessionSearch({
-    open: async () => sessions.shift() ?? Promise.reject(new Error('nobody answers')),
-    addresses: 1,
-    signal: stop.signal,
-  })
-  const { answer } = search
-  await new Promise((resolve) => setImmediate(resolve))
-  first[how]()
-  expect(await answer).toBe(second.session)
-  stop.abort()
-})
+test.each(['end', 'drift'] as const)(
+  'a question that waits for a session is answered by the next one (%s of the first)',
+  async (how) => {
+    const [first, second] = [poorSession(), poorSession()]
+    const sessions = [first.session, second.session]
+    const stop = new AbortController()
+    const search = new SessionSearch({
+      open: async () => sessions.shift() ?? Promise.reject(new Error('nobody answers')),
+      addresses: 1,
+      signal: stop.signal,
+    })
+    const { answer } = search
+    await new Promise((resolve) => setImmediate(resolve))
+    first[how]()
+    expect(await answer).toBe(second.session)
+    stop.abort()
+  },
+)

@@ -32,6 +32,13 @@ function leave(
 }
 
 describe('a member that leaves', () => {
+  it('serves at once after its next start when it is the only voter', () => {
+    const world = settled({ genesis: ['a'] })
+    leave(world, 'a')
+    world.start('a')
+    expect(world.runUntil(() => world.serves('a'), 5000)).toBeLessThan(300)
+  })
+
   for (const who of ['leader', 'follower']) {
     it(`is marked, then gone, each in less than 200 ms, as a ${who}`, () => {
       const world = settled()

@@ -115,6 +115,11 @@ export class Backups {
     }
   }
 
+  /** The node frees these locks, so those that are still to come will be no backups. */
+  refuse(locks: Iterable<number>): void {
+    for (const lock of locks) if (this.#isAsked(lock)) this.#unwanted.set(lock, { isLost: true })
+  }
+
   /** True for a backup, also while it is given back. The program's own calls on that lock are in the first session. */
   has(lock: number): boolean {
     return this.#mine.has(lock) || this.#dropping.has(lock)

@@ -70,11 +70,15 @@ export function endedRefused(asked: AskedOfLock | AskedOfNode, reason: string): 
  * True for a call that another node can carry out as well, because it needs no lock of this session. A
  * leaving node refuses exactly these calls.
  */
-export function isForAnyNode(call: LockCall | PlainCall): call is MovingCall {
+export function isForAnyNode(call: LockCall | PlainCall): call is NewLock {
   return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
 }
 
-type MovingCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
+export type NewLock = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
+
+export function isNewLock(call: LockCall): call is NewLock {
+  return call.kind === 'request' || call.kind === 'adopt'
+}
 
 /** True when a leaving node has not carried out the call, and will not. */
 export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent): boolean {

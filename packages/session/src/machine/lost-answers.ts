@@ -1,11 +1,11 @@
 /** A lock has come from a former session, with calls that have no answer. The state of the lock shows which were done. */
 import { type Claim, isSameRange, waitingTerms } from '@holdfast/lock-engine/rules'
 import type { LockCall, LockMode } from '../messages.ts'
+import { isNewLock, type NewLock } from './call-ends.ts'
 import type { AskedOfLock, CompletionEvent, Event, SessionOutput } from './session-words.ts'
 
 type Settled = Extract<SessionOutput, { readonly kind: 'settled' }>
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
-type NewLock = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 
 /** For each call its end, or the call to make again. */
 export function resumed(
@@ -13,20 +13,16 @@ export function resumed(
   state: Event<'inherited'>,
 ): readonly (Settled | AskedOfLock)[] {
   const first = calls.find(({ call }) => call.kind === 'convert')
-  const before = calls.map(({ call }) => call).find(isNew) ?? first?.listener?.claim
+  const before = calls.map(({ call }) => call).find(isNewLock) ?? first?.listener?.claim
   return calls.map((asked) => {
     const { call } = asked
-    if (isNew(call)) return { kind: 'settled', asked, completion: grantOf(call, state) }
+    if (isNewLock(call)) return { kind: 'settled', asked, completion: grantOf(call, state) }
     // The state tells nothing about a conversion behind another one.
     if (call.kind !== 'convert' || asked !== first) return asked
     return before !== undefined && isDone(call, before, state)
       ? { kind: 'settled', asked, completion: grantOf(call, state) }
       : { ...asked, call: repeated(call, state) }
   })
-}
-
-function isNew(call: LockCall): call is NewLock {
-  return call.kind === 'request' || call.kind === 'adopt'
 }
 
 function grantOf(

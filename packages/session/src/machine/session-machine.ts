@@ -22,6 +22,7 @@ import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
 import { answersTo, endedLost, endedRefused, isOfLock, unlockedBy } from './call-ends.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
 import { Outgoing, type SentCall } from './outgoing.ts'
+import { giveUp, type RevocationServices } from './revocation.ts'
 import type {
   Answer,
   AskedOfLock,
@@ -87,7 +88,7 @@ class OwnedSession implements SessionMachine {
     })
   }
 
-  get #services(): SuccessionServices {
+  get #services(): SuccessionServices & RevocationServices {
     return {
       held: this.#held,
       pending: this.#pending,
@@ -97,6 +98,8 @@ class OwnedSession implements SessionMachine {
       call: (asked, now) => this.#onCall(asked, now),
       settle: (completion) => this.#settle(completion),
       end: (end) => this.#end(end),
+      lose: (lock, end) => this.#lose(lock, end),
+      takeArriving: (gone) => this.#succession.takeArriving(gone),
       trust: this.#trust,
     }
   }
@@ -255,7 +258,7 @@ class OwnedSession implements SessionMachine {
         this.#onAnswer(event)
         break
       case 'revoking':
-        this.#giveUp(event)
+        giveUp(this.#services, event)
         break
       case 'recovery':
         this.#outputs.push({ kind: 'recovery', recovery: event })
@@ -377,14 +380,6 @@ class OwnedSession implements SessionMachine {
     this.#held.delete(lock)
     this.#succession.left(lock)
     this.#outputs.push({ kind: 'lost', lock, end, listener })
-  }
-
-  /** The program hears of the loss first. Only then does the node get the answer. */
-  #giveUp({ locks, detail }: Event<'revoking'>): void {
-    for (const lock of locks) {
-      if (this.#held.has(lock)) this.#lose(lock, { reason: 'revoked', detail })
-    }
-    this.#outputs.push({ kind: 'send', call: { kind: 'give-up', call: this.nextNumber(), locks } })
   }
 
   #onAnswer(answer: Answer): void {

@@ -83,6 +83,8 @@ export interface FormerSession {
   release(heir: Trusted): void
   /** Gives a lock to the next session. `undefined` when this session has no lock of that number. */
   take(lock: number): MovedLock | undefined
+  /** Adds each lock that this session holds or asks for below one of `gone`. */
+  addLocksBelow(gone: Set<number>): void
   /** Gives the next session the requests that need not wait for an answer of the former node. */
   takeIndependent(): readonly MovedLock[]
   /** Gives the next session the requests that wait below these locks. */

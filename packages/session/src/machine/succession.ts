@@ -25,6 +25,7 @@ import { resumed } from './lost-answers.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import type { SentCall } from './outgoing.ts'
+import { addLocksBelow } from './revocation.ts'
 import type {
   Asked,
   CompletionEvent,
@@ -251,6 +252,10 @@ export class Succession implements FormerSession {
     return this.#backups.has(lock) ? undefined : this.#moving.take(lock)
   }
 
+  addLocksBelow(gone: Set<number>): void {
+    addLocksBelow(gone, this.#services)
+  }
+
   get hasMore(): boolean {
     const { held, pending } = this.#services
     return held.size + pending.size > 0
@@ -368,6 +373,13 @@ export class Succession implements FormerSession {
       if (next.kind === 'settled') this.#services.put(next)
       else this.#services.call(next, now)
     }
+  }
+
+  /** See `RevocationServices`. */
+  takeArriving(gone: Set<number>): readonly MovedLock[] {
+    this.#backups.refuse(gone)
+    for (const former of this.#formers.all) former.addLocksBelow(gone)
+    return [...gone].flatMap((lock) => this.#formers.take(lock) ?? [])
   }
 
   /** `isKnown`: the node of the former session has answered for all its locks. */

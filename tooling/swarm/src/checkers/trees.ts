@@ -12,6 +12,7 @@ interface LockRecord {
   granted: boolean
   /** True after a call that may end the lock. */
   leaving: boolean
+  isRevoked?: true
 }
 
 interface SessionRecord {
@@ -38,6 +39,8 @@ export function createTrees(): Checker {
       const { locks } = record
       if (call.kind === 'leave-space') {
         for (const lock of locks.values()) lock.leaving = true
+      } else if (call.kind === 'give-up') {
+        for (const lock of call.locks) markRevoked(locks.get(lock))
       } else if (call.kind === 'request' || call.kind === 'adopt') {
         locks.set(call.lock, { parent: call.parent, granted: false, leaving: false })
       } else if (call.kind === 'unlock') noteUnlock(record, call)
@@ -58,7 +61,7 @@ export function createTrees(): Checker {
       if (outcome === 'unlocked') {
         const gone = unlock.subtree === 'below' ? [...also] : [lock, ...also]
         judgeGone(locks, gone, `session ${session} of ${process.node} unlocked lock ${lock}`)
-      } else if (record !== undefined) {
+      } else if (record !== undefined && record.isRevoked !== true) {
         record.leaving = [...unlocks.values()].some((one) => one.lock === lock)
       }
     },
@@ -94,6 +97,12 @@ function below(locks: ReadonlyMap<number, LockRecord>, number: number): number[]
 function mark(locks: ReadonlyMap<number, LockRecord>, number: number): void {
   const record = locks.get(number)
   if (record !== undefined) record.leaving = true
+}
+
+function markRevoked(record: LockRecord | undefined): void {
+  if (record === undefined) return
+  record.leaving = true
+  record.isRevoked = true
 }
 
 function judgeGrant(locks: ReadonlyMap<number, LockRecord>, lock: number, who: string): void {

@@ -1,7 +1,9 @@
 /** Orders that operators give to a running cluster. The nodes carry them out through agreed views. */
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Random } from '@holdfast/primitives'
+import type { SessionCall } from '@holdfast/session'
 import type { World } from '../world.ts'
+import type { WorldNode } from '../world-node.ts'
 import type { Fault } from './fault.ts'
 
 /** Each order has a session of its own. No client of the world ever gets these numbers. */
@@ -9,14 +11,20 @@ const FIRST_SESSION = 1_000_000_000
 
 /** Gives the order to every node that runs, because a single node may know no leader. */
 export function orderAll(world: World, random: Random, order: string): void {
-  const session = FIRST_SESSION + random.below(1_000_000_000)
-  const call = { kind: 'order', call: 1, order } as const
-  for (const node of world.nodes) {
-    if (node.state !== 'running') continue
-    node.give({ kind: 'session-opened', session, label: 'operator' })
-    node.give({ kind: 'session-call', session, call })
-    node.give({ kind: 'session-gone', session })
-  }
+  const session = drawSession(random)
+  for (const node of world.nodes) callAsOperator(node, session, { kind: 'order', call: 1, order })
+}
+
+export function drawSession(random: Random): number {
+  return FIRST_SESSION + random.below(1_000_000_000)
+}
+
+/** The operator does not wait for the answer. */
+export function callAsOperator(node: WorldNode, session: number, call: SessionCall): void {
+  if (node.state !== 'running') return
+  node.give({ kind: 'session-opened', session, label: 'operator' })
+  node.give({ kind: 'session-call', session, call })
+  node.give({ kind: 'session-gone', session })
 }
 
 export function orderTiming(world: World, random: Random, timing: MembershipTiming): void {

@@ -93,6 +93,14 @@ const bugs: readonly Bug[] = [
     replace: 'this.#current?.close()',
     note: 'the second session stays open when the program closes its cluster',
   },
+  {
+    name: 'revoked-request-waits-on',
+    file: 'packages/session/src/machine/revocation.ts',
+    find: 'if (!isOfLock(asked) || !gone.has(asked.call.lock)) continue',
+    replace: 'if (asked) continue',
+    note: 'a program is granted a lock that it has given up for an operator',
+    schedule: 'operator-revokes',
+  },
 ]
 
 /** Bugs of the client library around the session machine. */

@@ -13,6 +13,7 @@ const SCRIPTS = [
   'next-node-fails',
   'broken-moves',
   'upgraded-alone',
+  'operator-revokes',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

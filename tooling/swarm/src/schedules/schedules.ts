@@ -31,6 +31,7 @@ import {
 } from './moves.ts'
 import { namesComeAndGo } from './names-come-and-go.ts'
 import { namesakeBehindACut } from './namesake-behind-a-cut.ts'
+import { operatorRevokes } from './operator-revokes.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
@@ -101,6 +102,7 @@ export const schedules: readonly Schedule[] = [
   estatesMove,
   restartsAlone,
   upgradedAlone,
+  operatorRevokes,
 ]
 
 export function findSchedule(name: string): Schedule {

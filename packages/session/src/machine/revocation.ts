@@ -1,0 +1,57 @@
+/**
+ * An operator takes locks away from a session. The program hears of the loss first. Only then does the node get
+ * the answer, and free the locks.
+ *
+ * Invariant: after the answer the program gets none of these locks, and none below them. The node may still grant or
+ * hand over such a lock before it reads the answer. So their calls end at once, and later events find nobody.
+ */
+import type { NumberMap } from '@holdfast/primitives'
+import type { LockEnd } from '../ends.ts'
+import { REVOKED_MAX } from '../limits.ts'
+import { endedLost, isNewLock, isOfLock } from './call-ends.ts'
+import type { Asked, Event, LockListener, MovedLock, SessionOutput } from './session-words.ts'
+
+interface Locks {
+  readonly held: NumberMap<LockListener | undefined>
+  readonly pending: NumberMap<Asked>
+}
+
+export interface RevocationServices extends Locks {
+  nextNumber(): number
+  put(output: SessionOutput): void
+  lose(lock: number, end: LockEnd): void
+  /** Takes those of the locks that are on their way to this session. Adds the locks below them to `gone`. */
+  takeArriving(gone: Set<number>): readonly MovedLock[]
+}
+
+export function giveUp(session: RevocationServices, { locks, detail }: Event<'revoking'>): void {
+  const { held, pending, put } = session
+  const end = { reason: 'revoked', detail } as const
+  const gone = new Set(locks)
+  addLocksBelow(gone, session)
+  for (const { lock, listener, calls } of session.takeArriving(gone)) {
+    if (!calls.some(({ call }) => isNewLock(call))) put({ kind: 'lost', lock, end, listener })
+    for (const asked of calls) put(endedLost(asked))
+  }
+  for (const lock of gone) if (held.has(lock)) session.lose(lock, end)
+  for (const asked of pending.values()) {
+    if (!isOfLock(asked) || !gone.has(asked.call.lock)) continue
+    pending.delete(asked.call.call)
+    put(endedLost(asked))
+  }
+  const named = [...gone].slice(0, REVOKED_MAX)
+  put({ kind: 'send', call: { kind: 'give-up', call: session.nextNumber(), locks: named } })
+}
+
+/** Adds each lock that a session holds or asks for below one of `gone`. */
+export function addLocksBelow(gone: Set<number>, { held, pending }: Locks): void {
+  const children = new Map<number, number[]>()
+  const note = (lock: number, parent: number | undefined): void => {
+    if (parent === undefined) return
+    if (children.get(parent)?.push(lock) === undefined) children.set(parent, [lock])
+  }
+  for (const lock of held.keys()) note(lock, held.get(lock)?.parentNumber)
+  for (const { call } of pending.each()) if ('parent' in call) note(call.lock, call.parent)
+  // The loop also visits the locks that it adds.
+  for (const lock of gone) for (const child of children.get(lock) ?? []) gone.add(child)
+}

@@ -1,0 +1,41 @@
+import { callAsOperator, drawSession } from '../faults/orders.ts'
+import { withMovingClients } from './moves.ts'
+import type { Schedule } from './schedule.ts'
+import { inRounds, type Stage } from './stage.ts'
+
+/** How many locks or sessions the operator takes in one round. */
+const REVOKES = 12
+
+/**
+ * An operator takes sessions from their clients, and single locks from programs. Connections break often. Sometimes
+ * the node of a lock dies before it has heard the program's answer.
+ */
+export const operatorRevokes: Schedule = inRounds({
+  name: 'operator-revokes',
+  prepare: (options) => ({ ...withMovingClients(options), connectionMs: options.timing.promiseMs }),
+  promises: 3,
+  round(stage) {
+    const { promiseMs, random } = stage
+    for (let at = 0; at < REVOKES; at += 1) {
+      stage.after(random.below(3 * promiseMs), () => revokeOne(stage, at === 0))
+    }
+  },
+})
+
+function revokeOne(stage: Stage, dies: boolean): void {
+  const { random, world } = stage
+  const node = random.pick(stage.others())
+  // Session 0 keeps the lockspaces open.
+  const held = node.machine?.engine.held().filter(({ session }) => session > 0) ?? []
+  if (held.length === 0) return
+  const converting = held.filter(({ granted, wanted }) => granted && wanted)
+  const { session, lock } = random.pick(converting.length > 0 ? converting : held)
+  const isOfPrograms = world.residents.length === 0
+  const target = `${node.name}/${session}${isOfPrograms && random.chance(4, 5) ? `#${lock}` : ''}`
+  callAsOperator(random.pick(stage.others()), drawSession(random), {
+    kind: 'revoke',
+    call: 1,
+    target,
+  })
+  if (dies) stage.after(random.below(20), () => node.crash())
+}

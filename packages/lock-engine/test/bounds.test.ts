@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest'
 import { createLockEngine, isLockMessage, type LockMessage } from '../src/index.ts'
-import { nameIndexedBy } from './harness/directory-node.ts'
+import { nameIndexedBy, namesIndexed } from './harness/directory-node.ts'
 import { openFirstView } from './harness/first-view.ts'
-import { World } from './harness/world.ts'
-import { Race } from './races/race.ts'
+import { bytesOf, lastOutcome, World } from './harness/world.ts'
 
 test('a name that keeps moving is asked for a few times at once, then after a pause', () => {
   const engine = createLockEngine({ limits: { lookupsAtOnce: 3, lookupPauseMs: 50 } })
@@ -100,16 +99,38 @@ test.each([
 ])(
   'a wait for a lock of one’s own with %s that is one of many is found after a while',
   (_what, range) => {
-    const name = 'name'
-    const race = new Race({ nodes: [1, 2], name, limits: { selfWaitLookMax: 2 } })
+    const world = new World({ nodes: 2, limits: { selfWaitLookMax: 2 }, checksEachStep: true })
+    const [session, other] = [world.session(1), world.session(2)]
+    const name = nameIndexedBy(2, 2)
     const part = { alone: false, ...(range === undefined ? {} : { range }) }
-    for (let lock = 1; lock <= 4; lock += 1) race.request(2, lock, 'PR', part)
-    race.settle()
-    const own = race.request(1, 1, 'PR', part)
-    const wish = race.request(1, 2, 'PW', { alone: false })
-    race.settle()
-    expect([race.outcome(own), race.outcome(wish)]).toEqual(['granted', undefined])
-    race.cluster.pass(5_000)
-    expect(race.outcome(wish)).toBe('deadlock')
+    for (let lock = 1; lock <= 4; lock += 1) world.request(other, name, 'PR', part)
+    world.settle()
+    const own = world.request(session, name, 'PR', part)
+    const wish = world.request(session, name, 'PW', { alone: false })
+    world.settle()
+    expect([own, wish].map(lastOutcome)).toEqual(['granted', undefined])
+    world.pass(5_000)
+    expect(lastOutcome(wish)).toBe('deadlock')
+  },
+)
+
+test.each([63, 64, 65])(
+  'the value stays valid when its master leaves beside %d writers',
+  (count) => {
+    const name = namesIndexed('test', [
+      [[1, 2, 3], 1],
+      [[2, 3], 3],
+    ]).next().value
+    const world = new World({ nodes: 3, checksEachStep: true })
+    const first = world.hold(world.session(1), name, 'EX')
+    world.convert(first, 'NL', { useValue: true, value: bytesOf('x') })
+    const session = world.session(2)
+    for (let start = 1n; start <= count; start += 1n) {
+      world.request(session, name, 'PW', { range: { start, end: start } })
+    }
+    world.settle()
+    world.changeViewSlowly({ leaving: [1] })
+    const reader = world.hold(world.session(3), name, 'CR', { useValue: true })
+    expect(reader.completions[0]?.value).toMatchObject({ bytes: bytesOf('x'), valid: true })
   },
 )

@@ -1,44 +1,45 @@
-/** A caller in the same process may do with the objects that he gave, and was told, what he likes. */
+/** A caller in the same process may change the objects in its calls and events. The engine does not see that. */
 import { beforeEach, expect, test } from 'vitest'
-import { nameIndexedBy, Race } from './races/race.ts'
+import { bytesOf, type Held, lastOutcome, type Session, World } from './harness/world.ts'
 
-let race: Race
+let world: World
+let session: Session
 
 beforeEach(() => {
-  race = new Race({ nodes: [1], name: nameIndexedBy([[1], 1]) })
-  race.request(1, 1, 'NL')
+  world = new World({ checksEachStep: true })
+  session = world.session(1)
+  world.request(session, 'r', 'NL')
 })
 
-function isFree(): boolean {
-  return race.outcome(race.request(1, 90, 'EX', { noQueue: true })) === 'granted'
+function expectFreeWithout(lock: Held): void {
+  world.unlock(lock)
+  expect(lastOutcome(world.request(session, 'r', 'EX', { noQueue: true }))).toBe('granted')
 }
 
-function valueRead(): unknown {
-  return race.value(race.request(1, 91, 'PR', { useValue: true }))
+function expectValueX(): void {
+  const reader = world.request(session, 'r', 'PR', { useValue: true })
+  expect(reader.completions[0]?.value).toMatchObject({ bytes: bytesOf('x'), valid: true })
 }
 
 test('a range of a request that its caller changes does not stay locked', () => {
   const range = { start: 0n, end: 9n }
-  race.request(1, 2, 'EX', { range })
+  const lock = world.request(session, 'r', 'EX', { range })
   range.start = 5n
-  race.unlock(1, 2)
-  expect(isFree()).toBe(true)
+  expectFreeWithout(lock)
 })
 
 test('a range of a conversion that its caller changes does not stay locked', () => {
   const range = { start: 0n, end: 9n }
-  race.request(1, 2, 'EX')
-  race.convert(1, 2, 'PW', { range })
+  const lock = world.request(session, 'r', 'EX')
+  world.convert(lock, 'PW', { range })
   range.end = 5n
-  race.unlock(1, 2)
-  expect(isFree()).toBe(true)
+  expectFreeWithout(lock)
 })
 
 test('a range that a caller was told and changes does not stay locked', () => {
-  const request = race.request(1, 2, 'EX', { range: { start: 0n, end: 9n } })
-  Object.assign(race.completion(request)?.range ?? {}, { start: 5n })
-  race.unlock(1, 2)
-  expect(isFree()).toBe(true)
+  const lock = world.request(session, 'r', 'EX', { range: { start: 0n, end: 9n } })
+  Object.assign(lock.completions[0]?.range ?? {}, { start: 5n })
+  expectFreeWithout(lock)
 })
 
 /** `Buffer` too: a `slice` of one shares its bytes. */
@@ -46,24 +47,23 @@ test.each([
   ['array', Uint8Array.of(120)],
   ['buffer', Buffer.of(120)],
 ])('an %s that its caller writes into does not change the value block', (_what, value) => {
-  race.request(1, 2, 'EX', { useValue: true })
-  race.convert(1, 2, 'NL', { useValue: true, value })
+  const lock = world.request(session, 'r', 'EX', { useValue: true })
+  world.convert(lock, 'NL', { useValue: true, value })
   value[0] = 121
-  expect(valueRead()).toEqual({ text: 'x', valid: true })
+  expectValueX()
 })
 
 test('bytes of an unlock that their caller writes into do not change the value block', () => {
   const value = Uint8Array.of(120)
-  race.request(1, 2, 'EX')
-  race.call(1, { kind: 'unlock', call: 99, lock: 2, value })
+  world.unlock(world.request(session, 'r', 'EX'), { value })
   value[0] = 121
-  expect(valueRead()).toEqual({ text: 'x', valid: true })
+  expectValueX()
 })
 
 test('a reader that writes into what it was told does not change the value block', () => {
-  race.request(1, 2, 'EX', { useValue: true })
-  const written = race.convert(1, 2, 'PR', { writes: 'x' })
-  const read = race.request(1, 3, 'PR', { useValue: true })
-  for (const call of [written, read]) race.completion(call)?.value?.bytes.fill(121)
-  expect(valueRead()).toEqual({ text: 'x', valid: true })
+  const writer = world.request(session, 'r', 'EX', { useValue: true })
+  world.convert(writer, 'PR', { useValue: true, value: bytesOf('x') })
+  const reader = world.request(session, 'r', 'PR', { useValue: true })
+  for (const lock of [writer, reader]) lock.completions.at(-1)?.value?.bytes.fill(121)
+  expectValueX()
 })

@@ -11,9 +11,10 @@ import {
 } from '../src/index.ts'
 import type { LockMode } from '../src/lock-mode.ts'
 import { keyOf } from '../src/resource-key.ts'
+import { nameIndexedBy } from './harness/directory-node.ts'
 import { openFirstView } from './harness/first-view.ts'
 import { visitsOf } from './harness/visits.ts'
-import { nameIndexedBy, Race } from './races/race.ts'
+import { World } from './harness/world.ts'
 
 /** A node without others, and three sessions on it. */
 class Alone {
@@ -148,14 +149,14 @@ test('the first page of a query does not look at the locks of all sessions', () 
 describe('a lock whose master has given the name up', () => {
   /** Looks at locks until all requests of node 2 are on their way again. */
   function visitsToAskAgain(locks: number): number {
-    const name = nameIndexedBy([[1, 2], 1])
-    const race = new Race({ nodes: [1, 2], name })
+    const name = nameIndexedBy(1, 2)
+    const world = new World({ nodes: 2 })
     // Node 2 learns the master.
-    race.hold(1, 1, 'NL')
-    race.hold(2, 1, 'NL')
-    race.release(2, 1)
-    const { engine } = race.node(2)
-    const resource = { space: 's', name }
+    world.hold(world.session(1), name, 'NL')
+    world.unlock(world.hold(world.session(2, 1), name, 'NL'))
+    world.settle()
+    const { engine } = world.node(2)
+    const resource = { space: 'test', name }
     const plain = { mode: 'NL', noQueue: false, useValue: false, notify: false } as const
     for (let lock = 1; lock <= locks; lock += 1) {
       const call = {

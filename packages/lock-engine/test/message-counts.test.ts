@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { nameIndexedBy } from './harness/directory-node.ts'
+import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { classOf, modePairs } from './harness/specification.ts'
+import { holdersIn } from './harness/tables.ts'
 import { type Held, outcomes, World } from './harness/world.ts'
 
 /** The kinds of the messages that the deed makes nodes send, in order. */
@@ -216,4 +217,40 @@ describe('a resource without locks', () => {
     expect(tokens).toEqual([...tokens].sort((a, b) => (a < b ? -1 : 1)))
     expect(new Set(tokens).size).toBe(tokens.length)
   })
+})
+
+test('the sole user pays for its conversions before the tree moves to it, and not afterwards', () => {
+  const world = new Watched(4)
+  const name = nameIndexedBy(3, 4)
+  const first = world.take(1, name, 'NL')
+  const lock = world.take(2, name, 'NL')
+  world.unlock(first)
+  const upAndDown = (): void => {
+    world.convert(lock, 'EX')
+    world.settle()
+    world.convert(lock, 'NL')
+  }
+  expect(kindsOf(world, upAndDown)).toHaveLength(3)
+  world.changeViewSlowly({ notes: [moveNote(name, 1, 2)] })
+  expect(kindsOf(world, upAndDown)).toEqual([])
+})
+
+test('a directory entry that is out of date costs only a few messages', () => {
+  const world = new Watched(3)
+  const name = nameIndexedBy(4, 4, 2)
+  world.unlock(world.take(1, name, 'EX'))
+  // Node 4 indexes the name in a view that node 2 skips. Node 1 gives the name up in that view.
+  world.boot(4)
+  const view = world.propose()
+  for (const id of [1, 3, 4]) world.cluster.install(world.node(id), view)
+  world.pass(11_000)
+  world.halt(4)
+  // Node 2 indexes the name again, and its entry still names node 1.
+  world.changeViewSlowly({ knowsLastActive: false })
+  const kinds = kindsOf(world, () => {
+    world.take(3, name, 'EX')
+    world.pass(60_000)
+  })
+  expect(holdersIn(world.running)).toBe('n3 EX')
+  expect(kinds.length).toBeLessThan(20)
 })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { outcomes, World } from './harness/world.ts'
 
 const crowd = 500
@@ -167,4 +168,21 @@ test('a call that is not to wait is denied while thousands are still to be grant
   for (let count = 0; count < 8_000; count += 1) world.request(readers, 'r', 'PR')
   world.unlock(writer)
   expect(outcomes(world.request(late, 'r', 'PR', { noQueue: true }))).toEqual(['denied'])
+})
+
+test('a former master does not notify the rest of a crowd', () => {
+  const name = nameIndexedBy(1, 3)
+  const world = new World({ nodes: 3, limits: { portion: 1 }, checksEachStep: true })
+  world.request(world.session(1), name, 'NL')
+  const session = world.session(2)
+  const ask = () => world.request(session, name, 'PR', { notify: true })
+  const readers = Array.from({ length: 70 }, ask)
+  world.settle()
+  const writer = world.request(world.session(3), name, 'EX')
+  world.settle()
+  expect(readers.flatMap(({ blocking }) => blocking).length).toBeLessThan(70)
+  world.halt(2)
+  world.changeViewSlowly({ notes: [moveNote(name, 1, 3)] })
+  world.pass(1_000)
+  expect(outcomes(writer)).toEqual(['granted EX'])
 })

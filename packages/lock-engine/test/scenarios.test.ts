@@ -2,11 +2,13 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { linesOf, play } from './scripts/play.ts'
 import { type Run, runs } from './scripts/runs.ts'
-import { playSteps } from './scripts/steps.ts'
+import { playSteps, variantsOf } from './scripts/steps.ts'
 
-function read(path: string): readonly (readonly [string, string])[] {
+function read(path: string, { recursive = false } = {}): readonly (readonly [string, string])[] {
   const folder = new URL(path, import.meta.url)
-  const files = readdirSync(folder).filter((name) => name.endsWith('.hold'))
+  const files = readdirSync(folder, { recursive, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.hold'),
+  )
   return files.map((name) => [name, readFileSync(new URL(name, folder), 'utf8')])
 }
 
@@ -24,9 +26,10 @@ describe.each(runs)('$name', (run) => {
   })
 })
 
-test.each(read('../scenarios/step-by-step/'))('step by step: %s', (_name, scenario) => {
-  const lines = scenario.split('\n').filter((line) => /^(#!|[^#])/.test(line))
-  expect(playSteps(scenario)).toBe(lines.join('\n'))
+describe('step by step', () => {
+  test.each(read('../scenarios/step-by-step/', { recursive: true }))('%s', (_name, scenario) => {
+    for (const lines of variantsOf(scenario)) expect(playSteps(lines)).toBe(lines.join('\n'))
+  })
 })
 
 /** Scenarios that go on in another way when there is a new master. */

@@ -1,5 +1,6 @@
-/** Names that hash to a chosen directory node. */
+/** Names that hash to a chosen directory node, and notes that move them. */
 import type { NodeId } from '@holdfast/primitives'
+import { noteOf } from '../../src/remastering/move.ts'
 import { directoryNode } from '../../src/rendezvous.ts'
 import { keyOf } from '../../src/resource-key.ts'
 
@@ -29,6 +30,11 @@ export function nameIndexedBy(node: NodeId, nodes: number, later?: NodeId): stri
   const views: Indexing[] = [[nodesUpTo(nodes), node]]
   if (later !== undefined) views.push([nodesUpTo(nodes - 1), later])
   return namesIndexed('test', views).next().value
+}
+
+/** The note that moves the tree of a name from one master to another. */
+export function moveNote(name: string, from: NodeId, to: NodeId): string {
+  return noteOf({ key: keyOf({ space: 'test', name }), from, to })
 }
 
 export function nodesUpTo(last: NodeId): readonly NodeId[] {

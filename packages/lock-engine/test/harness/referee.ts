@@ -103,8 +103,8 @@ export class Referee {
   }
 }
 
-function nameOf({ number: session }: Session, lock: number | undefined): string {
-  return `lock ${lock} of session ${session}`
+function nameOf({ number, process }: Session, lock: number | undefined): string {
+  return `lock ${lock} of session ${number} in process ${process.serial}`
 }
 
 /** A refusal and a lost deadlock have a reason, and the value never goes back. */
@@ -124,7 +124,7 @@ function conflict(one: Belief, other: Belief): boolean {
   return !mayShare(one.held.mode, other.held.mode) && overlap(one.held.range, other.held.range)
 }
 
-function overlap(one: LockRange | undefined, other: LockRange | undefined): boolean {
+export function overlap(one: LockRange | undefined, other: LockRange | undefined): boolean {
   if (one === undefined || other === undefined) return true
   return one.start <= other.end && other.start <= one.end
 }

@@ -1,8 +1,9 @@
 /**
  * The test world: a cluster with its views, sessions and locks. The world throws when a call ends twice, or when a
- * closed session gets an event. Races, tables of calls and scripts add only their own way to name things.
+ * closed session gets an event. Tables of calls and scripts add only their own way to name things.
  */
 import type { NodeId } from '@holdfast/primitives'
+import type { EngineLockReport } from '../../src/index.ts'
 import type {
   EngineCall,
   EngineEvent,
@@ -13,6 +14,7 @@ import type {
 } from '../../src/messages.ts'
 import { Cluster, type ClusterOptions, type Process } from './cluster.ts'
 import { Referee } from './referee.ts'
+import { checkStep } from './tables.ts'
 import { type Candidate, type View, ViewChain } from './view-chain.ts'
 
 export type Completion = Extract<EngineEvent, { kind: 'completion' }>
@@ -36,6 +38,9 @@ export interface RequestOptions extends Partial<GrantTerms> {
   readonly space?: string
   readonly parent?: Held
   readonly owner?: string
+  /** Default: true for a lock without an owner. */
+  readonly alone?: boolean
+  readonly keep?: boolean
 }
 
 export interface ConvertOptions extends Partial<GrantTerms> {
@@ -78,6 +83,8 @@ export interface WorldOptions extends ClusterOptions {
   readonly founded?: number
   /** A `Referee` checks every event, and all locks whenever the world has settled. */
   readonly isRefereed?: boolean
+  /** After each step of an engine, the world checks its tables and that no two locks conflict. */
+  readonly checksEachStep?: boolean
 }
 
 export class World {
@@ -93,6 +100,10 @@ export class World {
     this.#referee = isRefereed ? new Referee() : undefined
     this.cluster = new Cluster({
       ...options,
+      onStep: (process) => {
+        if (options.checksEachStep) checkStep(process, this.running)
+        options.onStep?.(process)
+      },
       onEvent: (process, session, event) => {
         this.#collect(process, session, event)
         options.onEvent?.(process, session, event)
@@ -121,8 +132,9 @@ export class World {
     return process
   }
 
-  /** Dead or gone: not in the next view that is proposed. */
-  halt(id: NodeId): void {
+  /** Stops the node, so that the next view lacks it. Its messages in flight still arrive, unless it is `mute`. */
+  halt(id: NodeId, { mute = false }: { readonly mute?: boolean } = {}): void {
+    if (mute) this.cluster.cut(this.node(id))
     this.cluster.halt(this.node(id))
   }
 
@@ -154,6 +166,16 @@ export class World {
     this.installAll(view)
     this.activateAll(view)
     this.settle()
+    return view
+  }
+
+  /** As `changeView`, but all messages arrive before the view becomes active. */
+  changeViewSlowly(options: ViewOptions = {}): View {
+    const view = this.propose(options)
+    this.installAll(view)
+    this.cluster.settle()
+    this.activateAll(view)
+    this.cluster.settle()
     return view
   }
 
@@ -208,11 +230,11 @@ export class World {
 
   request(session: Session, name: string, mode: LockMode, options: RequestOptions = {}): Held {
     const { noQueue = false, useValue = false, notify = false, space = 'test' } = options
-    const { parent, owner, ...others } = options
+    const { parent, owner, alone = true, ...others } = options
     const held = this.newLock(session)
     const { number } = held
     const resource = { space, name }
-    const whose = owner === undefined ? { alone: true } : { owner }
+    const whose = owner === undefined ? { alone } : { owner }
     const below = parent === undefined ? {} : { parent: parent.number }
     const asked = { lock: number, resource, mode, noQueue, useValue, notify, ...whose, ...below }
     this.call(session, { kind: 'request', ...others, ...asked })
@@ -225,6 +247,18 @@ export class World {
     this.settle()
     if (lastOutcome(held) !== 'granted') throw new Error(`${mode} on ${name} is not granted`)
     return held
+  }
+
+  /** Finds the master that a session reaches: the session requests NL, and unlocks it again. */
+  masterFor(session: Session, name: string): NodeId | undefined {
+    const held = this.request(session, name, 'NL')
+    this.cluster.settle()
+    const isAsked = ({ holder, granted }: EngineLockReport): boolean =>
+      holder === session.process.id && granted === 'NL'
+    const master = this.running.find(({ engine }) => engine.locks(1_000).some(isAsked))
+    this.unlock(held)
+    this.cluster.settle()
+    return master?.id
   }
 
   /** Checks the tables of every process that is up. */

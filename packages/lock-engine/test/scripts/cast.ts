@@ -12,6 +12,7 @@ import {
   parseLine,
   type Step,
 } from '../../src/script/index.ts'
+import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import { type Held, type Session, type Words, World, type WorldOptions } from '../harness/world.ts'
 
@@ -42,13 +43,14 @@ export class Cast {
     this.world = new World({
       ...options,
       isRefereed: true,
-      onEvent: (_process, number, event) =>
-        this.#hear(this.world.sessions[number - 1] as Session, event),
+      onEvent: (process, number, event) =>
+        this.#hear(this.#sessionsAt(process)[number - 1] as Session, event),
     })
   }
 
+  /** Each process numbers its sessions from 1, as real nodes do. So the engine must tell equal numbers apart. */
   open(name: string, node: NodeId): Session {
-    const session = this.world.session(node)
+    const session = this.world.session(node, this.#sessionsAt(this.world.node(node)).length + 1)
     this.#sessions.set(session, name)
     return session
   }
@@ -89,6 +91,15 @@ export class Cast {
     const labels = [...this.#locks.values()]
     const placeOf = ({ of }: Heard): number => ('lock' in of ? labels.lastIndexOf(of.lock) : -1)
     return heard.sort((a, b) => placeOf(a) - placeOf(b))
+  }
+
+  /** Drops the events of the sessions with this name. */
+  forget(name: string): void {
+    this.#heard = this.#heard.filter(({ session }) => this.#sessions.get(session) !== name)
+  }
+
+  #sessionsAt(process: Process): readonly Session[] {
+    return this.world.sessions.filter((session) => session.process === process)
   }
 
   #names(session: Session): Names {

@@ -1,11 +1,6 @@
 /**
  * Plays a scenario in simulation: a script of the lock shell in which each command is followed by all that is heard
- * because of it. Remarks that begin with `#!` are for the simulation; a real cluster knows nothing of them:
- *
- *   #! recovery             a node dies or leaves here, in the runs with a recovery; before the last third otherwise
- *   #! recovery under way   the same, while the messages of the command before are on their way
- *   #! kill SESSION         the node of that session dies, which has no other one
- *   #! in virtual time      not for a machine that is busy, which may be too late for what the scenario tells
+ * because of it. `scenarios/README.md` lists the `#!` remarks.
  */
 import { invariant } from '@holdfast/primitives'
 import { namesIndexed, nodesUpTo } from '../harness/directory-node.ts'

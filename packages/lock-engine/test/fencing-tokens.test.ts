@@ -1,0 +1,155 @@
+/** Tokens near the end of a view, and near the end of all time. Only a peer's message brings a counter so far. */
+import { expect, test } from 'vitest'
+import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/fencing-tokens.ts'
+import type { LockMode } from '../src/index.ts'
+import { keyOf } from '../src/resource-key.ts'
+import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
+import { holdersIn, queuesIn } from './harness/tables.ts'
+import { type Held, outcomes, type RequestOptions, World } from './harness/world.ts'
+
+const name = nameIndexedBy(1, 3, 1)
+const resource = { space: 'test', name }
+
+/** A world in which the next token has a counter above `counter`. */
+function worldAfter(counter: number): World {
+  const world = new World({ nodes: 2, checksEachStep: true })
+  const message = { kind: 'retire', key: keyOf({ space: 'test', name: 'zz' }), counter }
+  world.cluster.give(world.node(1), { kind: 'received', from: 2, epoch: 1, message })
+  return world
+}
+
+function request(world: World, node: number, mode: LockMode, options?: RequestOptions): Held {
+  return world.request(world.session(node), name, mode, options)
+}
+
+function tokenOf({ completions }: Held): bigint {
+  return completions.findLast(({ outcome }) => outcome === 'granted')?.token ?? 0n
+}
+
+test('an adoption for which no token is left is refused, and the orphan stays', () => {
+  const world = worldAfter(counterMax - 1)
+  world.close(request(world, 1, 'EX', { persistent: true }).session)
+  const adopted = world.newLock(world.session(2))
+  const asked = { lock: adopted.number, resource, useValue: false, notify: false }
+  world.call(adopted.session, { kind: 'adopt', mode: 'EX', ...asked })
+  world.settle()
+  expect(outcomes(adopted)).toEqual(['refused'])
+  expect(queuesIn(world.running)).toBe('n1: n1 EX granted')
+})
+
+test('a lock that nobody else wants is refused, too, when no token is left', () => {
+  const world = worldAfter(counterMax)
+  expect(outcomes(request(world, 1, 'EX'))).toEqual(['refused'])
+  expect(outcomes(request(world, 1, 'PR'))).toEqual(['granted PR'])
+})
+
+test('a waiter for which no token is left is refused when its turn comes, and gone from the tables', () => {
+  const world = worldAfter(counterMax - 1)
+  const [holder, waiter] = [request(world, 1, 'EX'), request(world, 2, 'EX')]
+  world.settle()
+  world.unlock(holder)
+  world.settle()
+  expect([outcomes(holder), outcomes(waiter)]).toEqual([['granted EX', 'unlocked'], ['refused']])
+  expect(world.node(1).engine.idle).toBe(true)
+})
+
+test('a conversion for which no token is left is refused, and keeps what the lock has', () => {
+  const world = worldAfter(counterMax)
+  const lock = request(world, 1, 'PR')
+  world.convert(lock, 'EX')
+  expect(outcomes(lock)).toEqual(['granted PR', 'refused PR'])
+})
+
+test.each(['keeps', 'comes to'])('the next epoch has tokens for a node that %s the name', (how) => {
+  const world = worldAfter(counterMax)
+  if (how === 'keeps') {
+    request(world, 1, 'NL')
+    expect(outcomes(request(world, 1, 'EX'))).toEqual(['refused'])
+  }
+  world.changeViewSlowly()
+  expect(tokenOf(request(world, 1, 'EX'))).toBe((2n << 28n) + 1n)
+})
+
+test('a counter beyond the last one is not taken from a peer', () => {
+  expect(outcomes(request(worldAfter(counterMax + 1), 1, 'EX'))).toEqual(['granted EX'])
+})
+
+test.each([0, 2 ** 27, counterMax - 2 ** 19, counterMax - 2])(
+  'a kept lock has tokens for its uses below the next grant, after counter %d',
+  (counter) => {
+    const world = worldAfter(counter)
+    const kept = request(world, 1, 'EX', { keep: true })
+    const uses = usesFrom(tokenOf(kept))
+    expect(uses).toBe(Math.max(1, Math.floor((counterMax - counter - 1) / 2 ** 18)))
+    world.unlock(kept)
+    expect(tokenOf(request(world, 1, 'EX'))).toBe(tokenOf(kept) + BigInt(uses))
+  },
+)
+
+test('a conversion of a kept lock leaves room again', () => {
+  const world = worldAfter(0)
+  const kept = request(world, 1, 'EX', { keep: true })
+  const first = tokenOf(kept)
+  world.convert(kept, 'EX')
+  const second = tokenOf(kept)
+  expect(second).toBe(first + BigInt(usesFrom(first)))
+  const other = request(world, 1, 'EX')
+  world.unlock(kept)
+  expect(tokenOf(other)).toBe(second + BigInt(usesFrom(second)))
+})
+
+test('when many tokens of a view are used up, the engine asks once for a new view', () => {
+  const proposed: unknown[] = []
+  const onPropose = (_: unknown, notes: unknown): number => proposed.push(notes)
+  const world = new World({ nodes: 2, limits: { tokensPerView: 3 }, onPropose })
+  const use = (node: number, times: number): void => {
+    for (let time = 0; time < times; time += 1) {
+      world.unlock(world.hold(world.session(node), name, 'EX'))
+      world.settle()
+    }
+  }
+  use(1, 2)
+  expect(proposed).toEqual([])
+  use(1, 4)
+  expect(proposed).toEqual([['new tokens']])
+  world.changeViewSlowly()
+  use(2, 4)
+  expect(proposed).toEqual([['new tokens'], ['new tokens']])
+})
+
+/** The tokens of each of these eras need one bit more than those of the era before. */
+test.each([2 ** 23, 2 ** 31, 2 ** 32, 2 ** 34, eraMax])(
+  'a lock moves to another master in era %d, and keeps its holder and its token',
+  (era) => {
+    const world = new World({ nodes: 3, founded: era - 2, checksEachStep: true })
+    const holder = request(world, 1, 'EX')
+    world.changeViewSlowly({ notes: [moveNote(name, 1, 2)] })
+    const waiter = request(world, 3, 'EX')
+    world.settle()
+    expect(queuesIn(world.running)).toBe('n2: n1 EX granted, n3 EX waiting')
+    world.unlock(holder)
+    world.settle()
+    expect(tokenOf(holder)).toBe((BigInt(era - 1) << 28n) + 1n)
+    expect(tokenOf(waiter)).toBe((BigInt(era) << 28n) + 1n)
+  },
+)
+
+test('after the last era nothing that can write is granted; other locks are, and what is held stays', () => {
+  const world = new World({ nodes: 2, founded: eraMax - 1, checksEachStep: true })
+  const holder = request(world, 1, 'EX')
+  world.changeViewSlowly()
+  expect(holdersIn(world.running)).toBe('n1 EX')
+  world.unlock(holder)
+  const locks = [request(world, 1, 'EX'), request(world, 2, 'PW'), request(world, 2, 'PR')]
+  world.settle()
+  expect(locks.flatMap(outcomes)).toEqual(['refused', 'refused', 'granted PR'])
+})
+
+test('every view says how many may follow, from years before the last one', () => {
+  const facts: unknown[] = []
+  const founded = eraMax - erasToWarnOf - 1
+  const world = new World({ founded, onFact: (_, fact) => facts.push(fact) })
+  expect(facts).toEqual([])
+  world.changeViewSlowly()
+  expect(facts).toEqual([{ kind: 'tokens-end', viewsLeft: erasToWarnOf - 1 }])
+})

@@ -1,0 +1,48 @@
+/** A node dies at some step of a move. Node 1 is the old master, node 2 the new one, and node 3 indexes the name. */
+import { expect, test } from 'vitest'
+import { moveNote, namesIndexed } from '../harness/directory-node.ts'
+import { holdersIn } from '../harness/tables.ts'
+import { lastOutcome, World } from '../harness/world.ts'
+
+const name = namesIndexed('test', [
+  [[1, 2, 3, 4], 3],
+  [[1, 2, 4], 4],
+]).next().value
+const steps = ['before', 'installed', 'told', 'opened'] as const
+
+function moveAndDie(world: World, dead: number, step: (typeof steps)[number]): void {
+  const view = world.propose({ notes: [moveNote(name, 1, 2)] })
+  for (const process of world.running) {
+    if (step !== 'before' || process.id !== dead) world.cluster.install(process, view)
+  }
+  if (step !== 'installed') world.settle()
+  if (step === 'opened') {
+    world.activateAll(view)
+    world.settle()
+  }
+  world.halt(dead, { mute: true })
+  world.changeViewSlowly({ knowsLastActive: step === 'opened' })
+}
+
+test.each([1, 2, 3].flatMap((dead) => steps.map((step) => [dead, step] as const)))(
+  'no lock is lost or granted twice when node %i dies at the step "%s"',
+  (dead, step) => {
+    const world = new World({ nodes: 4, checksEachStep: true })
+    const first = world.hold(world.session(1), name, 'NL')
+    const holder = world.hold(world.session(4), name, 'EX')
+    world.unlock(first)
+    const waiter = world.request(first.session, name, 'PR')
+    world.settle()
+    moveAndDie(world, dead, step)
+    expect(holdersIn(world.running)).toBe('n4 EX')
+    const later = world.request(dead === 1 ? world.session(2) : first.session, name, 'CR')
+    world.settle()
+    expect(lastOutcome(later)).toBeUndefined()
+    world.unlock(holder)
+    world.settle()
+    expect([holder, later].map(lastOutcome)).toEqual(['unlocked', 'granted'])
+    expect(lastOutcome(waiter)).toBe(dead === 1 ? undefined : 'granted')
+    const masters = world.running.map(({ id }) => world.masterFor(world.session(id), name))
+    expect(new Set(masters).size).toBe(1)
+  },
+)

@@ -10,13 +10,19 @@ export interface Ran {
   readonly complaints: string
 }
 
+export interface RunOptions {
+  readonly file?: string
+  /** The script waits for this function before each line. */
+  readonly onLine?: (line: string) => Promise<void>
+}
+
 let spaces = 0
 
 /** Runs a script in this process, as to start one takes longer than most scripts do; in a lockspace of its own. */
 export async function runLines(
   access: Access,
   lines: readonly string[],
-  file = 'script',
+  { file = 'script', onLine }: RunOptions = {},
 ): Promise<Ran> {
   spaces += 1
   const complaints: string[] = []
@@ -27,7 +33,13 @@ export async function runLines(
   })
   const shell = new Shell({ access, space: `lines-${spaces}`, output })
   const options = { shell, output, file }
-  const code = checkScript(lines, options) ? await runScript(lines, options) : EXIT.usage
+  async function* paced(): AsyncIterable<string> {
+    for (const line of lines) {
+      await onLine?.(line)
+      yield line
+    }
+  }
+  const code = checkScript(lines, options) ? await runScript(paced(), options) : EXIT.usage
   shell.close()
   return { code, complaints: complaints.join('\n') }
 }

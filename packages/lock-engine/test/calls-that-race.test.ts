@@ -2,17 +2,9 @@
 import type { NodeId } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import type { LockMode } from '../src/messages.ts'
-import type { Process } from './harness/cluster.ts'
-import { type Held, World } from './harness/world.ts'
-import {
-  type ConvertFlags,
-  convertWords,
-  inWords,
-  type RequestFlags,
-  range,
-  requestWords,
-  resource,
-} from './tables/bench.ts'
+import { allBut, type Link } from './harness/cluster.ts'
+import { type ConvertOptions, type Held, type RequestOptions, World } from './harness/world.ts'
+import { inWords, range } from './tables/bench.ts'
 
 const seeds = Array.from({ length: 12 }, (_, index) => index + 1)
 
@@ -23,17 +15,14 @@ function worldOf(seed: number): World {
   return world
 }
 
-function request(world: World, node: NodeId, mode: LockMode, flags: RequestFlags): Held {
+function request(world: World, node: NodeId, mode: LockMode, flags: RequestOptions): Held {
   const lock = ask(world, node, mode, flags)
   world.settle()
   return lock
 }
 
-function ask(world: World, node: NodeId, mode: LockMode, flags: RequestFlags): Held {
-  const session = world.session(node)
-  const lock = world.newLock(session)
-  world.call(session, requestWords(lock, mode, flags))
-  return lock
+function ask(world: World, node: NodeId, mode: LockMode, flags: RequestOptions): Held {
+  return world.request(world.session(node), 'r', mode, { alone: false, ...flags })
 }
 
 function different(outcomes: readonly string[]): readonly string[] {
@@ -46,13 +35,7 @@ test('of two that adopt the same orphan, one has it', () => {
     const orphan = request(world, 1, 'EX', { persistent: true })
     world.close(orphan.session)
     world.settle()
-    const adopters = [1, 2].map((node) => {
-      const session = world.session(node)
-      const lock = world.newLock(session)
-      const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-      world.call(session, { kind: 'adopt', lock: lock.number, ...asked })
-      return lock
-    })
+    const adopters = [1, 2].map((node) => world.adopt(world.session(node), 'r', 'EX'))
     world.settle()
     return adopters.map((lock) => inWords(lock.completions[0])).join(', ')
   })
@@ -71,17 +54,13 @@ function playPurge(seed: number): string {
   const orphan = request(world, 1, 'EX', { persistent: true })
   world.close(orphan.session)
   world.settle()
-  const purger = world.session(1)
-  const adopter = world.session(2)
-  const lock = world.newLock(adopter)
-  const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-  world.call(purger, { kind: 'purge' })
-  world.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
+  world.call(world.session(1), { kind: 'purge' })
+  const lock = world.adopt(world.session(2), 'r', 'EX')
   world.settle()
   // The count may include an orphan that another session has adopted meanwhile.
   const [count = -1, ...others] = countsOf(world)
   expect([[0, 1].includes(count), others]).toEqual([true, []])
-  world.call(reader.session, convertWords(reader, 'NL', { useValue: true }))
+  world.convert(reader, 'NL', { useValue: true })
   world.settle()
   const isValid = reader.completions.at(-1)?.value?.valid
   return `${inWords(lock.completions[0])}, ${isValid === true ? 'valid' : 'not valid'}`
@@ -125,16 +104,13 @@ function playAdoption(deaf: readonly NodeId[], seed: number): void {
   const orphan = request(world, 1, 'EX', { persistent: true })
   world.close(orphan.session)
   world.settle()
-  const adopter = world.session(2)
-  const lock = world.newLock(adopter)
-  const asked = { resource, mode: 'EX', useValue: false, notify: false } as const
-  world.call(adopter, { kind: 'adopt', lock: lock.number, ...asked })
-  world.cluster.settle((from, to) => from.id !== 3 || !deaf.includes(to.id))
+  const lock = world.adopt(world.session(2), 'r', 'EX')
+  world.cluster.settle(allBut(...deaf.map((node): Link => `3>${node}`)))
   world.kill(3)
   expect(inWords(lock.completions[0])).toBe('granted EX')
   const third = request(world, 1, 'CR', { noQueue: true })
   expect(inWords(third.completions[0])).toBe('denied')
-  world.call(adopter, { kind: 'unlock', lock: lock.number })
+  world.unlock(lock)
   world.settle()
   const fourth = request(world, 1, 'EX', { noQueue: true })
   expect(inWords(fourth.completions[0])).toBe('granted EX')
@@ -146,7 +122,7 @@ test('a wait that ends in time or not has one end', () => {
     const holder = request(world, 1, 'EX', {})
     const waiter = request(world, 2, 'EX', { timeoutMs: 100 })
     // The holder gives way in the last moment; its word and the tick may come in either order.
-    world.call(holder.session, { kind: 'unlock', lock: holder.number })
+    world.unlock(holder)
     if (seed % 2 === 0) world.settle()
     world.cluster.now += 100
     for (const process of world.cluster.processes) world.cluster.give(process, { kind: 'tick' })
@@ -164,10 +140,10 @@ test('a conversion and its cancel have one end between them', () => {
     const world = worldOf(seed)
     const beside = request(world, 1, 'PR', {})
     const lock = request(world, 2, 'PR', {})
-    world.call(lock.session, convertWords(lock, 'EX', {}))
+    world.convert(lock, 'EX')
     world.settle()
-    world.call(beside.session, { kind: 'unlock', lock: beside.number })
-    world.call(lock.session, { kind: 'cancel', lock: lock.number })
+    world.unlock(beside)
+    world.cancel(lock)
     world.settle()
     return lock.completions.slice(1).map(inWords).join(', ')
   })
@@ -180,12 +156,11 @@ test('a subtree goes as a whole, whatever is under way in it', () => {
     const world = worldOf(seed)
     const parent = request(world, 2, 'PR', {})
     const { session } = parent
-    const [first, second] = [world.newLock(session), world.newLock(session)]
-    const child = { parent: parent.number }
-    world.call(session, requestWords(first, 'PR', child))
+    const child = { parent, alone: false }
+    const first = world.request(session, 'r', 'PR', child)
     if (seed % 3 !== 0) world.settle()
-    world.call(session, { kind: 'unlock', lock: first.number })
-    world.call(session, requestWords(second, 'PR', child))
+    world.unlock(first)
+    const second = world.request(session, 'r', 'PR', child)
     if (seed % 3 === 1) world.settle()
     world.call(session, { kind: 'unlock', lock: parent.number, subtree: 'with' })
     world.settle()
@@ -193,12 +168,8 @@ test('a subtree goes as a whole, whatever is under way in it', () => {
     expect([outcome, also.includes(second.number)]).toEqual(['unlocked', true])
     expect(session.completions.size).toBe(session.calls)
 
-    const other = world.session(1)
-    const top = world.newLock(other)
-    const low = world.newLock(other)
-    world.call(other, requestWords(top, 'EX', {}))
-    world.settle()
-    world.call(other, requestWords(low, 'EX', { parent: top.number }))
+    const top = request(world, 1, 'EX', {})
+    const low = world.request(top.session, 'r', 'EX', { parent: top, alone: false })
     world.settle()
     return [top, low].map((lock) => inWords(lock.completions[0])).join(', ')
   })
@@ -207,10 +178,10 @@ test('a subtree goes as a whole, whatever is under way in it', () => {
 
 interface Unheard {
   readonly what: string
-  readonly first: readonly [LockMode, RequestFlags]
-  readonly way: readonly [LockMode, ConvertFlags]
+  readonly first: readonly [LockMode, RequestOptions]
+  readonly way: readonly [LockMode, ConvertOptions]
   /** Another lock is granted meanwhile: a new one, or a converting one. */
-  readonly third?: readonly [LockMode, RequestFlags]
+  readonly third?: readonly [LockMode, RequestOptions]
   readonly converting?: readonly [LockMode, LockMode]
 }
 
@@ -239,11 +210,12 @@ function playUnheard({ first, way, third, converting }: Unheard, seed: number): 
   const world = worldOf(seed)
   const lock = request(world, 2, ...first)
   const beside = converting && request(world, 1, converting[0], {})
-  if (beside && converting) world.call(beside.session, convertWords(beside, converting[1], {}))
+  if (beside && converting) world.convert(beside, converting[1])
   world.settle()
 
-  const isHeard = (from: Process, to: Process): boolean => from.id !== 3 || to.id !== 2
-  const call = world.call(lock.session, convertWords(lock, ...way))
+  const isHeard = allBut('3>2')
+  world.convert(lock, ...way)
+  const call = lock.session.calls
   world.cluster.settle(isHeard)
   const other = beside ?? (third && ask(world, 1, ...third))
   world.cluster.settle(isHeard)
@@ -255,7 +227,7 @@ function playUnheard({ first, way, third, converting }: Unheard, seed: number): 
   world.kill(3)
   expect(inWords(other?.completions.at(-1))).toBe(granted)
   expect(inWords(lock.session.completions.get(call))).toBe(third ? `granted ${way[0]}` : 'pending')
-  if (other) world.call(other.session, { kind: 'unlock', lock: other.number })
+  if (other) world.unlock(other)
   world.settle()
   expect(inWords(lock.completions.at(-1))).toBe(`granted ${way[0]}`)
   expect(lock.completions.at(-1)?.demoted ?? false).toBe(converting !== undefined)

@@ -8,7 +8,6 @@ import { holdersIn, queuesIn } from './harness/tables.ts'
 import { type Held, outcomes, type RequestOptions, World } from './harness/world.ts'
 
 const name = nameIndexedBy(1, 3, 1)
-const resource = { space: 'test', name }
 
 /** A world in which the next token has a counter above `counter`. */
 function worldAfter(counter: number): World {
@@ -29,9 +28,7 @@ function tokenOf({ completions }: Held): bigint {
 test('an adoption for which no token is left is refused, and the orphan stays', () => {
   const world = worldAfter(counterMax - 1)
   world.close(request(world, 1, 'EX', { persistent: true }).session)
-  const adopted = world.newLock(world.session(2))
-  const asked = { lock: adopted.number, resource, useValue: false, notify: false }
-  world.call(adopted.session, { kind: 'adopt', mode: 'EX', ...asked })
+  const adopted = world.adopt(world.session(2), name, 'EX')
   world.settle()
   expect(outcomes(adopted)).toEqual(['refused'])
   expect(queuesIn(world.running)).toBe('n1: n1 EX granted')

@@ -1,122 +1,120 @@
 /** Opens, leaves, locks, deaths and views in any order. */
-import { createRandom, type NodeId, type Random } from '@holdfast/primitives'
+import { createRandom, type Random } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import type { EngineEvent } from '../src/messages.ts'
-import { SpacesCluster } from './spaces/spaces-cluster.ts'
+import { modes } from './harness/specification.ts'
+import { type Session, World } from './harness/world.ts'
+import { type Answered, internalLocks, leave, open } from './spaces/calls.ts'
 
 const seeds = 400
 const steps = 80
-const modes = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX'] as const
 
+/** Five nodes with one session each. */
 class Game {
   readonly #random: Random
-  readonly #world: SpacesCluster
-  readonly #new = new Set<number>()
-  readonly #calls = new Map<number, NodeId>()
-  readonly #lockCalls = new Map<number, NodeId>()
-  /** The attributes at each node that has the lockspace open. */
-  readonly #open = new Map<NodeId, string>()
-  #locks = 0
+  readonly #world: World
+  /** The calls that want a new lockspace: `session call`. */
+  readonly #new = new Set<string>()
+  /** The attributes for each session that has the lockspace open. */
+  readonly #open = new Map<Session, string>()
+  readonly #asked: (readonly [Session, Answered])[] = []
   opened = 0
   lost = 0
 
   constructor(seed: number) {
     this.#random = createRandom(`game ${seed}`)
-    this.#world = new SpacesCluster(5, seed, (node, event) => this.#hear(node, event))
+    this.#world = new World({
+      nodes: 5,
+      seed,
+      onEvent: (_process, number, event) =>
+        this.#hear(this.#world.sessions[number - 1] as Session, event),
+    })
+    for (const { id } of this.#world.running) this.#world.session(id)
+  }
+
+  get #living(): readonly Session[] {
+    return this.#world.sessions.filter(({ process }) => process.state === 'up')
   }
 
   play(): void {
     for (let step = 0; step < steps; step += 1) this.#act()
-    this.#world.change()
+    this.#world.changeView()
     this.#checkOpens()
     this.#checkDiscards()
   }
 
   #act(): void {
-    const node = this.#random.pick(this.#world.living)
-    const action = this.#random.below(24)
-    if (action < 5) this.#openAt(node)
-    else if (action < 8) this.#leave(node)
-    else if (action < 12) this.#lock(node)
-    else if (action === 12 && this.#world.living.length > 2) {
-      this.#world.die(node, { mute: this.#random.chance(1, 2) })
-      this.#world.install(this.#world.nextView(this.#random.chance(1, 2)))
-    } else if (action === 13) this.#world.change()
-    else this.#deliver(this.#random.below(8))
-  }
-
-  #deliver(count: number): void {
-    for (let left = count; left > 0; left -= 1) this.#world.cluster.deliverOne()
+    const [random, world] = [this.#random, this.#world]
+    const session = random.pick(this.#living)
+    const action = random.below(24)
+    if (action < 5) this.#openFor(session)
+    else if (action < 8) this.#leave(session)
+    else if (action < 12) this.#lock(session)
+    else if (action === 12 && this.#living.length > 2) {
+      world.halt(session.process.id, { mute: random.chance(1, 2) })
+      world.installAll(world.propose({ knowsLastActive: random.chance(1, 2) }))
+    } else if (action === 13) world.changeView()
+    else for (let left = random.below(8); left > 0; left -= 1) world.cluster.deliverOne()
   }
 
   /** A new lock, at the root or below another one of the session, or another mode for an old one. */
-  #lock(node: NodeId): void {
-    const [mode, old] = [this.#random.pick(modes), 1 + this.#random.below(1 + this.#locks)]
-    this.#locks += 1
-    const resource = { space: 's', name: this.#random.pick(['n', 'm']) }
-    const call = this.#random.pick([
-      () => this.#world.request(node, this.#locks, mode, { resource }),
-      () => this.#world.request(node, this.#locks, mode, { resource, parent: old }),
-      () => this.#world.convert(node, old, mode),
-    ])()
-    this.#lockCalls.set(call, node)
+  #lock(session: Session): void {
+    const [mode, name] = [this.#random.pick(modes), this.#random.pick(['n', 'm'])]
+    const old = session.locks.get(1 + this.#random.below(1 + session.locks.size))
+    const terms = { useValue: true, alone: false }
+    if (old === undefined || this.#random.chance(1, 3))
+      this.#world.request(session, name, mode, terms)
+    else if (this.#random.chance(1, 2)) this.#world.convert(old, mode)
+    else this.#world.request(session, name, mode, { ...terms, parent: old })
   }
 
-  #leave(node: NodeId): void {
-    this.#open.delete(node)
-    this.#calls.set(this.#world.leave(node, 'discard'), node)
+  #leave(session: Session): void {
+    this.#open.delete(session)
+    this.#asked.push([session, leave(this.#world, session, 'discard')])
   }
 
-  #openAt(node: NodeId): void {
+  #openFor(session: Session): void {
     const valueBytes = this.#random.pick([16, 32])
-    const call = this.#random.pick([
+    const options = this.#random.pick([
       { create: 'existing' },
       { create: 'new', attributes: { valueBytes } },
       { attributes: { valueBytes } },
     ] as const)
-    const number = this.#world.nextCall
-    if (call.create === 'new') this.#new.add(number)
-    this.#calls.set(this.#world.open(node, call), node)
+    if (options.create === 'new') this.#new.add(`${session.number} ${session.calls + 1}`)
+    this.#asked.push([session, open(this.#world, session, options)])
   }
 
-  #hear(node: NodeId, event: EngineEvent): void {
+  #hear(session: Session, event: EngineEvent): void {
     if (event.kind === 'lost') this.lost += 1
     if (event.kind !== 'space' || event.outcome !== 'opened') return
     this.opened += 1
-    const others = this.#othersThan(node)
-    if (this.#new.has(event.call)) expect(others).toEqual([])
-    this.#open.set(node, JSON.stringify(event.attributes))
-    for (const other of others) expect(this.#open.get(other)).toBe(this.#open.get(node))
+    const others = this.#living.filter((other) => other !== session && this.#open.has(other))
+    if (this.#new.has(`${session.number} ${event.call}`)) expect(others).toHaveLength(0)
+    this.#open.set(session, JSON.stringify(event.attributes))
+    for (const other of others) expect(this.#open.get(other)).toBe(this.#open.get(session))
   }
 
-  #othersThan(node: NodeId): readonly NodeId[] {
-    return this.#world.living.filter((other) => other !== node && this.#open.has(other))
-  }
-
-  /** Every call of those that live was answered, and a lock is held for every node that has it open. */
+  /** Each open and each leave has its answer. Exactly the nodes that have the lockspace open have a lock on it. */
   #checkOpens(): void {
-    const { living } = this.#world
-    const pending = [...this.#calls].filter(
-      ([call, node]) => living.includes(node) && this.#world.said(call) === undefined,
+    const nodes = this.#living.filter((one) => this.#open.has(one)).map(({ process }) => process.id)
+    const holders = internalLocks(this.#world).map((words) => words.replace(/^\d+: /, ''))
+    expect(holders.sort()).toEqual(nodes.map((node) => `${node} PR`).sort())
+    const unanswered = this.#asked.filter(
+      ([one, answer]) => one.process.state === 'up' && !answer().said,
     )
-    expect(pending).toEqual([])
-    const open = living.filter((node) => this.#open.has(node))
-    const holders = this.#world.internalLocks().map((words) => words.replace(/^\d+: /, ''))
-    expect(holders.sort()).toEqual(open.map((node) => `${node} PR`).sort())
+    expect(unanswered).toHaveLength(0)
   }
 
-  /** When all have left, every call about a lock has ended, and nothing is left of any lock. */
+  /** When all have left, every call has ended, and nothing is left of any lock. */
   #checkDiscards(): void {
-    const { living, cluster } = this.#world
-    for (const node of living) this.#world.open(node)
-    cluster.settle()
-    for (const node of living) this.#leave(node)
-    cluster.settle()
-    const pending = [...this.#lockCalls].filter(
-      ([call, node]) => living.includes(node) && this.#world.outcome(call) === undefined,
-    )
-    expect(pending).toEqual([])
-    expect(this.#world.isIdle).toBe(true)
+    for (const session of this.#living) open(this.#world, session)
+    this.#world.settle()
+    for (const session of this.#living) this.#leave(session)
+    this.#world.settle()
+    for (const { answers, completions, calls, process } of this.#living) {
+      expect(answers.size + completions.size).toBe(calls)
+      expect(process.engine.idle).toBe(true)
+    }
   }
 }
 

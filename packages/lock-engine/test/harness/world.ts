@@ -45,6 +45,7 @@ export interface RequestOptions extends Partial<GrantTerms> {
 
 export interface ConvertOptions extends Partial<GrantTerms> {
   readonly queueFair?: boolean
+  readonly demote?: boolean
   readonly useValue?: boolean
   readonly value?: Uint8Array
 }
@@ -157,7 +158,8 @@ export class World {
       return { id, serial, leaving: leaving.includes(id), weight: weights[id] ?? 1 }
     }
     const candidates = members.filter((id) => !without.includes(id)).map(candidateOf)
-    return this.chain.next(candidates, knowsLastActive, notes)
+    const view = this.chain.next(candidates, knowsLastActive, notes)
+    return options.evicted === undefined ? view : { ...view, evicted: options.evicted }
   }
 
   /** The next view, installed and active everywhere, with all that follows from it. */
@@ -234,10 +236,18 @@ export class World {
     const held = this.newLock(session)
     const { number } = held
     const resource = { space, name }
-    const whose = owner === undefined ? { alone } : { owner }
+    const party = alone ? { alone } : {}
+    const whose = owner === undefined ? party : { owner }
     const below = parent === undefined ? {} : { parent: parent.number }
     const asked = { lock: number, resource, mode, noQueue, useValue, notify, ...whose, ...below }
     this.call(session, { kind: 'request', ...others, ...asked })
+    return held
+  }
+
+  adopt(session: Session, name: string, mode: LockMode): Held {
+    const held = this.newLock(session)
+    const asked = { lock: held.number, resource: { space: 'test', name }, mode }
+    this.call(session, { kind: 'adopt', ...asked, useValue: false, notify: false })
     return held
   }
 
@@ -354,6 +364,8 @@ export interface ViewOptions {
   readonly leaving?: readonly NodeId[]
   /** Nodes that live and are not taken into the view. */
   readonly without?: readonly NodeId[]
+  /** Leaving members that have died before their goodbye. */
+  readonly evicted?: readonly NodeId[]
   /** The weights that are not 1. */
   readonly weights?: Readonly<Record<NodeId, number>>
   readonly notes?: readonly string[]

@@ -102,15 +102,6 @@ export class Desk {
     const found = this.heard.find(({ event }) => event.kind === 'space' && event.call === call)
     return found?.event.kind === 'space' ? found.event.attributes : undefined
   }
-
-  /** The `recovery` events of a session: `stopped 5 of 1,2 lost 3`. */
-  recoveries(session: number): readonly string[] {
-    return this.heard.flatMap(({ session: who, event }) => {
-      if (who !== session || event.kind !== 'recovery') return []
-      const { phase, epoch, members, lost } = event
-      return [`${phase} ${epoch} of ${members}${lost.length === 0 ? '' : ` lost ${lost}`}`]
-    })
-  }
 }
 
 export function valid(bytes: Uint8Array): NonNullable<Completion['value']> {

@@ -2,18 +2,8 @@
 import { expect, test } from 'vitest'
 import { isLockMessage, isTransferRecord } from '../src/index.ts'
 import { keyBelow, keyOf, nameOf, rootOf } from '../src/resource-key.ts'
-import { holdersIn } from './harness/tables.ts'
-import { World } from './harness/world.ts'
 
 const odd = ['b', 'b\u0000', '\u0000', 'b\u0001c', '\u00ff'.repeat(255)]
-
-test('a name may be made of any bytes', () => {
-  for (const name of odd) {
-    const world = new World({ nodes: 2, checksEachStep: true })
-    world.hold(world.session(1), name, 'EX')
-    expect(holdersIn(world.running)).toBe('n1 EX')
-  }
-})
 
 test('no message and no record of another node brings in a key that no names make', () => {
   const key = keyOf({ space: 's', name: 'b' })

@@ -70,3 +70,9 @@ test('when a node comes, goes or gets another weight, only the names that it win
     }
   }
 })
+
+test('the hash stays as it is, because nodes of different versions must choose the same directory node', () => {
+  const four = [1, 2, 3, 4].map((id) => ({ id, weight: 1 }))
+  const chosen = Array.from({ length: 16 }, (_, number) => directoryNode(`name-${number}`, four))
+  expect(chosen.join('')).toBe('2442133433141144')
+})

@@ -1,12 +1,8 @@
 import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
-import { loopbackMarkAgeMs, loopbackPort, markLoopbackPort } from '@holdfast/transport-ws'
 import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
-
-/** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
-const MARK_SLACK_MS: Millis = 5_000
 
 /**
  * How long a node without a record listens before it may found a cluster. The node has two reasons to wait:
@@ -17,29 +13,15 @@ const MARK_SLACK_MS: Millis = 5_000
  *   that is cut off, relies on them until they run out. An order may have changed the timing since the options
  *   were written, so the node expects the longest promise.
  *
- * A node that only programs of its own machine can reach, and no other node, does not wait. Neither
- * exception holds after the last node on its port has saved locks (`followsSaved`).
+ * A node that only programs of its own machine can reach, and no other node, does not wait.
  */
-export function listenMsOf(options: NodeOptions, followsSaved = false): Millis {
+export function listenMsOf(options: NodeOptions): Millis {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
   const isAlone = peers.length === 0 && (peerToken ?? transport ?? tls) === undefined
-  if (isAlone && !followsSaved) return 0
+  if (isAlone) return 0
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
-  if (quickStart && !followsSaved) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
+  if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
-}
-
-/** Tells the next node on this port that programs trust saved locks. That node may have an empty folder. */
-export async function markSaved(address: string): Promise<void> {
-  const port = loopbackPort(address)
-  if (port !== undefined) await markLoopbackPort(port)
-}
-
-/** True while programs may trust the locks that the last node on this port has saved. */
-export async function isMarkedSaved(address: string): Promise<boolean> {
-  const port = loopbackPort(address)
-  const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)
-  return ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + MARK_SLACK_MS
 }
 
 /**

@@ -6,7 +6,7 @@ import { FOUNDED_MAX } from './limits.ts'
 import type { State } from './state.ts'
 import type { View } from './view.ts'
 
-const ERA_MS = 125
+export const ERA_MS = 125
 
 /** The time of day as an era; 0 when the options do not tell it. */
 export function eraNow({ options: { founded }, now, life }: State): number {

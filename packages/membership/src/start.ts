@@ -2,6 +2,7 @@ import { createTimerTable } from '@holdfast/primitives'
 import { formerTimingOverAt, longestPromiseMs } from './agreed-timing.ts'
 import { namesOf } from './cluster-order.ts'
 import { type LoadedRecord, loadRecord } from './durable-record.ts'
+import { ERA_MS } from './era.ts'
 import { createFailureDetector } from './failure-detector.ts'
 import { isFounder } from './founding.ts'
 import { startFullWait, watchView } from './installation.ts'
@@ -24,6 +25,9 @@ import {
 import { newStorageId } from './substitutes.ts'
 import { checkTiming, type MembershipTiming } from './timing.ts'
 import type { View } from './view.ts'
+
+/** A restart makes three views, and the eras must stay below the time of day. */
+const RESTART_MS = 4 * ERA_MS
 
 const FIRST_ROUNDS = 2 ** 30
 
@@ -61,7 +65,8 @@ function begin(state: State, loaded: LoadedRecord): void {
     state.waits.formerTimingUntil = formerTimingOverAt(state, undefined, view)
     watchView(state)
     // No other voter could lead, so the only one waits for none.
-    if (view.voters.every(({ node }) => node === state.self.node)) timers.set('election', now)
+    const isOnlyVoter = view.voters.every(({ node }) => node === state.self.node)
+    if (isOnlyVoter) timers.set('election', now + RESTART_MS)
     else restartElectionTimer(state)
     return
   }

@@ -32,11 +32,14 @@ function leave(
 }
 
 describe('a member that leaves', () => {
-  it('serves at once after its next start when it is the only voter', () => {
+  it('serves half a second after its next start when it is the only voter', () => {
     const world = settled({ genesis: ['a'] })
     leave(world, 'a')
     world.start('a')
-    expect(world.runUntil(() => world.serves('a'), 5000)).toBeLessThan(300)
+    const ms = world.runUntil(() => world.serves('a'), 5000)
+    // Quicker restarts would let the fencing tokens pass the time of day.
+    expect(ms).toBeGreaterThan(500)
+    expect(ms).toBeLessThan(800)
   })
 
   for (const who of ['leader', 'follower']) {

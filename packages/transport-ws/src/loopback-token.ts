@@ -23,16 +23,10 @@ export async function publishLoopbackToken(
   port: number,
   token: string,
 ): Promise<() => Promise<void>> {
-  const writeAll = async (): Promise<readonly PromiseSettledResult<void>[]> =>
-    Promise.allSettled(tokenFolders().map((folder) => write(folder, tokenFile(port), token)))
-  const results = await writeAll()
-  if (results.every(({ status }) => status === 'rejected')) {
-    const reasons = results.map((result) => ('reason' in result ? String(result.reason) : ''))
-    throw new Error(`the token could not be left in any folder: ${reasons.join('; ')}`)
-  }
+  assertAny(await writeAll(tokenFile(port), token), 'the token')
   let writing: Promise<unknown> = Promise.resolve()
   const timer = setInterval(() => {
-    writing = writeAll()
+    writing = writeAll(tokenFile(port), token)
   }, AGAIN_MS).unref()
   return async () => {
     clearInterval(timer)
@@ -49,11 +43,11 @@ export async function readLoopbackToken(address: string): Promise<string | undef
   return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
 }
 
-/** Leaves a mark for the next listener on this port, which may have another data folder. Never rejects. */
-export async function markLoopbackPort(port: number): Promise<void> {
-  await Promise.allSettled(
-    tokenFolders().map((folder) => write(folder, markFile(port), `${uptime()}`)),
-  )
+/** Leaves a mark for the next listener on this port, or removes it. Rejects when no folder takes the mark. */
+export async function markLoopbackPort(port: number, isMarked: boolean): Promise<void> {
+  const name = markFile(port)
+  if (isMarked) assertAny(await writeAll(name, `${uptime()}`), 'a mark for the next start')
+  else await Promise.allSettled(tokenFolders().map((folder) => rm(join(folder, name))))
 }
 
 /** The age of the port's last mark in ms, by the time since the boot. `undefined` when this boot has left none. */
@@ -91,6 +85,16 @@ export function tokenFolders(): readonly string[] {
 
 const tokenFile = (port: number): string => `${port}.token`
 const markFile = (port: number): string => `${port}.mark`
+
+function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {
+  return Promise.allSettled(tokenFolders().map((folder) => write(folder, name, text)))
+}
+
+function assertAny(results: readonly PromiseSettledResult<void>[], what: string): void {
+  if (results.some(({ status }) => status === 'fulfilled')) return
+  const reasons = results.map((result) => ('reason' in result ? String(result.reason) : ''))
+  throw new Error(`${what} could not be left in any folder: ${reasons.join('; ')}`)
+}
 
 async function write(folder: string, name: string, text: string): Promise<void> {
   // The folder around it belongs to the system. Where it does not exist, the token is not needed.

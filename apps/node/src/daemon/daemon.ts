@@ -149,6 +149,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     dataDir: settings.dataDir ?? join('.holdfast', name),
     limits: {
       sessionLeaseMs: settings.sessionLeaseMs,
+      restartMs: settings.restartMs,
       ...(locksMax === undefined ? {} : { locksMax }),
     },
     timing: settings.timing,

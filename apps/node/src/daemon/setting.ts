@@ -47,6 +47,7 @@ export interface NodeSettings {
   readonly tlsCa?: string
   readonly sessionLeaseMs: number
   readonly leaveMs: number
+  readonly restartMs: number
   readonly locksMax?: number
   readonly httpHost: string
   readonly httpPort?: number
@@ -201,6 +202,12 @@ export const settings: readonly Setting[] = [
     key: 'sessionLeaseMs',
     about: 'how long a client without locks may be silent, ms (default 10000)',
     ...usually(10_000, whole(500, 600_000)),
+  },
+  {
+    key: 'restartMs',
+    about:
+      'how long programs keep their locks while a node without peers restarts, ms (default 10000)',
+    ...usually(10_000, whole(0, 10_000)),
   },
   {
     key: 'leaveMs',

@@ -42,7 +42,7 @@ export type NodeInput =
    */
   | { readonly kind: 'memory'; readonly isShort: boolean }
   /** An operator asks the node to hand over its work and leave. With `permanent` it also gives up its vote. */
-  | { readonly kind: 'leave'; readonly permanent?: boolean }
+  | { readonly kind: 'leave'; readonly permanent?: boolean; readonly timeOfDay?: number }
   /**
    * An external fence has confirmed that this start of the node can do no harm any more. `withClients`: nor can
    * its remote clients.

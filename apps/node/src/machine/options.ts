@@ -33,6 +33,10 @@ export interface NodeLimits {
 export interface NodeMachineOptions {
   readonly membership: MembershipOptions
   readonly limits?: Partial<NodeLimits>
+  /** True when the last node at this address has just saved locks, perhaps in another record. */
+  readonly followsSaved?: boolean
+  /** In ms since 1970. Tells the age of saved locks. */
+  readonly timeOfDay?: number
   readonly engineLimits?: Partial<EngineLimits>
 }
 

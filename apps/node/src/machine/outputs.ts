@@ -16,8 +16,8 @@ export type NodeOutput =
       readonly kind: 'store'
       readonly write: number
       readonly record: unknown
-      /** After this write, programs trust their locks for so long, even when the node has stopped. */
-      readonly keptMs?: Millis
+      /** Present when that changes: whether programs may trust saved locks, even after the node has stopped. */
+      readonly hasSaved?: boolean
     }
   | { readonly kind: 'session'; readonly session: SessionNumber; readonly event: SessionEvent }
   /** Ask an external fence to stop this start of that node. */

@@ -12,19 +12,21 @@
  * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
  * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
  *   So no other node can get a lease meanwhile.
- * - K5: A start may die after it has served. So its records mark the saved values as stale, and they come back not valid.
+ * - K5: Stale locks come back with new tokens, and with values that are not valid. They are stale when another start may
+ *   have served since the save: a later start has written the record, or the record is older than `keptMs`.
  */
 import {
+  asStale,
   isSavedSession,
   type LockEngine,
   type SavedSession,
   savedLocksMax,
-  withoutValidValue,
 } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { hasShape, type Instant, isFlag, isListOf, isUint, type Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { SessionNumber } from './inputs.ts'
+import type { NodeMachineOptions } from './options.ts'
 import type { Outbox } from './outbox.ts'
 import type { SavedCounts } from './outputs.ts'
 import type { KnownSession } from './sessions.ts'
@@ -33,13 +35,19 @@ import type { KnownSession } from './sessions.ts'
 interface Saved {
   readonly keptMs: Millis
   readonly sessions: readonly SavedSession[]
+  /** The time of day of the save, in ms since 1970. */
+  readonly at?: number
+  /** True in the records of later starts. */
   readonly isStale?: boolean
 }
 
 const isSaved = hasShape<Saved>(
   { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedSession, savedLocksMax) },
-  { isStale: isFlag },
+  { at: isUint(), isStale: isFlag },
 )
+
+/** Stands for a promise that this start cannot read. All calls wait for as long as any promise lasts. */
+const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
 /** The numbers of restored sessions begin here, far above those that a start gives out in its first seconds. */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
@@ -80,16 +88,19 @@ export class Restart {
   #restoring: Generator<void, boolean, Instant> | 'stuck' | undefined
   readonly #restored = new Set<SessionNumber>()
   #keptUntil: Instant | undefined
+  /** The time of day less the instant of this start's clock. */
+  #dayOffset: number | undefined
 
-  constructor(node: RestartContext, record: unknown) {
-    const { membership, saved } = partsOf(record)
+  constructor(node: RestartContext, { followsSaved, timeOfDay, ...options }: NodeMachineOptions) {
+    const { membership, saved } = partsOf(options.membership.record)
     this.#node = node
     this.#record = membership
-    if (saved === undefined) return
-    // Another release may have made the promise, so this one waits for as long as any promise lasts.
-    const known = isSaved(saved) ? (saved as Saved) : { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
-    this.#saved = { ...known, isStale: true } // K5
-    this.#restoring = known.sessions.length === 0 ? 'stuck' : this.#restore(known)
+    if (saved === undefined && followsSaved !== true) return
+    const known = isSaved(saved) ? (saved as Saved) : UNKNOWN
+    const ageMs = timeOfDay === undefined || known.at === undefined ? 0 : timeOfDay - known.at
+    const isStale = known.isStale === true || Math.abs(ageMs) > known.keptMs // K5
+    this.#saved = { ...known, isStale: true }
+    this.#restoring = known.sessions.length === 0 ? 'stuck' : this.#restore({ ...known, isStale })
   }
 
   /** True while the node must not exchange packets (K4). */
@@ -107,8 +118,8 @@ export class Restart {
 
   #write(write: number): void {
     const record = this.recordFor(this.#record)
-    const promise = write === WRITE_TO_SAVE ? { keptMs: this.#saved?.keptMs ?? 0 } : {}
-    this.#node.outbox.put({ kind: 'store', write, record, ...promise })
+    const hasSaved = write === WRITE_TO_SAVE
+    if (record !== undefined) this.#node.outbox.put({ kind: 'store', write, record, hasSaved })
   }
 
   /** True for the number of a write that the membership has not ordered. */
@@ -117,6 +128,10 @@ export class Restart {
   }
 
   // --- the start that stops -----------------------------------------------------------------------
+
+  onLeave(timeOfDay: number | undefined, now: Instant): void {
+    if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
+  }
 
   /** True while the lock layer must stand still (K1). */
   get isSaving(): boolean {
@@ -129,11 +144,12 @@ export class Restart {
   }
 
   /** Begins to save the locks of these sessions. Returns false when there is none to save. */
-  save(open: Iterable<KnownSession>, keptMs: Millis): boolean {
+  save(open: Iterable<KnownSession>, keptMs: Millis, now: Instant): boolean {
     const connected = [...open].filter(({ isEmbedded }) => !isEmbedded)
     const sessions = this.#node.engine.save(connected.map(({ session }) => session))
     if (sessions.size === 0) return false
-    this.#saved = { keptMs, sessions: [...sessions.values()] }
+    const at = this.#dayOffset === undefined ? {} : { at: Math.round(this.#dayOffset + now) }
+    this.#saved = { keptMs, sessions: [...sessions.values()], ...at }
     this.#saving = [...sessions.keys()]
     this.#write(WRITE_TO_SAVE)
     return true
@@ -175,8 +191,7 @@ export class Restart {
       this.#restored.add(session)
       for (const lock of locks) {
         const later = yield
-        if (!engine.restore(session, saved.isStale ? withoutValidValue(lock) : lock, later))
-          return false
+        if (!engine.restore(session, saved.isStale ? asStale(lock) : lock, later)) return false
       }
     }
     outbox.observe({ kind: 'locks-restored', ...countsOf(saved) })

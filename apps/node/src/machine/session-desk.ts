@@ -43,6 +43,8 @@ export interface SessionDeskContext {
   rho(): number
   /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
   leavesIn(now: Instant): Millis | undefined
+  /** True while the disk writes the locks for the next start. */
+  isSaving(): boolean
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
   /** Carries out an operator's order, and answers the session. */
   order(session: SessionNumber, order: SessionOrder, now: Instant): void
@@ -229,6 +231,7 @@ export class SessionDesk {
    */
   revoke({ session, lock, detail }: Revocation, now: Instant): string | undefined {
     if (!this.#sessions.has(session)) return 'there is no such session any more'
+    if (this.#context.isSaving()) return 'its node stops: try again after the next start'
     if (lock === undefined) {
       // No other session may continue this one, so its locks end with the connection.
       this.#sessions.outlive(session, 0)
@@ -261,7 +264,9 @@ export class SessionDesk {
       if (!this.#sessions.end(session)) continue
       const promise = at < saved.length ? kept : {}
       this.#context.outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...promise })
-      this.#free(session, now, false)
+      // The next start covers only `forMs` of the last pong's promise.
+      const until = at < saved.length ? (this.#promises.until(session) ?? now) - forMs : now
+      this.#free(session, until, true)
     }
     this.closeAll('node-stopped', now)
   }

@@ -11,6 +11,7 @@ import {
   type NodeFact,
   type NodeInput,
   type NodeMachine,
+  type NodeMachineOptions,
   type NodeOutput,
 } from '../../src/machine/index.ts'
 
@@ -22,6 +23,8 @@ interface Running {
   readonly facts: { readonly at: number; readonly fact: NodeFact }[]
   up: boolean
 }
+
+export type StartOptions = Omit<NodeMachineOptions, 'membership'> & { readonly record?: unknown }
 
 type Numberless<Call> = Call extends unknown ? Omit<Call, 'call'> : never
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
@@ -54,12 +57,13 @@ export class MachineCluster {
   }
 
   /** A node that is not one of the first joins as a member without a vote. */
-  start(name: string, record?: unknown): void {
+  start(name: string, { record, ...options }: StartOptions = {}): void {
     const random = createRandom(`${name} ${this.now}`)
     const incarnation = random.hex16()
     const address = (node: string): string => `sim://${node}`
     const others = this.#names.filter((other) => other !== name)
     const machine = createNodeMachine({
+      ...options,
       membership: {
         cluster: 'test',
         self: {

@@ -1,6 +1,6 @@
 /** A node that is alone saves locks for its next start. The names K1 to K5 are those of `restart.ts`. */
 import { expect, test } from 'vitest'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, type StartOptions } from './cluster.ts'
 
 const ticket = 'a-ticket-of-this-test'
 const resource = { space: 'test', name: 'job' }
@@ -8,8 +8,13 @@ const terms = { noQueue: false, useValue: true, notify: false } as const
 const bytes = Uint8Array.of(7)
 
 /** A program has written a value, and holds the lock in PR. */
-function held(): { readonly cluster: MachineCluster; readonly holder: number } {
-  const cluster = new MachineCluster(['n1']).ready()
+function held(options: StartOptions = {}): {
+  readonly cluster: MachineCluster
+  readonly holder: number
+} {
+  const cluster = new MachineCluster(['n1'])
+  cluster.start('n1', options)
+  cluster.ready()
   const holder = cluster.session('n1')
   cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 0 })
   cluster.call('n1', holder, { kind: 'request', lock: 1, resource, mode: 'EX', ...terms })
@@ -19,12 +24,20 @@ function held(): { readonly cluster: MachineCluster; readonly holder: number } {
 }
 
 function stop(cluster: MachineCluster, permanent = false): void {
-  cluster.give('n1', { kind: 'leave', permanent })
+  cluster.give('n1', { kind: 'leave', permanent, timeOfDay: 0 })
   cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true)
 }
 
-function startAgain(cluster: MachineCluster, record = cluster.records.get('n1')): void {
-  cluster.start('n1', record)
+/** The disk then needs another 450 ms. */
+function beginToSave(cluster: MachineCluster): void {
+  cluster.give('n1', { kind: 'leave' })
+  cluster.run(1_700)
+  cluster.diskMs = 500
+  cluster.run(100)
+}
+
+function startAgain(cluster: MachineCluster, options: StartOptions = {}): void {
+  cluster.start('n1', { record: cluster.records.get('n1'), ...options })
   cluster.runUntil(() => cluster.nodes.get('n1')?.facts.some(isRecovered) === true)
 }
 
@@ -46,10 +59,7 @@ function read(cluster: MachineCluster): { readonly value: unknown; readonly ms: 
 
 test('K1: the promise comes only when the disk has the locks, and no call is carried out meanwhile', () => {
   const { cluster, holder } = held()
-  cluster.give('n1', { kind: 'leave' })
-  cluster.run(1_700)
-  cluster.diskMs = 500
-  cluster.run(100)
+  beginToSave(cluster)
   const unlock = cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
   cluster.run(300)
   expect(cluster.kindsHeard('n1', holder)).not.toContain('closed')
@@ -60,10 +70,7 @@ test('K1: the promise comes only when the disk has the locks, and no call is car
 
 test('K1: a write that fails, and a node that leaves for good, promise nothing', () => {
   const failing = held()
-  failing.cluster.give('n1', { kind: 'leave' })
-  failing.cluster.run(1_700)
-  failing.cluster.diskMs = 500
-  failing.cluster.run(100)
+  beginToSave(failing.cluster)
   failing.cluster.give('n1', { kind: 'store-failed', write: 0, reason: 'the disk is full' })
   const gone = held()
   stop(gone.cluster, true)
@@ -87,11 +94,26 @@ test('only the ticket continues a saved session, and then the record forgets it'
   expect(cluster.records.get('n1')).not.toHaveProperty('saved')
 })
 
-test('K3: after saved locks that this release cannot read, all calls wait for the longest promise', () => {
+test('K2: the node stays for the part of its last promise that the next start does not cover', () => {
+  const { cluster, holder } = held({ limits: { restartMs: 100 } })
+  cluster.call('n1', holder, { kind: 'ping', sent: 0 })
+  const pong = cluster.heard('n1', holder).find((event) => event.kind === 'pong')
+  const askedAt = cluster.now
+  stop(cluster)
+  expect(cluster.now - askedAt + 100).toBeGreaterThanOrEqual(pong?.authorityMs ?? Number.NaN)
+})
+
+test.each([
+  ['of another release', { saved: 'unreadable' }, false],
+  ['in another record', { saved: undefined }, true],
+])('K3: after saved locks %s, all calls wait for the longest promise', (_, field, followsSaved) => {
   const { cluster } = held()
   stop(cluster)
   const startedAt = cluster.now
-  startAgain(cluster, { ...(cluster.records.get('n1') as object), saved: 'of another release' })
+  startAgain(cluster, {
+    record: { ...(cluster.records.get('n1') as object), ...field },
+    followsSaved,
+  })
   read(cluster)
   expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)
 })
@@ -114,4 +136,45 @@ test('K5: a saved value is valid in the next start, and not in the one after it'
   cluster.crash('n1')
   startAgain(cluster)
   expect(read(cluster).value).toMatchObject({ bytes, valid: false })
+})
+
+test('K5: a record from a backup brings a value that is not valid, and a new token', () => {
+  const { cluster, holder } = held()
+  const up = { lock: 1, mode: 'PW', noQueue: false, queueFair: false, useValue: true } as const
+  const before = cluster.completion(
+    'n1',
+    holder,
+    cluster.call('n1', holder, { kind: 'convert', ...up }),
+  )
+  stop(cluster)
+  startAgain(cluster, { timeOfDay: 15_000 })
+  const heir = cluster.session('n1')
+  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
+  const lock = cluster.heard('n1', heir).find((event) => event.kind === 'inherited')
+  expect(lock?.value).toMatchObject({ bytes, valid: false })
+  expect(lock?.token).toBeGreaterThan(before?.token ?? Number.NaN)
+})
+
+test('a program with two copies of one lock does not cost the others their locks', () => {
+  const { cluster, holder } = held()
+  const [first, second] = [cluster.session('n1'), cluster.session('n1')]
+  const own = 'a-ticket-of-the-first'
+  cluster.call('n1', first, { kind: 'ticket', ticket: own, outliveMs: 0 })
+  cluster.call('n1', second, { kind: 'ticket', ticket: 'a-ticket-of-the-second', outliveMs: 0 })
+  cluster.request('n1', first, 1, 'twice')
+  cluster.call('n1', second, { kind: 'continue', session: `n1/${first}`, ticket: own, locks: [1] })
+  cluster.call('n1', second, { kind: 'continue', session: 'nobody/1', ticket: own })
+  stop(cluster)
+  startAgain(cluster)
+  const heir = cluster.session('n1')
+  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
+  expect(cluster.kindsHeard('n1', heir)).toContain('inherited')
+})
+
+test('an operator cannot revoke a session while the disk writes its locks', () => {
+  const { cluster, holder } = held()
+  const operator = cluster.session('n1')
+  beginToSave(cluster)
+  const call = cluster.call('n1', operator, { kind: 'revoke', target: `n1/${holder}` })
+  expect(cluster.answer('n1', operator, call)).toMatchObject({ kind: 'refused' })
 })

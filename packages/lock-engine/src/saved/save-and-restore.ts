@@ -7,6 +7,7 @@ import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { partnerOf } from '../master/survival.ts'
 import type { ValueBlock } from '../messages.ts'
 import { countsOf } from '../reports.ts'
 import { nameOf } from '../resource-key.ts'
@@ -49,7 +50,8 @@ export function saveSessions(
 
 /** `undefined` when the session cannot be saved. A persistent lock could come back as an orphan after its unlock. */
 function grantedTo(tables: Tables, session: number): readonly Granted[] | undefined {
-  const entry = tables.holders.registry.sessions.get(session)
+  const { registry } = tables.holders
+  const entry = registry.sessions.get(session)
   if (entry?.ticket === undefined || entry.isContinued === true) return undefined
   for (const { lock } of entry.lone.each()) tables.lone.unfoldOne(session, lock)
   const granted: Granted[] = []
@@ -57,7 +59,9 @@ function grantedTo(tables: Tables, session: number): readonly Granted[] | undefi
     if (has(held.traits, flag.persistent | flag.backup)) return undefined
     if (held.granted === undefined || held.unlock !== undefined) continue
     const copy = tables.masters.copies.get(tables.view.self, held.number)
-    if (copy === undefined) return undefined
+    // Two copies of one lock would conflict when they come back.
+    const hasTwo = registry.adoptedEarly.has(held) || (copy && partnerOf(copy)) !== undefined
+    if (copy === undefined || hasTwo) return undefined
     granted.push({ held, copy })
   }
   return granted.sort((a, b) => a.held.key.length - b.held.key.length)
@@ -107,8 +111,8 @@ export function restoreLock(tables: Tables, session: number, saved: SavedLock): 
   const copy = held && tables.masters.copies.get(tables.view.self, held.number)
   if (held?.granted === undefined || copy === undefined) return false
   // The program goes on with its token. Each later grant has a higher one, because the epoch has risen.
-  held.token = token
-  copy.token = token
+  held.token = token ?? held.token
+  copy.token = held.token
   copy.resource.value = value
   const { sequence, valid } = value
   held.value = { block: saved.useValue ? value : undefined, sequence, valid, isUnconfirmed: false }

@@ -35,8 +35,8 @@ export interface SavedSession {
   readonly locks: readonly SavedLock[]
 }
 
-/** The same lock, after its resource may have had writers that the saved value does not show. */
-export function withoutValidValue(lock: SavedLock): SavedLock {
+/** The same lock, after its resource may have had other holders. It gets a new token, and its value is not valid. */
+export function asStale({ token: _, ...lock }: SavedLock): SavedLock {
   return { ...lock, value: invalidated(lock.value ?? emptyValue) }
 }
 

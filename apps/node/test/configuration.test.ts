@@ -25,6 +25,7 @@ describe('configuration', () => {
         permanent: false,
         join: false,
         quickStart: false,
+        restartMs: 10_000,
         sessionLeaseMs: 10_000,
         leaveMs: 5_000,
         httpHost: '127.0.0.1',

@@ -1,6 +1,6 @@
 /**
- * The calls and events between a client and a node, and the session as its owner sees it. The session knows
- * which calls wait, which locks are held, and until when the owner may trust them. It has no clock and no
+ * The calls and events between a client and a node, and the session as its program sees it. The session knows
+ * which calls wait, which locks are held, and until when the program may trust them. It has no clock and no
  * connection. The subpath `wire` has the form of calls and events on a connection.
  */
 export { callFault } from './check-call.ts'

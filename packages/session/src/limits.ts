@@ -51,7 +51,7 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
   },
 )
 
-/** How long the owner of a session waits between two pings, ms. */
+/** How long the program of a session waits between two pings, ms. */
 export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>): Millis {
   return Math.min(leaseMs / 6, pingMsMax)
 }

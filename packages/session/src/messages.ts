@@ -71,15 +71,15 @@ export type SessionCall =
    */
   | ({ readonly kind: 'query'; readonly what: 'status' | 'locks' | 'sessions' } & EngineQuery)
   /**
-   * Takes a session, or one of its locks, from its owner. The owner is notified at once. The locks are free
-   * as soon as the owner no longer trusts them. The answer is `revoked` or `refused`.
+   * Takes a session, or one of its locks, from its program. The program is notified at once. The locks are free
+   * as soon as the program no longer trusts them. The answer is `revoked` or `refused`.
    */
   | {
       readonly kind: 'revoke'
       readonly call: number
       /** A session, such as `n1/3`, or one of its locks: `n1/3#5` is its lock with the number 5. */
       readonly target: string
-      /** The reason, for the owner and for the log of its node. */
+      /** The reason, for the program and for the log of its node. */
       readonly why?: string
     }
   /**
@@ -97,7 +97,7 @@ export type SessionCall =
    * no answer.
    *
    * `ticket` is a secret of 16 to 64 characters. `outliveMs` is how long the node keeps the locks after the
-   * connection has broken. The node never keeps them for longer than the owner may trust them. With 0 it
+   * connection has broken. The node never keeps them for longer than the program may trust them. With 0 it
    * frees them at once, because it takes the end of the connection for the end of the program.
    */
   | {
@@ -126,7 +126,7 @@ export type LossReason =
   | 'authority-lost'
   | 'node-evicted'
   | 'node-stopped'
-  /** An operator has taken the session, or the lock, from its owner. */
+  /** An operator has taken the session, or the lock, from its program. */
   | 'revoked'
 
 /** What a node tells a client. */
@@ -145,9 +145,9 @@ export type SessionEvent =
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
     } & Omit<EngineReport, 'locks'>)
-  /** The owner of the session was notified. */
+  /** The program of the session was notified. */
   | { readonly kind: 'revoked'; readonly call: number }
-  /** An operator takes these locks away. The node frees them when the owner answers with `give-up`. */
+  /** An operator takes these locks away. The node frees them when the program answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
   /** The locks move to the session that continues this one. They now outlive the connection. Only pings get an answer. */
   | { readonly kind: 'moving' }
@@ -176,7 +176,7 @@ export type SessionEvent =
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
       readonly detail?: string
       /**
-       * The node has saved the locks, and its next start keeps them for so long. So the owner may go on trusting
+       * The node has saved the locks, and its next start keeps them for so long. So the program may go on trusting
        * them, and continue the session there.
        */
       readonly keptMs?: Millis

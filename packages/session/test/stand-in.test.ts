@@ -26,7 +26,7 @@ test('a stand-in pings when its owner is silent, one ping at a time', () => {
   expect(standIn.ping(100)).toMatchObject({ kind: 'ping' })
   expect(standIn.ping(200)).toBeUndefined()
   expect(standIn.answer(pong(900))).toEqual({ kind: 'answered', at: 100, authorityMs: 900 })
-  standIn.heardOwner(250)
+  standIn.heardProgram(250)
   expect(standIn.ping(300)).toBeUndefined()
   expect(standIn.ping(350)).toMatchObject({ kind: 'ping' })
 })

@@ -106,7 +106,7 @@ const words: WordsByKind = {
     ({ session, client, forMs, reason, detail }) =>
       `ends session ${session} of ${client} after ${seconds(forMs)}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`,
   ),
-  revoked: warn(({ target, owner, detail }) => `takes ${target} from ${owner}, ${detail}`),
+  revoked: warn(({ target, program, detail }) => `takes ${target} from ${program}, ${detail}`),
   'client-turned-away': recurring(warn(({ client, reason }) => `turns ${client} away: ${reason}`)),
   'memory-short': warn(
     ({ usedMiB, ofMiB }) =>

@@ -98,11 +98,11 @@ class ClientChannel implements Reader {
     this.#writer = createEventWriter({ frameBytesMax })
     this.#reader = createCallReader({ frameBytesMax })
     const { remote, from } = channel
-    const owner = { label: remote.node, ...(from === undefined ? {} : { from }) }
+    const program = { label: remote.node, ...(from === undefined ? {} : { from }) }
     const onEvents = (events: readonly SessionEvent[]): void => {
       for (const event of events) this.#send(event)
     }
-    this.#session = desk.open(owner, onEvents, {
+    this.#session = desk.open(program, onEvents, {
       pause: () => this.#wait('calls', true),
       resume: () => this.#wait('calls', false),
     })

@@ -4,7 +4,7 @@ import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 
 export type SessionNews =
-  | ({ readonly kind: 'session-opened' } & SessionOwner)
+  | ({ readonly kind: 'session-opened' } & SessionProgram)
   | ({
       readonly kind: 'session-ended'
       readonly forMs: Millis
@@ -15,9 +15,9 @@ export type SessionNews =
       readonly reason: string
       /** Details of the reason, for people. */
       readonly detail?: string
-    } & SessionOwner)
+    } & SessionProgram)
 
-interface SessionOwner {
+interface SessionProgram {
   /** The name of the session in `holdfast locks`: `n1/3`. */
   readonly session: string
   /** The program that has the session, in words: `billing-7 on host-3 (pid 412)`. */
@@ -57,21 +57,21 @@ export class SessionWatch {
 
   #tellOpened(): void {
     this.#isTold = true
-    const owner = this.#owner()
-    if (owner !== undefined) this.#tell({ kind: 'session-opened', ...owner })
+    const program = this.#program()
+    if (program !== undefined) this.#tell({ kind: 'session-opened', ...program })
   }
 
   onEnd(reason: string, detail?: string): void {
     if (!this.#isTold) this.#tellOpened()
-    const owner = this.#owner()
-    if (owner === undefined || this.#opened === undefined) return
+    const program = this.#program()
+    if (program === undefined || this.#opened === undefined) return
     const forMs = Math.round(performance.now() - this.#opened.since)
     this.#opened = undefined
     const more = detail === undefined ? {} : { detail: visible(detail) }
-    this.#tell({ kind: 'session-ended', ...owner, forMs, reason, ...more })
+    this.#tell({ kind: 'session-ended', ...program, forMs, reason, ...more })
   }
 
-  #owner(): SessionOwner | undefined {
+  #program(): SessionProgram | undefined {
     const { from } = this.#channel
     if (this.#opened === undefined) return undefined
     const { session } = this.#opened

@@ -3,7 +3,7 @@
  *
  * The node leaves when both conditions hold. Every member that stays has opened the resources that it took
  * over. And no session here has a lock or waits for one. The node leaves at the latest after twice the time to drain.
- * The first part is for the sessions. The second part is for the end of their locks, which their owners may
+ * The first part is for the sessions. The second part is for the end of their locks, which their programs may
  * trust for a while. While many locks are still moving to other nodes, the time begins again, for up to a minute.
  *
  * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
@@ -11,7 +11,7 @@
  * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { HANDOVER_MS_MAX } from './endings.ts'
+import { MOVE_MS_MAX } from './endings.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
 const DRAIN_PART = 7 / 12
@@ -36,7 +36,7 @@ export class Departure {
   /** True when every member that stays has opened the resources of this node. */
   isHandedOver = false
 
-  /** `promiseMs` is the longest time for which the owner of a closed session may trust its locks. */
+  /** `promiseMs` is the longest time for which the program of a closed session may trust its locks. */
   constructor(drainMs: Millis | undefined, promiseMs: () => Millis) {
     this.#givenDrainMs = drainMs
     this.#promiseMs = promiseMs
@@ -82,8 +82,7 @@ export class Departure {
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now
     if (this.#isDrained || this.isGone || this.leavesIn(now) !== 0) return false
-    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= HANDOVER_MS_MAX)
-      return false
+    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
     this.#startedAt = now
     return true

@@ -2,12 +2,12 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from './inputs.ts'
 
 /** How long the locks of a session may take to reach the session that continues it. */
-export const HANDOVER_MS_MAX: Millis = 60_000
+export const MOVE_MS_MAX: Millis = 60_000
 
-/** A session that has ended, while its owner may still trust its locks. */
+/** A session that has ended, while its program may still trust its locks. */
 interface Ending {
   until: Instant
-  /** True when the owner may live on after the end of its connection, and continue the session elsewhere. */
+  /** True when the program may live on after the end of its connection, and continue the session elsewhere. */
   readonly outlives: boolean
 }
 
@@ -15,7 +15,7 @@ interface Ending {
 export class Endings {
   readonly #trusted = new Map<SessionNumber, Ending>()
   #nextAt: Instant = Number.POSITIVE_INFINITY
-  /** Sessions whose locks no owner trusts any more. */
+  /** Sessions whose locks no program trusts any more. */
   #due: SessionNumber[] = []
   /** Sessions whose locks are moving to another session while the connection lasts, and since when. */
   readonly #moving = new Map<SessionNumber, Instant>()
@@ -43,13 +43,13 @@ export class Endings {
   /** Keeps the locks of a moving session for so long. Returns false for any other session. */
   prolong(session: SessionNumber, forMs: Millis, now: Instant): boolean {
     const [ending, since] = [this.#trusted.get(session), this.#moving.get(session)]
-    if (ending === undefined || since === undefined || now - since > HANDOVER_MS_MAX) return false
+    if (ending === undefined || since === undefined || now - since > MOVE_MS_MAX) return false
     ending.until = Math.max(ending.until, now + forMs)
     return true
   }
 
   /**
-   * Adds a session. `trustedUntil` is the instant at which its owner stops trusting the locks, if it does not
+   * Adds a session. `trustedUntil` is the instant at which its program stops trusting the locks, if it does not
    * hear of the end.
    */
   add(session: SessionNumber, trustedUntil: Instant, outlives: boolean): void {
@@ -63,7 +63,7 @@ export class Endings {
     if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
   }
 
-  /** The owner does not trust the remaining locks of the session any more. */
+  /** The program does not trust the remaining locks of the session any more. */
   confirm(session: SessionNumber): void {
     if (this.#trusted.delete(session)) this.#due.push(session)
     if (this.#moving.delete(session)) this.#onMoved(session)

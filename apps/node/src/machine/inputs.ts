@@ -57,7 +57,7 @@ export type NodeInput =
   | {
       readonly kind: 'session-opened'
       readonly session: SessionNumber
-      /** The name of the owner until the session introduces its program. */
+      /** The name of the program until the session introduces it. */
       readonly label: string
       /** The address of the connection. */
       readonly from?: string
@@ -65,5 +65,5 @@ export type NodeInput =
       readonly isEmbedded?: boolean
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
-  /** The connection of a session has ended, so its owner is gone. */
+  /** The connection of a session has ended, so its program is gone. */
   | { readonly kind: 'session-gone'; readonly session: SessionNumber }

@@ -5,7 +5,7 @@ import type { Millis } from '@holdfast/primitives'
 /** The limits of one node. */
 export interface NodeLimits {
   /**
-   * How long a session may be silent, in ms. A session with locks ends sooner: when its owner can no longer
+   * How long a session may be silent, in ms. A session with locks ends sooner: when its program can no longer
    * trust them. Default 10,000.
    */
   readonly sessionLeaseMs: Millis

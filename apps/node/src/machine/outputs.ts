@@ -52,7 +52,7 @@ export type NodeFact =
   | {
       readonly kind: 'revoked'
       readonly target: string
-      readonly owner: string
+      readonly program: string
       readonly detail: string
     }
   /** Two processes, at these addresses, use the name of one node. */

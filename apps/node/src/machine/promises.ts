@@ -7,13 +7,13 @@ interface Made {
 }
 
 /**
- * The instants until which the owners of sessions may trust their locks, as the node's pongs promised. An owner
+ * The instants until which the programs of sessions may trust their locks, as the node's pongs promised. A program
  * counts from the sending of its ping, so its trust ends before the promise does.
  */
 export class Promises {
   readonly #untils = new Map<SessionNumber, Instant>()
   readonly #ends = new Schedule<Made>(({ session, until }) => this.until(session) === until)
-  /** Sessions whose last promise has ended, so that their owners trust no lock. */
+  /** Sessions whose last promise has ended, so that their programs trust no lock. */
   readonly #over = new Set<SessionNumber>()
 
   make(session: SessionNumber, until: Instant): void {

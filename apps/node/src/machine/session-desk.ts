@@ -2,8 +2,8 @@
  * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
  * the lock engine can take them.
  *
- * When the node ends a session, it does not free the locks at once. It waits until the owner has closed the
- * connection, or until all promises of the pongs have ended. An owner that has not heard of the end trusts its
+ * When the node ends a session, it does not free the locks at once. It waits until the program has closed the
+ * connection, or until all promises of the pongs have ended. A program that has not heard of the end trusts its
  * locks until its own deadline, which is earlier than that on any clock.
  */
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
@@ -50,7 +50,7 @@ export interface SessionDeskContext {
   order(session: SessionNumber, order: SessionOrder, now: Instant): void
 }
 
-/** A drained node keeps the locks of its sessions for as long as their owners want them. */
+/** A drained node keeps the locks of its sessions for as long as their programs want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
 
 /** A call for the lock engine, or the end of its session. */
@@ -69,7 +69,7 @@ export class SessionDesk {
   )
   /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
   readonly #held: Inbox<HeldCall> = new Inbox<HeldCall>({
-    // The end of a session goes first if it can, because its owner may have told others already.
+    // The end of a session goes first if it can, because its program may have told others already.
     laneOf: ({ session, call }) =>
       call === undefined && !this.#held.has(session) ? undefined : session,
     overtakes: () => false,
@@ -114,7 +114,7 @@ export class SessionDesk {
   }
 
   /**
-   * Starts or ends the draining. A drained node grants its sessions no new locks, so their owners use other
+   * Starts or ends the draining. A drained node grants its sessions no new locks, so their programs use other
    * nodes.
    */
   drain(isDrained: boolean, now: Instant): void {
@@ -125,7 +125,7 @@ export class SessionDesk {
   }
 
   /**
-   * Ends the sessions without locks that were told to use another node, so that their owners can connect again.
+   * Ends the sessions without locks that were told to use another node, so that their programs can connect again.
    */
   #comeBack(now: Instant): void {
     const { engine } = this.#context
@@ -187,8 +187,8 @@ export class SessionDesk {
   }
 
   /**
-   * Handles the end of a connection. Either its owner has ended, and no program trusts a lock of the session.
-   * Or the owner may live on and continue the session. Then the locks are kept for as long as it may trust
+   * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
+   * Or the program may live on and continue the session. Then the locks are kept for as long as it may trust
    * them.
    */
   gone(session: SessionNumber, now: Instant): void {
@@ -207,7 +207,7 @@ export class SessionDesk {
   }
 
   /** True while locks move to sessions that continue those of this node. */
-  get isHandingOver(): boolean {
+  get hasMovingLocks(): boolean {
     return this.#endings.isAnyMoving
   }
 
@@ -226,7 +226,7 @@ export class SessionDesk {
   }
 
   /**
-   * Revokes a session, or one of its locks. Returns the reason in words when that is impossible. The owner is
+   * Revokes a session, or one of its locks. Returns the reason in words when that is impossible. The program is
    * notified at once. Its locks are free when it has confirmed that, or when it could not trust them any more.
    */
   revoke({ session, lock, detail }: Revocation, now: Instant): string | undefined {
@@ -284,7 +284,7 @@ export class SessionDesk {
     }
   }
 
-  /** The owner does not trust these locks any more, and will report that as soon as it can. */
+  /** The program does not trust these locks any more, and will report that as soon as it can. */
   #endIfHolding(session: SessionNumber, now: Instant): void {
     if (!this.#context.engine.holds(session) || !this.#sessions.has(session)) return
     this.#endByNode(session, 'session-expired', now)
@@ -368,7 +368,7 @@ export class SessionDesk {
     if (known !== undefined) known.program = { ...known.program, ...program }
   }
 
-  /** The owner has not yet heard of a lock that was granted below these in the meantime. */
+  /** The program has not yet heard of a lock that was granted below these in the meantime. */
   #giveUp(session: SessionNumber, locks: readonly number[], now: Instant): void {
     const { engine } = this.#context
     const all = locks.flatMap((lock) => engine.subtreeOf(session, lock))

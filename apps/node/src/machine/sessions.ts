@@ -1,8 +1,8 @@
 /**
  * The open sessions of one node, and until when each may be silent.
  *
- * A session ends when its owner closes it, when its connection ends, or when its lease ends in silence. A
- * session also ends when its owner can no longer trust its locks, or when the node may not act any more.
+ * A session ends when its program closes it, when its connection ends, or when its lease ends in silence. A
+ * session also ends when its program can no longer trust its locks, or when the node may not act any more.
  * Sessions need no timer of their own. They are in the order in which the node last heard them, so the first
  * one expires next.
  */
@@ -39,11 +39,11 @@ export class Sessions {
     return this.#sessions.size
   }
 
-  open(owner: Pick<KnownSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
-    const { session } = owner
+  open(known: Pick<KnownSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
+    const { session } = known
     this.end(session)
     const links = { before: undefined, behind: undefined }
-    const heard: Heard = { ...owner, openedAt: now, at: now, outliveMs: 0, ...links }
+    const heard: Heard = { ...known, openedAt: now, at: now, outliveMs: 0, ...links }
     this.#sessions.set(session, heard)
     this.#byAge.addLast(heard)
   }
@@ -82,7 +82,7 @@ export class Sessions {
     if (known !== undefined) known.outliveMs = outliveMs
   }
 
-  /** How long the locks outlive the connection. 0: the owner ends with its connection. */
+  /** How long the locks outlive the connection. 0: the program ends with its connection. */
   outlivesFor(session: SessionNumber): Millis {
     return this.#sessions.get(session)?.outliveMs ?? 0
   }

@@ -55,7 +55,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.once('close', end)
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
-    standIn.heardOwner(sharedNow())
+    standIn.heardProgram(sharedNow())
     for (const call of message) node.send(call)
   })
   const hear = (event: SessionEvent): void => {

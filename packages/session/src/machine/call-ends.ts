@@ -86,7 +86,7 @@ export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent):
 }
 
 /**
- * The locks that their owner has given up, and how requests for them end. Nobody waits for such a request any
+ * The locks that their program has given up, and how requests for them end. Nobody waits for such a request any
  * more, so the next session must not make it again.
  */
 export function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked' | 'cancelled'> {

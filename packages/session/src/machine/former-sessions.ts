@@ -2,7 +2,7 @@
  * The sessions that this one continues, until the node has answered for each of them.
  *
  * A former session may have gone on with the backup of a lock, and the master may not have heard that yet. An older
- * session would then still hand that lock over, and the late message would take it away again. So this session asks
+ * session would then still pass that lock on, and the late message would take it away again. So this session asks
  * the older ones only after the answer for that session. By then the masters have heard all its messages.
  */
 import type { SentCall } from './outgoing.ts'

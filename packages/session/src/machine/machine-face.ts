@@ -3,11 +3,11 @@ import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import type { FormerSession, LockListener, SessionInput, SessionOutput } from './session-words.ts'
 
-/** A session as its owner sees it. */
+/** A session as its program sees it. */
 export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
   /** A number for the next call or lock. Numbers rise and are never used again. */
   nextNumber(): number
-  /** The instant until which the owner may trust the locks of this session, by its own clock. */
+  /** The instant until which the program may trust the locks of this session, by its own clock. */
   readonly trustedUntil: Instant
   readonly ended: SessionEnd | undefined
   /** True when the node may grant new locks to this session. The node's last message counts. */

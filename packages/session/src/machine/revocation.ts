@@ -3,7 +3,7 @@
  * the answer, and free the locks.
  *
  * Invariant: after the answer the program gets none of these locks, and none below them. The node may still grant or
- * hand over such a lock before it reads the answer. So their calls end at once, and later events find nobody.
+ * move such a lock before it reads the answer. So their calls end at once, and later events find nobody.
  */
 import type { NumberMap } from '@holdfast/primitives'
 import type { LockEnd } from '../ends.ts'

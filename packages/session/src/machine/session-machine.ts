@@ -1,5 +1,5 @@
 /**
- * A session as its owner sees it: its calls, its locks, and until when they may be trusted. A pure machine.
+ * A session as its program sees it: its calls, its locks, and until when they may be trusted. A pure machine.
  *
  *     call ──> send                      the node answers each call on a lock with one completion,
  *                                        and each other call with one answer
@@ -8,10 +8,10 @@
  *
  * Invariants:
  * 1. Each call is settled exactly once.
- * 2. When a session ends, its owner hears of each lost lock before anything else.
+ * 2. When a session ends, its program hears of each lost lock before anything else.
  * 3. The session refuses a call that the node could not read: a bad frame would cost it all locks.
  * 4. One table has each held lock with its listener. A call brings its own listeners along.
- * 5. The owner hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
+ * 5. The program hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
  *    process that stood still could find an old grant in its socket and believe it.
  */
 import { type Instant, NumberMap } from '@holdfast/primitives'
@@ -189,7 +189,7 @@ class OwnedSession implements SessionMachine {
     if (isTooLate || now >= this.#trust.leaseUntil) {
       const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)
       const end = this.#succession.whyLost ?? this.#trust.whyOver(now, pauseMs)
-      // The owner must first hear that the second session has to go on with the backups.
+      // The program must first hear that the second session has to go on with the backups.
       const isUntold = this.#succession.freedBy !== undefined && this.#outputs.length > 0
       if (!isUntold && !this.#succession.useBackups(end, now)) this.#stop(end)
     } else if (now >= this.#pingAt && this.#succession.pings) {

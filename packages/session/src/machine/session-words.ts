@@ -98,11 +98,11 @@ export interface FormerSession {
 
 /** Until when the locks of a session may be trusted. The instant changes with each pong. */
 export interface Trusted {
-  /** By the clock of the owner. */
+  /** By the clock of the program. */
   readonly promisedUntil: Instant
 }
 
-/** What a stand-in has done and heard for its owner, by the clock of the owner. */
+/** What a stand-in has done and heard for its program, by the clock of the program. */
 export type StandInNews =
   | { readonly kind: 'asked'; readonly at: Instant }
   /** `at`: when the node was asked. */
@@ -116,7 +116,7 @@ interface DropBackups {
   readonly isLost: boolean
 }
 
-/** What the owner of a session tells the machine. */
+/** What the program of a session tells the machine. */
 export type SessionInput =
   | { readonly kind: 'tick' }
   | AskedOfLock
@@ -126,7 +126,7 @@ export type SessionInput =
   /** The machine was suspended, and its monotonic clock did not count that time. */
   | { readonly kind: 'clock-jumped' }
   | { readonly kind: 'close' }
-  /** The owner may have stood still, and reads what its stand-in did meanwhile. Comes before all else. */
+  /** The program may have stood still, and reads what its stand-in did meanwhile. Comes before all else. */
   | { readonly kind: 'heard'; readonly news: StandInNews }
   /** Continues that session, because its connection has ended or its node leaves. */
   | { readonly kind: 'continue'; readonly former: FormerSession }
@@ -144,7 +144,7 @@ export type SessionInput =
    */
   | { readonly kind: 'abandoned'; readonly reason: string }
 
-/** What the owner has to do for the machine, or what it hears. */
+/** What the program has to do for the machine, or what it hears. */
 export type SessionOutput =
   | { readonly kind: 'send'; readonly call: SessionCall }
   /** The node has answered the first ping, so the program may make calls. */
@@ -164,7 +164,7 @@ export type SessionOutput =
   | DropBackups
   /** From the second session, for the first one. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
-  /** This session takes nothing more from the former one. Give that one a tick, so that its owner hears the rest. */
+  /** This session takes nothing more from the former one. Give that one a tick, so that its program hears the rest. */
   | { readonly kind: 'continued'; readonly former: FormerSession }
   /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
   | { readonly kind: 'leaving'; readonly forMs: Millis }

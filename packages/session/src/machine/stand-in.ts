@@ -1,9 +1,9 @@
 /**
- * Keeps a session alive while its owner stands still. A pure machine: the client runs it in the thread that
+ * Keeps a session alive while its program stands still. A pure machine: the client runs it in the thread that
  * has the connection.
  *
- *     owner says something       ──> it runs, and pings by itself
- *     owner is silent for long   ──> ping ... pong ──> told to the owner as `heard`, when it wakes up
+ *     program says something       ──> it runs, and pings by itself
+ *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up
  *     ... for `mayBlockMs`       ──> it hangs: no more pings, and the node soon ends the session
  */
 import type { Instant, Millis } from '@holdfast/primitives'
@@ -13,14 +13,14 @@ import type { StandInNews } from './session-words.ts'
 
 /** How often a stand-in pings, and for how long. */
 export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {
-  /** How long the owner may stand still, ms. */
+  /** How long the program may stand still, ms. */
   readonly mayBlockMs: Millis
 }
 
-/** The number of these pings. The owner numbers its calls from 1. */
+/** The number of these pings. The program numbers its calls from 1. */
 const OWN_CALL = 0
 
-/** Pings for an owner that stands still. */
+/** Pings for a program that stands still. */
 export class StandIn {
   readonly #limits: StandInLimits
   #heardAt: Instant
@@ -35,8 +35,8 @@ export class StandIn {
     this.pauseMs = limits.pingMsMax
   }
 
-  /** The owner has sent something, so it runs. */
-  heardOwner(now: Instant): void {
+  /** The program has sent something, so it runs. */
+  heardProgram(now: Instant): void {
     this.#heardAt = now
   }
 
@@ -49,7 +49,7 @@ export class StandIn {
     return { kind: 'ping', call: OWN_CALL, sent: 0 }
   }
 
-  /** What the event says to a ping from here. `undefined`: it is for the owner. */
+  /** What the event says to a ping from here. `undefined`: it is for the program. */
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') this.pauseMs = pingPause(event.leaseMs, this.#limits)
     const at = this.#askedAt

@@ -50,7 +50,7 @@ export interface SuccessionServices {
   put(output: SessionOutput): void
   /** Sends a call, behind those that wait to be sent. */
   send(call: SentCall): void
-  /** Makes a call of the owner. */
+  /** Makes a call of the program. */
   call(asked: Asked, now: Instant): void
   settle(completion: CompletionEvent): void
   end(end: SessionEnd): void
@@ -65,7 +65,7 @@ export interface SuccessionOptions {
 export class Succession implements FormerSession {
   isAdrift = false
   isSaved = false
-  /** True when the node has begun to hand the locks over. */
+  /** True when the node has begun to move the locks. */
   #isMoving = false
   /** Why the node has freed the locks of this session. Then only their backups are left. */
   freedBy: SessionEnd | undefined
@@ -190,7 +190,7 @@ export class Succession implements FormerSession {
     return this.#backed?.holdsBack(asked) === true || this.#early.holdsBack(asked)
   }
 
-  /** True when the owner must not hear the completion, because the next session ends the call. */
+  /** True when the program must not hear the completion, because the next session ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     return this.#withdrawals?.keeps(call, completion) === true
   }
@@ -204,11 +204,11 @@ export class Succession implements FormerSession {
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
-    const isHandedOver = event.reason === 'continued' && this.#survival !== undefined
+    const isContinued = event.reason === 'continued' && this.#survival !== undefined
     const { keptMs } = event
     this.isSaved = keptMs !== undefined && this.#services.trust.outlast(keptMs, now)
     const isKept = event.reason === 'node-stopped' && (this.outlives || this.isSaved)
-    if (isHandedOver || isKept) this.#drift(event.reason)
+    if (isContinued || isKept) this.#drift(event.reason)
     else if (event.reason === 'node-stopped') this.#endOrUseBackups(toEnd(event), now)
     else this.#services.end(toEnd(event))
   }
@@ -262,7 +262,7 @@ export class Succession implements FormerSession {
   }
 
   takeIndependent(): readonly MovedLock[] {
-    // The node hands these over itself, with their grants.
+    // The node moves these itself, with their grants.
     return this.#moving.takeIndependent((lock) => this.#withdrawals?.isPlaced(lock) === true)
   }
 
@@ -360,7 +360,7 @@ export class Succession implements FormerSession {
     if (moved === undefined) {
       // The session that follows this one already has the lock, or will decide about it.
       if (this.isAdrift) return
-      // The owner has lost the lock since, or never heard of its grant. The node frees it as at the end of a session.
+      // The program has lost the lock since, or never heard of its grant. The node frees it as at the end of a session.
       this.#early.fresh.delete(lock)
       const call = this.#services.nextNumber()
       this.#services.put({ kind: 'send', call: { kind: 'give-up', call, locks: [lock] } })

@@ -31,7 +31,7 @@ export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis):
   return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
 }
 
-/** Until when the owner of a session may trust its locks, by its own clock, and why no longer. */
+/** Until when the program of a session may trust its locks, by its own clock, and why no longer. */
 export class Trust {
   #until: Instant = Number.NEGATIVE_INFINITY
   /** The trust of each session that continues this one. */
@@ -41,7 +41,7 @@ export class Trust {
   #leaseMs: Millis = 0
   /** When the node last showed that it knows this session. */
   #heardAt: Instant = 0
-  /** When the last ping was sent, by the owner or its stand-in. */
+  /** When the last ping was sent, by the program or its stand-in. */
   #askedAt: Instant = 0
   /** The longest pause between two pings after the one at `#confirmedAt`. */
   #pauseMs: Millis = 0
@@ -140,7 +140,7 @@ export class Trust {
 
   /** Why the trust is over. The program is to blame if it sent no ping for most of the time since the last good one. */
   whyOver(now: Instant, usualPauseMs: Millis): SessionEnd {
-    // A session expires because its owner sends nothing, so the owner is to blame.
+    // A session expires because its program sends nothing, so the program is to blame.
     if (this.#end !== undefined && this.#end.reason !== 'session-expired') return this.#end
     const silentMs = Math.max(this.#pauseMs, now - this.#askedAt)
     if (silentMs <= Math.max((now - this.#confirmedAt) / 2, 1.25 * usualPauseMs)) {

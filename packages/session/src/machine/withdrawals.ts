@@ -2,7 +2,7 @@
  * The requests of a session whose node leaves. The next session makes them again, so that the program gets no new
  * lock from a node that is about to stop.
  *
- * A request that waits stays in its queue, because the next session takes over its place. The owner does not hear of
+ * A request that waits stays in its queue, because the next session takes over its place. The program does not hear of
  * its grant here. When no next session comes soon, this one frees the request, so that it blocks nobody.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
@@ -34,7 +34,7 @@ export class Withdrawals {
     this.#freeAt = now + Math.min(PATIENCE_MS, forMs / 2)
     const given = givenUp(services.pending.values())
     const calls = services.pending.values().map(({ call }) => call)
-    // The answer to a later call on a lock would tell the owner of the grant.
+    // The answer to a later call on a lock would tell the program of the grant.
     const busy = new Set(calls.map((call) => !isForAnyNode(call) && 'lock' in call && call.lock))
     for (const call of calls) {
       if (!isForAnyNode(call) || given.get(call.lock) === 'cancelled') continue
@@ -72,13 +72,13 @@ export class Withdrawals {
     return 'lock' in call && this.#withdrawn.has(call.lock)
   }
 
-  /** True when the owner must not hear the completion, because the next session ends the call. */
+  /** True when the program must not hear the completion, because the next session ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     if (!this.#withdrawn.has(call.lock)) return false
     const { outcome } = completion
     const isOfPlace = outcome === 'granted' || outcome === 'unlocked'
     if (isOfPlace && call.kind === 'request' && this.#placed.has(call.lock)) {
-      // A persistent lock that is not being freed would stay as an orphan that the owner does not know.
+      // A persistent lock that is not being freed would stay as an orphan that the program does not know.
       if (call.persistent !== true || this.#freeAt === undefined) return true
     }
     this.#placed.delete(call.lock)

@@ -37,7 +37,7 @@ export class ConnectionThread {
   }
 
   heardProgram(): void {
-    this.#standIn.heardOwner(this.#setup.process.now())
+    this.#standIn.heardProgram(this.#setup.process.now())
   }
 
   /** True when the event answers the stand-in, and is none for the program. */

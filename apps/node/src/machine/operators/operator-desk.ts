@@ -220,11 +220,11 @@ export class OperatorDesk {
   #carryOut(revocation: Revocation, now: Instant): Answer {
     const { desk, outbox, self } = this.#context
     const { session, lock, detail } = revocation
-    const owner = this.#nameOf(session)
+    const program = this.#nameOf(session)
     const fault = desk.revoke(revocation, now)
     if (fault !== undefined) return { fault }
     const target = `${self}/${session}${lock === undefined ? '' : `#${lock}`}`
-    outbox.observe({ kind: 'revoked', target, owner, detail })
+    outbox.observe({ kind: 'revoked', target, program, detail })
     return {}
   }
 }

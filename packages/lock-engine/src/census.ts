@@ -44,7 +44,7 @@ export function* takeCensus({
     for (const copy of resource.copies()) count(census, copy)
     yield
   }
-  for (const { key } of holders.registry.resources.values()) {
+  for (const { key } of holders.registry.trees.values()) {
     if (masters.trees.get(key) === undefined) census.remote += 1
     yield
   }

@@ -24,7 +24,7 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
   invariant(copies === masters.copies.size, 'every master copy is found by its holder')
   checkBelow(masters)
   for (const lock of holders.locks) {
-    invariant(lock.resource.locks.has(lock), 'every lock is found by its resource')
+    invariant(lock.tree.locks.has(lock), 'every lock is found by its resource')
   }
 }
 

@@ -47,7 +47,7 @@ export interface ClusterView {
 }
 
 /** The services for the functions of the master. These calls report to other tables. */
-export interface Master extends Services, ClusterView {
+export interface MasterServices extends Services, ClusterView {
   /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
   watch(copy: MasterCopy): void
   /** To the master table: one pass could not grant everything. `freed`: what was given up. */

@@ -26,7 +26,7 @@ import { Activity, type MasteryTuning } from './remastering/activity.ts'
 import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
 import { type ResourceKey, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
-import type { EngineFact, Master } from './services.ts'
+import type { EngineFact, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { spacesPort } from './spaces/spaces-port.ts'
@@ -58,7 +58,7 @@ interface TakeoverParts {
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
-export class Tables implements Master, LockTables {
+export class Tables implements MasterServices, LockTables {
   readonly limits: EngineLimits
   readonly room: Room
   now: Instant = 0

@@ -241,7 +241,7 @@ test('a list has a lock once while it moves', () => {
   expect(modes?.sort()).toEqual(['EX', 'NL'])
 })
 
-test('a conversion that is queued and then granted before its cancel goes to the heir (F2)', () => {
+test('a conversion that is queued and then granted before its cancel goes to the heir (C2)', () => {
   const world = new World({ nodes: 2 })
   world.hold(world.session(2), 'a', 'NL')
   const [former, heir] = [ticketed(world, 1), world.session(1)]

@@ -162,7 +162,7 @@ export type SessionEvent =
     }
   /**
    * The node leaves the cluster. It grants this session no new locks, except below the session's own locks.
-   * It keeps the session's locks for `forMs` at most: finish, unlock, and open the next session on another
+   * It keeps the session's locks for `forMs` at most: finish, unlock, and open the heir on another
    * node.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis }

@@ -1,10 +1,10 @@
 /**
  * The departure of a node: it hands its resources over, lets its sessions finish, and leaves.
  *
- * The node leaves when both conditions hold. Every member that stays has opened the resources that it took
- * over. And no session here has a lock or waits for one. The node leaves at the latest after twice the time to drain.
- * The first part is for the sessions. The second part is for the end of their locks, which their programs may
- * trust for a while. While many locks are still moving to other nodes, the time begins again, for up to a minute.
+ * The node leaves when the other members have opened its trees, and its sessions have no locks. It waits at most twice
+ * the time to drain. In the first half, sessions finish or move. In the second half, the programs' trust in the remaining
+ * locks expires. While many locks are still moving to other nodes, the time begins again,
+ * for up to a minute.
  *
  * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
  * others wait until the voters' promises have run out: `promiseMs`, less the age of the last heartbeat. So the

@@ -1,14 +1,15 @@
 /**
  * Lets the locks of programs survive the orderly restart of a node that is alone. No other node could take them over.
+ * A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
  *
  *     the start that stops   the time to drain ends ──► the lock layer stands still, and the node saves the locks
- *                            the record is on the disk ──► `closed` with `keptMs`: the programs trust their locks on
+ *                            the record is on the disk ──► `closed` with `keptMs`: the programs trust their locks for so long
  *     the next start         its view is recovered ──► it grants the saved locks again, to sessions that have ended
  *                            the programs continue these sessions, or `keptMs` ends ──► the record forgets the locks
  *
  * Invariants:
  * - K1: The node promises `keptMs` only when the record on the disk has each lock that the session has heard of.
- * - K2: The next start counts `keptMs` from its own beginning, which is later than each ping that was answered.
+ * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
  * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
  * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
  *   So no other node can get a lease meanwhile.

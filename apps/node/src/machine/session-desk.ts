@@ -2,9 +2,9 @@
  * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
  * the lock engine can take them.
  *
- * When the node ends a session, it does not free the locks at once. It waits until the program has closed the
- * connection, or until all promises of the pongs have ended. A program that has not heard of the end trusts its
- * locks until its own deadline, which is earlier than that on any clock.
+ * Each pong promises a program that its locks stay for a stated time. So the node does not free the locks of a session
+ * that it ends at once. It waits until the program has closed the connection, or until the last promise has expired. A
+ * program that has not heard of the end stops trusting its locks before that, on any clock.
  */
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'

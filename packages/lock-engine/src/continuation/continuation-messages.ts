@@ -7,7 +7,7 @@
  *                              session-told     there are no more locks
  *   new node to former node    session-taken    each lock has its new holder or is lost, and each request has its place
  *
- * When the new session only wants backups of some locks, `session-ask` names them, and there is no `session-taken`.
+ * When the heir only wants backups of some locks, `session-ask` names them, and there is no `session-taken`.
  */
 import { isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
 import { flagsMax } from '../flags.ts'
@@ -34,7 +34,7 @@ export interface OfferedLock extends Sessions {
   readonly kind: 'session-lock'
   /** The number that names the lock between nodes. */
   readonly lock: number
-  /** The number that the session uses for the lock. The new session uses the same number. */
+  /** The number that the session uses for the lock. The heir uses the same number. */
   readonly sessionLock: number
   readonly key: ResourceKey
   readonly mode: LockMode
@@ -47,7 +47,7 @@ export interface OfferedLock extends Sessions {
   readonly ask?: number
 }
 
-/** A request that keeps its place for the new session. A node that drops this message loses only the place. */
+/** A request that keeps its place for the heir. A node that drops this message loses only the place. */
 export interface OfferedPlace extends Sessions, Pick<OfferedLock, 'lock' | 'sessionLock'> {
   readonly kind: 'session-wait'
 }
@@ -56,7 +56,7 @@ export type ContinuationMessage =
   | ({
       readonly kind: 'session-ask'
       readonly ticket: string
-      /** The locks of which the new session wants a backup. Absent: it inherits all locks. */
+      /** The locks of which the heir wants a backup. Absent: it inherits all locks. */
       readonly locks?: readonly number[]
     } & Sessions)
   | OfferedLock

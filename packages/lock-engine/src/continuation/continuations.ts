@@ -2,7 +2,7 @@
  * A session can continue another one, on any node, and inherit its locks. The session itself never moves;
  * only its locks do:
  *
- *   program ── continue ──► new session ── session-ask ──► former session      heir-sessions.ts
+ *   program ── continue ─────► heir ────── session-ask ──► former session      heir-sessions.ts
  *                               │  ◄── session-lock, ... ──────┘               former-sessions.ts
  *                               └── adoption of exactly that lock ──► master   ../master/adoptions.ts
  *

@@ -8,11 +8,11 @@
  *   session-taken ──► the other locks are freed
  *
  * Invariants:
- *   F1  A session gets a lock only if it shows the right ticket. The former session is granted nothing more.
- *   F2  This node offers a lock when the master has handled all its messages about that lock. The cancel is
+ *   C1  A session gets a lock only if it shows the right ticket. The former session is granted nothing more.
+ *   C2  This node offers a lock when the master has handled all its messages about that lock. The cancel is
  *       the last of these messages, and it has an answer. So the new holder learns the real state of the lock.
- *   F3  This node keeps each lock until its master has given it to the new holder, or the session closes.
- *   F4  A placeholder is never offered as a lock, also when the master grants it. So no program uses it, and
+ *   C3  This node keeps each lock until its master has given it to the new holder, or the session closes.
+ *   C4  A placeholder is never offered as a lock, also when the master grants it. So no program uses it, and
  *       it leaves neither an orphan nor a value that is not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
@@ -138,9 +138,9 @@ export class FormerSessions {
     for (const continuation of this.#underWay.get(lock.session) ?? []) {
       if (!continuation.unsure.delete(lock)) continue
       if (isQueued || this.#placeholders.get(lock.session)?.has(lock))
-        this.#keepPlace(continuation, lock) // F4
+        this.#keepPlace(continuation, lock) // C4
       else if (lock.granted !== undefined && lock.unlock === undefined)
-        this.#offer(continuation, lock) // F2
+        this.#offer(continuation, lock) // C2
       this.#endIfTold(continuation)
     }
   }
@@ -188,7 +188,7 @@ export class FormerSessions {
    * that took them.
    */
   sessionEnded(session: number): void {
-    for (const lock of this.#placeholders.get(session) ?? []) lock.unlock ??= newUnlock(lock) // F4
+    for (const lock of this.#placeholders.get(session) ?? []) lock.unlock ??= newUnlock(lock) // C4
     const hadPlaces = this.#placeholders.delete(session)
     const all = this.#underWay.get(session) ?? []
     this.#underWay.delete(session)

@@ -65,7 +65,7 @@ export class HeirSessions {
   readonly #engine: Services & ClusterView
   readonly #orders: HeirOrders
   /**
-   * The continuations, by the new session. A session may continue several others, after several broken
+   * The continuations, by the heir. A session may continue several others, after several broken
    * connections.
    */
   readonly #underWay = new Map<number, Set<Continuation>>()

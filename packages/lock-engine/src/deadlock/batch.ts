@@ -7,9 +7,9 @@
  *   end      ends the losing call of each unchanged cycle, and reads the changed locks again
  *
  * The batch is over when there is no cycle left, or at a limit. Invariants:
- *   D1  A check is sent when all earlier questions are answered. So a cycle without a changed lock was whole at
+ *   B1  A check is sent when all earlier questions are answered. So a cycle without a changed lock was whole at
  *       the moment when its check was sent (docs/deadlock.md).
- *   D2  An answer counts once, only from the node that was asked, and only for the question.
+ *   B2  An answer counts once, only from the node that was asked, and only for the question.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { lockKey } from '../lock-id.ts'
@@ -109,12 +109,12 @@ export class Batch {
 
   #questionOf(from: NodeId, ask: number): Question | undefined {
     const awaited = this.#awaited.get(ask)
-    return awaited?.to === from ? awaited.question : undefined // D2
+    return awaited?.to === from ? awaited.question : undefined // B2
   }
 
   #noteAnswered(ask: number): void {
     this.#awaited.delete(ask)
-    if (this.#awaited.size > 0) return // D1
+    if (this.#awaited.size > 0) return // B1
     if (this.#phase === 'read') this.#read()
     else if (this.#phase === 'check') this.#end()
     else this.#goOn()

@@ -78,7 +78,7 @@ export class HolderTable {
   }
 
   isLookedUp(key: ResourceKey): boolean {
-    return this.registry.resources.get(key)?.lookup !== undefined
+    return this.registry.trees.get(key)?.lookup !== undefined
   }
 
   // --- sessions and their calls -----------------------------------------------------------------
@@ -101,48 +101,48 @@ export class HolderTable {
 
   /** Does for a lock what is possible now: sends its call, looks its master up, or ends the lock. */
   advance(lock: HeldLock): void {
-    const { resource } = lock
-    if (resource.lookup === lock) return // H3
+    const { tree } = lock
+    if (tree.lookup === lock) return // H3
     if (lock.sentTo !== undefined) {
       sendFollowUps(this.#engine, lock)
       return
     }
     const isGivenUp = lock.cancel !== undefined || lock.unlock !== undefined
     if (isGivenUp && !lock.asked) {
-      resource.unsent.delete(lock)
+      tree.unsent.delete(lock)
       endUnsent(this.#engine, lock) // H4
       this.removeIfOver(lock)
-    } else if (resource.mastery !== undefined) sendPending(this.#engine, lock)
+    } else if (tree.mastery !== undefined) sendPending(this.#engine, lock)
     else {
-      resource.unsent.add(lock)
-      this.#lookUpFor(resource)
+      tree.unsent.add(lock)
+      this.#lookUpFor(tree)
     }
   }
 
-  #lookUpFor(resource: KnownTree): void {
-    if (resource.lookup !== undefined || resource.unsent.size === 0) return
+  #lookUpFor(tree: KnownTree): void {
+    if (tree.lookup !== undefined || tree.unsent.size === 0) return
     // Use the own master table first. A lookup could cross the retirement of the name, and count as a new use.
-    resource.mastery = this.#masteryOf(resource.key)
-    if (resource.mastery !== undefined) {
-      this.#masterKnown(resource)
+    tree.mastery = this.#masteryOf(tree.key)
+    if (tree.mastery !== undefined) {
+      this.#masterKnown(tree)
       return
     }
-    if (this.#paused.has(resource)) return
+    if (this.#paused.has(tree)) return
     const { lookupsAtOnce, lookupPauseMs } = this.#engine.limits
-    if (resource.lookups < lookupsAtOnce) lookUp(this.#engine, resource)
+    if (tree.lookups < lookupsAtOnce) lookUp(this.#engine, tree)
     else {
-      resource.lookups = 0
-      this.#paused.set(resource, this.#engine.now + lookupPauseMs)
+      tree.lookups = 0
+      this.#paused.set(tree, this.#engine.now + lookupPauseMs)
     }
   }
 
   /** Forgets a lock that has no mode, no call, and no answer to wait for (H4). */
   removeIfOver(lock: HeldLock): void {
-    const { granted, pending, cancel, unlock, resource } = lock
+    const { granted, pending, cancel, unlock, tree } = lock
     const isOver = granted === undefined && pending === undefined
     if (isOver && cancel === undefined && unlock === undefined) {
       this.#clocks.forget(lock)
-      if (this.registry.remove(lock)) this.#paused.delete(resource)
+      if (this.registry.remove(lock)) this.#paused.delete(tree)
     }
     this.#onAnswered(lock)
   }
@@ -152,27 +152,27 @@ export class HolderTable {
   /** The tree that a lookup was for; `undefined` when no lookup for that lock is in flight. */
   lookupKey(from: NodeId, number: number): ResourceKey | undefined {
     const lock = this.registry.locks.get(number)
-    const isUnderWay = lock !== undefined && lock.resource.lookup === lock && lock.sentTo === from
-    return isUnderWay ? lock.resource.key : undefined
+    const isUnderWay = lock !== undefined && lock.tree.lookup === lock && lock.sentTo === from
+    return isUnderWay ? lock.tree.key : undefined
   }
 
   /** The directory has answered the lookup for a lock. */
   onMastery(from: NodeId, number: number, mastery: Mastery): void {
     const lock = this.registry.locks.get(number)
     if (lock === undefined || this.lookupKey(from, number) === undefined) return
-    lock.resource.lookup = undefined
+    lock.tree.lookup = undefined
     lock.sentTo = undefined
-    lock.resource.mastery = mastery
+    lock.tree.mastery = mastery
     sendPending(this.#engine, lock)
-    this.#masterKnown(lock.resource)
+    this.#masterKnown(lock.tree)
   }
 
   /**
    * Sends the calls that waited for the master. If a call was sent to the same node for an older takeover, that
    * node will not answer it, so it is sent again.
    */
-  #masterKnown(resource: KnownTree): void {
-    const { mastery, locks, unsent, lookup } = resource
+  #masterKnown(tree: KnownTree): void {
+    const { mastery, locks, unsent, lookup } = tree
     if (mastery === undefined) return
     for (const lock of locks) {
       const isOutdated = lock.sentTo === mastery.master && lock.sentFor !== mastery.takenOver
@@ -184,22 +184,22 @@ export class HolderTable {
   onMaster(from: NodeId, answer: MasterMessage, epoch: Epoch): void {
     const lock = this.registry.locks.get(answer.lock)
     if (lock === undefined || lock.sentTo !== from || !isAnswerToLast(lock, answer)) return // H2
-    const { resource } = lock
-    const { mastery, lookup } = resource
+    const { tree } = lock
+    const { mastery, lookup } = tree
     if (mastery?.master === from && epoch < mastery.takenOver) return // H2
     if (lookup === lock && (epoch < this.#engine.view.epoch || !isFinding(answer))) return
-    if (lookup === lock) resource.lookup = undefined
+    if (lookup === lock) tree.lookup = undefined
     if ('takenOver' in answer) {
-      resource.lookups = 0
+      tree.lookups = 0
       // A node that grants or queues is the master, whatever this node believed before.
       const isMaster = mastery === undefined || answer.kind !== 'denied'
-      if (isMaster) resource.mastery = { master: from, takenOver: answer.takenOver }
+      if (isMaster) tree.mastery = { master: from, takenOver: answer.takenOver }
       lock.sentFor = answer.takenOver
     }
     this.#answer(lock, answer)
     if (lock.pending === undefined) this.#clocks.forget(lock)
     sendFollowUps(this.#engine, lock)
-    if (mastery?.master !== resource.mastery?.master) this.#masterKnown(resource)
+    if (mastery?.master !== tree.mastery?.master) this.#masterKnown(tree)
     this.removeIfOver(lock)
   }
 
@@ -280,9 +280,9 @@ export class HolderTable {
 
   /** The master has given the name up. Looks for the new master, if a call still needs one. */
   #onNotMaster(lock: HeldLock): void {
-    const { resource, sentTo } = lock
-    const isBelieved = resource.mastery?.master === sentTo
-    if (isBelieved && !hasGranted(resource)) resource.mastery = undefined
+    const { tree, sentTo } = lock
+    const isBelieved = tree.mastery?.master === sentTo
+    if (isBelieved && !hasGranted(tree)) tree.mastery = undefined
     lock.sentTo = undefined
     if (lock.cancel !== undefined) lock.cancel.sent = false
     if (lock.unlock !== undefined) lock.unlock.sent = false
@@ -299,10 +299,10 @@ export class HolderTable {
 
   /** Looks up the names whose pause is over, and ends calls whose time limit is over. */
   tick(): void {
-    for (const [resource, at] of this.#paused) {
+    for (const [tree, at] of this.#paused) {
       if (at > this.#engine.now) continue
-      this.#paused.delete(resource)
-      this.#lookUpFor(resource)
+      this.#paused.delete(tree)
+      this.#lookUpFor(tree)
     }
     const { now, limits } = this.#engine
     for (const lock of this.#clocks.takeDue(now, limits.portion)) this.#timeOut(lock)
@@ -329,13 +329,13 @@ export class HolderTable {
   }
 
   /** Sends what waits for the master, or asks the directory who that is. */
-  findMaster(resource: KnownTree): void {
-    if (resource.mastery === undefined) this.#lookUpFor(resource)
-    else this.#masterKnown(resource)
+  findMaster(tree: KnownTree): void {
+    if (tree.mastery === undefined) this.#lookUpFor(tree)
+    else this.#masterKnown(tree)
   }
 }
 
-/** True when the resource has a master for certain. A master cannot give up a resource with granted locks. */
+/** True when the tree has a master for certain. A master cannot give up a tree with granted locks. */
 function hasGranted({ locks }: KnownTree): boolean {
   for (const { granted } of locks) if (granted !== undefined) return true
   return false

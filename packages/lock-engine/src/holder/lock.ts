@@ -100,7 +100,7 @@ interface Identity {
   /** The key of its own resource. */
   readonly key: ResourceKey
   /** The tree that its resource belongs to. */
-  readonly resource: KnownTree
+  readonly tree: KnownTree
   parent: HeldLock | undefined
   /** The locks one level below. */
   below: Set<HeldLock> | undefined

@@ -78,12 +78,12 @@ export class LoneIndex {
   // --- folding and unfolding ----------------------------------------------------------------------
 
   hasFullLocksOn(root: ResourceKey): boolean {
-    return this.#registry.resources.has(root)
+    return this.#registry.trees.has(root)
   }
 
   /** The only lock of this node on a tree, if a lone lock can replace it without losing anything. */
   foldableOn(root: ResourceKey): HeldLock | undefined {
-    const [held, ...others] = this.#registry.resources.get(root)?.locks ?? []
+    const [held, ...others] = this.#registry.trees.get(root)?.locks ?? []
     const isOnly = held !== undefined && others.length === 0
     return isOnly && isLikeLone(held) && this.of(held.session) !== undefined ? held : undefined
   }
@@ -109,10 +109,10 @@ export class LoneIndex {
       notify: isNotified(lone),
       alone: isAlone(lone),
     } as const
-    const resource = this.#registry.resourceFor(key)
+    const tree = this.#registry.treeFor(key)
     const number = this.#registry.nextNumber()
-    const held = newLock({ call, session, number, key, resource, parent: undefined, attributes })
-    resource.mastery = { master: self, takenOver: common.takenOver }
+    const held = newLock({ call, session, number, key, tree, parent: undefined, attributes })
+    tree.mastery = { master: self, takenOver: common.takenOver }
     held.sentTo = self
     held.sentFor = common.takenOver
     held.asked = true

@@ -15,14 +15,14 @@ export interface NewLock {
   readonly session: number
   readonly number: number
   readonly key: ResourceKey
-  readonly resource: KnownTree
+  readonly tree: KnownTree
   readonly parent: HeldLock | undefined
   readonly attributes: SpaceAttributes
 }
 
 /** A lock that no other node knows yet. */
 export function newLock(given: NewLock): HeldLock {
-  const { call, session, number, key, resource, parent, attributes } = given
+  const { call, session, number, key, tree, parent, attributes } = given
   const flags = flagsOfNew(call, attributes)
   const { priority = priorityDefault } = call.kind === 'request' ? call : {}
   const range = call.kind === 'request' ? rangeOf(call) : undefined
@@ -31,7 +31,7 @@ export function newLock(given: NewLock): HeldLock {
     session,
     sessionLock: call.lock,
     key,
-    resource,
+    tree,
     parent,
     below: undefined,
     owner: call.owner,

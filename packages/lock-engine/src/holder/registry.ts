@@ -31,7 +31,7 @@ export class LockRegistry {
   /** By the number that names the lock between nodes. */
   readonly locks: NumberMap<HeldLock> = new NumberMap()
   /** By the key of the root. */
-  readonly resources: BusyMap<ResourceKey, KnownTree> = new BusyMap()
+  readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
@@ -57,7 +57,7 @@ export class LockRegistry {
   add(entry: SessionLocks, lock: HeldLock): void {
     entry.locks.set(lock.sessionLock, lock)
     this.locks.set(lock.number, lock)
-    lock.resource.locks.add(lock)
+    lock.tree.locks.add(lock)
     this.#index(lock)
     if (lock.parent === undefined) return
     lock.parent.below ??= new Set()
@@ -66,7 +66,7 @@ export class LockRegistry {
 
   /** Returns true when the last lock of a tree has gone. Then only the master of the tree is remembered. */
   remove(lock: HeldLock): boolean {
-    const { resource } = lock
+    const { tree } = lock
     this.locks.delete(lock.number)
     this.orphans.delete(lock)
     this.adoptedEarly.delete(lock)
@@ -75,19 +75,19 @@ export class LockRegistry {
     for (const below of lock.below ?? []) below.parent = undefined
     const locks = this.sessions.get(lock.session)?.locks
     if (locks?.get(lock.sessionLock) === lock) locks.delete(lock.sessionLock)
-    resource.locks.delete(lock)
-    resource.unsent.delete(lock)
-    if (resource.locks.size > 0) return false
-    this.resources.delete(resource.key)
-    if (resource.mastery !== undefined) this.#known.remember(resource.key, resource.mastery)
-    else this.#known.forget(resource.key)
+    tree.locks.delete(lock)
+    tree.unsent.delete(lock)
+    if (tree.locks.size > 0) return false
+    this.trees.delete(tree.key)
+    if (tree.mastery !== undefined) this.#known.remember(tree.key, tree.mastery)
+    else this.#known.forget(tree.key)
     return true
   }
 
-  resourceFor(root: ResourceKey): KnownTree {
-    const known = this.resources.get(root)
+  treeFor(root: ResourceKey): KnownTree {
+    const known = this.trees.get(root)
     if (known !== undefined) return known
-    const resource: KnownTree = {
+    const tree: KnownTree = {
       key: root,
       mastery: this.#known.get(root),
       locks: new SmallSet(),
@@ -95,8 +95,8 @@ export class LockRegistry {
       unsent: new SmallSet(),
       lookups: 0,
     }
-    this.resources.set(root, resource)
-    return resource
+    this.trees.set(root, tree)
+    return tree
   }
 
   /** Call this after a change of view, because the remembered masters may be out of date. */

@@ -18,9 +18,9 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   lock: HeldLock,
   pending: Pending,
 ): { readonly kind: Kind } & RequestFields {
-  const { number, session, sessionLock, key, owner, parent, resource } = lock
+  const { number, session, sessionLock, key, owner, parent, tree } = lock
   const { ask, mode, flags } = pending
-  const takenOver = resource.mastery?.takenOver ?? 0
+  const takenOver = tree.mastery?.takenOver ?? 0
   const fields: Draft<{ readonly kind: Kind } & RequestFields> = {
     kind,
     lock: number,
@@ -54,13 +54,13 @@ function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): Hol
 }
 
 /** Asks the directory node for the master, with the request of the first waiting lock. */
-export function lookUp(engine: Services & ClusterView, resource: KnownTree): void {
-  const [lead] = resource.unsent
+export function lookUp(engine: Services & ClusterView, tree: KnownTree): void {
+  const [lead] = tree.unsent
   if (lead?.pending === undefined) return
-  resource.unsent.delete(lead)
-  resource.lookup = lead
-  resource.lookups += 1
-  const directory = engine.directoryOf(resource.key)
+  tree.unsent.delete(lead)
+  tree.lookup = lead
+  tree.lookups += 1
+  const directory = engine.directoryOf(tree.key)
   lead.sentTo = directory
   countAttempt(lead)
   lead.asked = true
@@ -69,10 +69,10 @@ export function lookUp(engine: Services & ClusterView, resource: KnownTree): voi
 
 /** Sends the pending call of a lock to the master, and the messages that follow it. */
 export function sendPending(engine: Services, lock: HeldLock): void {
-  const { pending, resource } = lock
-  if (resource.mastery === undefined) return
-  const { master, takenOver } = resource.mastery
-  resource.unsent.delete(lock)
+  const { pending, tree } = lock
+  if (tree.mastery === undefined) return
+  const { master, takenOver } = tree.mastery
+  tree.unsent.delete(lock)
   lock.sentTo = master
   countAttempt(lock)
   lock.sentFor = takenOver
@@ -94,10 +94,10 @@ function countAttempt(lock: HeldLock): void {
  * call.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
-  const { sentTo, sentFor, cancel, survival, unlock, number, asks: ask, resource } = lock
-  if (sentTo === undefined || resource.lookup === lock) return
+  const { sentTo, sentFor, cancel, survival, unlock, number, asks: ask, tree } = lock
+  if (sentTo === undefined || tree.lookup === lock) return
   // After a change of view this node may know only that `sentTo` has the lock, but not its takeover.
-  const takenOver = resource.mastery?.takenOver ?? sentFor
+  const takenOver = tree.mastery?.takenOver ?? sentFor
   const send = (message: HolderMessage): void => engine.send(sentTo, message)
   if (cancel !== undefined && !cancel.sent) {
     cancel.sent = true

@@ -87,7 +87,7 @@ export class LoneReader {
     let held = 0
     for (const lone of this.#locks) {
       const key = keyOfLone(lone)
-      const isDouble = masters.trees.get(key) !== undefined || holders.registry.resources.has(key)
+      const isDouble = masters.trees.get(key) !== undefined || holders.registry.trees.has(key)
       invariant(!isDouble, 'a name has a lone lock or other records, never both')
       if (lone.session === 0) continue
       held += 1

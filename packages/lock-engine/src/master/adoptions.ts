@@ -11,7 +11,8 @@
  *   A1  The former holder lets go only after the new holder knows of its lock. So a living node knows of the lock,
  *       whichever master dies meanwhile.
  *   A2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
- *       nothing that the adopter gives up. The former holder may still claim all of it, if new holder and master die.
+ *       nothing that the adopter gives up. If the new holder and the master die, the former holder reports the
+ *       lock in its old mode. That mode must still conflict with no other lock.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HolderMessage } from '../lock-messages.ts'

@@ -39,7 +39,7 @@ export function pairAgain(former: MasterCopy, adopter: MasterCopy): void {
 }
 
 /** Parts a lock that has ended from its partner, or a backup that is used from its lock. Returns the partner. */
-export function part(copy: MasterCopy): MasterCopy | undefined {
+export function unpair(copy: MasterCopy): MasterCopy | undefined {
   const partner = partnerOf(copy)
   if (partner === undefined) return undefined
   noteSurvival(copy, { partner: undefined })

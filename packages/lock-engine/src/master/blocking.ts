@@ -2,7 +2,7 @@ import { flag, has } from '../flags.ts'
 import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
 import { overlaps } from '../ranges/range.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import { isFriend } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
@@ -18,7 +18,7 @@ import { isStranded } from './survival.ts'
  * Cost: nothing while wanted modes and granted locks are the same. Otherwise one step for each listening
  * holder that conflicts with what has changed.
  */
-export function notifyHolders(master: Master, resource: Resource): void {
+export function notifyHolders(master: MasterServices, resource: Resource): void {
   const { notices, wants } = resource
   const { bits } = wants
   if (notices.isMixed) notifyMixed(master, resource)
@@ -30,7 +30,7 @@ export function notifyHolders(master: Master, resource: Resource): void {
   notices.noteNotified(bits)
 }
 
-function notifyByMode(master: Master, resource: Resource, bits: number): void {
+function notifyByMode(master: MasterServices, resource: Resource, bits: number): void {
   const { notices } = resource
   const { listeners, granted = [] } = notices
   if (bits !== notices.bits && listeners !== undefined) {
@@ -47,7 +47,7 @@ function notifyByMode(master: Master, resource: Resource, bits: number): void {
 type Holders = Iterable<MasterCopy> & { readonly size: number }
 
 function notifyAll(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   holders: Holders,
   mode: LockMode | undefined,
@@ -56,7 +56,7 @@ function notifyAll(
   else for (const copy of holders) notify(master, copy, mode)
 }
 
-function notifyMixed(master: Master, resource: Resource): void {
+function notifyMixed(master: MasterServices, resource: Resource): void {
   const { wants = [], listeners, granted = [] } = resource.notices
   for (const { copy: waiter, mode, range } of wants) {
     const holders = listeners?.conflicting(mode, range, crowdMin) ?? []
@@ -68,11 +68,11 @@ function notifyMixed(master: Master, resource: Resource): void {
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
 }
 
-function notifyGranted(master: Master, copy: MasterCopy, mode: LockMode | undefined): void {
+function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
   if (copy.queue === 'granted' && copy.placed) notify(master, copy, mode)
 }
 
-function notify(master: Master, copy: MasterCopy, mode: LockMode | undefined): void {
+function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
   if (!has(copy.traits, flag.notify) || isStranded(copy)) return
   const isNews = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
   noteWaiter(copy, mode)
@@ -116,7 +116,7 @@ function highestBlocked(copy: MasterCopy): LockMode | undefined {
  * Notifies the holders that block a denied call (`tellHolders`), converting ones included. A holder is
  * notified of a mode once, unless its own mode or range changes.
  */
-export function notifyBlockers(master: Master, waiter: WantingCopy): void {
+export function notifyBlockers(master: MasterServices, waiter: WantingCopy): void {
   const { resource, wanted } = waiter
   const { mode, range } = wanted
   const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
@@ -129,7 +129,7 @@ export function notifyBlockers(master: Master, waiter: WantingCopy): void {
   }
 }
 
-function notifyOfTry(master: Master, copy: MasterCopy, mode: LockMode): void {
+function notifyOfTry(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
   if (isStranded(copy) || !isHigher(mode, copy.notified?.ofTry)) return
   copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofTry: mode }
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
@@ -140,7 +140,7 @@ function notifyOfTry(master: Master, copy: MasterCopy, mode: LockMode): void {
  * never get a lock that is kept and not used. Looks at the first `selfWaitLookMax` holders. A kept lock has
  * all of its resource.
  */
-export function notifyKeepers(master: Master, { resource, wanted }: WantingCopy): void {
+export function notifyKeepers(master: MasterServices, { resource, wanted }: WantingCopy): void {
   const { listeners } = resource.notices
   if (listeners === undefined) return
   let looksLeft = master.limits.selfWaitLookMax
@@ -161,7 +161,7 @@ const crowdMin = 65
 const crowdCallsMax = 64
 
 /** A resource has one such job, and equal calls share their turn. So a flood of calls piles up no work. */
-function notifyLater(master: Master, resource: Resource, given: CrowdCall): void {
+function notifyLater(master: MasterServices, resource: Resource, given: CrowdCall): void {
   const { notices } = resource
   const calls = notices.crowds ?? new Map<string, CrowdCall>()
   const { mode, isTry } = given
@@ -173,7 +173,7 @@ function notifyLater(master: Master, resource: Resource, given: CrowdCall): void
 }
 
 function* notifyCrowds(
-  master: Master,
+  master: MasterServices,
   { notices, tree }: Resource,
   calls: Map<string, CrowdCall>,
 ): Job {
@@ -190,7 +190,7 @@ function* notifyCrowds(
 
 /** Looks at a holder when its turn comes, because its lock may block something else by then. */
 function notifyInTurn(
-  master: Master,
+  master: MasterServices,
   copy: MasterCopy,
   { mode, range, owner, isTry }: CrowdCall,
 ): void {

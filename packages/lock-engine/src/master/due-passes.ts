@@ -1,4 +1,4 @@
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import { grantsMax, pass } from './granting.ts'
 import type { Freed, Resource } from './resource.ts'
 
@@ -7,11 +7,11 @@ import type { Freed, Resource } from './resource.ts'
  * installed while this node could not grant. Or an earlier pass had more to grant than one pass does.
  */
 export class DuePasses {
-  readonly #master: Master
+  readonly #master: MasterServices
   /** The resources, with the parts that were given up there. */
   readonly #due = new Map<Resource, Freed[]>()
 
-  constructor(master: Master) {
+  constructor(master: MasterServices) {
     this.#master = master
   }
 

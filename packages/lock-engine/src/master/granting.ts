@@ -7,7 +7,7 @@ import { priorityDefault } from '../limits.ts'
 import type { DenialReason, MasterMessage, Terms } from '../lock-messages.ts'
 import { canWrite, type LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { notifyHolders } from './blocking.ts'
 import { correctionsOf, forgetCorrections } from './corrections.ts'
@@ -15,7 +15,7 @@ import { grantableMode } from './grant-test.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
-export function grant(master: Master, copy: MasterCopy, mode: LockMode): void {
+export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
   const { resource, wanted } = copy
   if (wanted === undefined) return
   const isInTurn = resource.isInTurn(copy)
@@ -40,12 +40,15 @@ export function grant(master: Master, copy: MasterCopy, mode: LockMode): void {
 }
 
 /** Counts how long a lock had its mode, which ends now. A queued conversion has no time of its own. */
-export function noteHeld({ times, now }: Master, { granted, queue, since }: MasterCopy): void {
+export function noteHeld(
+  { times, now }: MasterServices,
+  { granted, queue, since }: MasterCopy,
+): void {
   if (granted !== undefined && queue === 'granted') times.held.add(granted, now - since)
 }
 
 /** Watches a lock that may block queued calls which did not wait for it before. */
-export function watchHolder(master: Master, copy: MasterCopy): void {
+export function watchHolder(master: MasterServices, copy: MasterCopy): void {
   const { converting, waiting } = copy.resource
   if (converting.size + waiting.size > 0) master.watch(copy)
 }
@@ -68,12 +71,12 @@ function writeOnce({ resource, corrections }: MasterCopy, wanted: Terms): void {
 }
 
 /** True when a grant in that mode needs a token, and none is left. */
-export function lacksToken({ view }: Master, mode: LockMode, { tree }: Resource): boolean {
+export function lacksToken({ view }: MasterServices, mode: LockMode, { tree }: Resource): boolean {
   return canWrite(mode) && !hasTokenLeft(view, tree.counter)
 }
 
 /** A tree has one counter. So a name below the root can come and go without repeating a token. */
-export function nextToken(master: Master, { tree }: Resource, flags: number): bigint {
+export function nextToken(master: MasterServices, { tree }: Resource, flags: number): bigint {
   tree.counter += 1
   const token = tokenOf(eraOf(master.view), tree.counter)
   if (has(flags, flag.keep)) tree.counter += usesFrom(token) - 1
@@ -89,7 +92,7 @@ export function takeTerms(copy: MasterCopy, { flags, priority = priorityDefault 
 
 /** Puts a copy that is in no queue among the granted ones. */
 export function placeGranted(
-  master: Master,
+  master: MasterServices,
   copy: MasterCopy,
   mode: LockMode,
   range: LockRange | undefined,
@@ -112,7 +115,7 @@ export function forgetNotified(copy: MasterCopy): void {
 }
 
 /** Puts a copy back with the mode that it has. `since` changes only if the copy was queued. */
-export function keepGranted(master: Master, copy: MasterCopy): void {
+export function keepGranted(master: MasterServices, copy: MasterCopy): void {
   const { granted, range, queue, since } = copy
   if (granted === undefined) return
   placeGranted(master, copy, granted, range)
@@ -151,7 +154,7 @@ export interface Denial {
 }
 
 /** Denies the call of a copy that is in no queue. A conversion keeps its granted mode; a request is gone. */
-export function deny(master: Master, copy: MasterCopy, denial: Denial): void {
+export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): void {
   const { holder, lock, ask, resource } = copy
   keepGranted(master, copy)
   const { takenOver } = resource.tree
@@ -170,7 +173,7 @@ export function deny(master: Master, copy: MasterCopy, denial: Denial): void {
  * Granted conversions add to `freed` what they give up. One pass grants a portion at most. With `passAgain`, another pass follows before any new call on the
  * resource is served.
  */
-export function pass(master: Master, resource: Resource, freed: Freed[]): void {
+export function pass(master: MasterServices, resource: Resource, freed: Freed[]): void {
   const isOver =
     grantConversions(master, resource, freed) && grantAll(master, resource, 'waiting', freed)
   if (!isOver) master.passAgain(resource, freed)
@@ -183,7 +186,11 @@ export const grantsMax = 2_000
 const looksMax = 16_000
 
 /** Returns false when there may be more to grant. */
-export function grantConversions(master: Master, resource: Resource, freed: Freed[]): boolean {
+export function grantConversions(
+  master: MasterServices,
+  resource: Resource,
+  freed: Freed[],
+): boolean {
   // Repeat until no conversion can be granted, because requests come after all conversions.
   for (let left = grantsMax; left > 0; left -= master.limits.portion) {
     if (grantAll(master, resource, 'converting', freed)) return true
@@ -193,7 +200,7 @@ export function grantConversions(master: Master, resource: Resource, freed: Free
 
 /** Returns false when there may be more to grant. */
 function grantAll(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
@@ -211,7 +218,7 @@ function grantAll(
 }
 
 function grantHead(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
@@ -225,7 +232,7 @@ function grantHead(
  * may have freed something for the head of the queue.
  */
 function grantLoose(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
@@ -246,7 +253,7 @@ function grantLoose(
   return { isGranted: grants > 0, looks: found.size }
 }
 
-function grantIfPossible(master: Master, copy: MasterCopy, freed: Freed[]): boolean {
+function grantIfPossible(master: MasterServices, copy: MasterCopy, freed: Freed[]): boolean {
   const mode = grantableMode(copy.resource, copy, 'queued')
   if (mode === undefined) return false
   const { granted, range } = copy

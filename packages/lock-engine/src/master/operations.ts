@@ -4,7 +4,7 @@ import { isSilent } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../lock-mode.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
@@ -44,7 +44,7 @@ type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
 
 /** A new lock. Returns its copy, if the lock is granted or queued. */
 export function request(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   holder: NodeId,
   fields: RequestFields,
@@ -64,7 +64,7 @@ export function request(
 
 /** A copy for a request that has just come. */
 export function copyOf(
-  master: Master,
+  master: MasterServices,
   resource: Resource,
   holder: NodeId,
   fields: RequestFields,
@@ -75,7 +75,7 @@ export function copyOf(
 }
 
 /** Denies a call that cannot be granted now, if it must not be queued or would wait for ever. */
-function isRefused(master: Master, copy: WantingCopy): boolean {
+function isRefused(master: MasterServices, copy: WantingCopy): boolean {
   const denial = whyRefused(master, copy)
   if (denial === undefined) return false
   const { flags } = copy.wanted
@@ -87,7 +87,7 @@ function isRefused(master: Master, copy: WantingCopy): boolean {
   return true
 }
 
-function whyRefused(master: Master, copy: WantingCopy): Denial | undefined {
+function whyRefused(master: MasterServices, copy: WantingCopy): Denial | undefined {
   const { flags } = copy.wanted
   if (has(flags, flag.noQueue)) return { why: 'busy' }
   if (has(flags, flag.noDeadlockWait)) return undefined
@@ -97,7 +97,11 @@ function whyRefused(master: Master, copy: WantingCopy): Denial | undefined {
 }
 
 /** Repeats an answer that was lost when the view changed, because the holder has asked again. */
-export function repeatAnswer(master: Master, copy: MasterCopy, fields: RequestFields): void {
+export function repeatAnswer(
+  master: MasterServices,
+  copy: MasterCopy,
+  fields: RequestFields,
+): void {
   if (fields.ask <= copy.ask) return
   copy.ask = fields.ask
   if (copy.granted === undefined) {
@@ -112,7 +116,7 @@ export function repeatAnswer(master: Master, copy: MasterCopy, fields: RequestFi
   notifyHolders(master, copy.resource)
 }
 
-export function convert(master: Master, copy: MasterCopy, message: Convert): void {
+export function convert(master: MasterServices, copy: MasterCopy, message: Convert): void {
   const { resource, granted } = copy
   if (granted === undefined || copy.queue !== 'granted') return
   const wanted: Terms = message
@@ -137,7 +141,7 @@ export function convert(master: Master, copy: MasterCopy, message: Convert): voi
 }
 
 /** Denies a conversion that closed a conversion deadlock. The lock keeps its granted mode. */
-function loseConversion(master: Master, copy: MasterCopy): void {
+function loseConversion(master: MasterServices, copy: MasterCopy): void {
   const { resource } = copy
   const words = wordsOfConversionDeadlock(resource, copy)
   resource.remove(copy)
@@ -145,7 +149,7 @@ function loseConversion(master: Master, copy: MasterCopy): void {
   master.observe({ kind: 'deadlock', key: resource.key, words })
 }
 
-function grantIfNew(master: Master, copy: MasterCopy): boolean {
+function grantIfNew(master: MasterServices, copy: MasterCopy): boolean {
   const { resource, range } = copy
   const mode = grantableMode(resource, copy, 'new')
   if (mode === undefined) return false
@@ -154,19 +158,22 @@ function grantIfNew(master: Master, copy: MasterCopy): boolean {
   return true
 }
 
-function queueConversion(master: Master, copy: WantingCopy): void {
+function queueConversion(master: MasterServices, copy: WantingCopy): void {
   if (isRefused(master, copy)) pass(master, copy.resource, ['nothing'])
   else enqueue(master, copy, 'converting')
 }
 
 /** Asks the holder to give way, because other conversions wait for its lock. Does nothing if the lock got its alternate. */
-function askToGiveWay(master: Master, { queue, wanted, traits, holder, lock }: MasterCopy): void {
+function askToGiveWay(
+  master: MasterServices,
+  { queue, wanted, traits, holder, lock }: MasterCopy,
+): void {
   if (queue !== 'converting' || wanted === undefined || !has(traits, flag.notify)) return
   master.send(holder, { kind: 'blocking', lock, mode: wanted.mode })
 }
 
 /** Takes the lock down to NL, grants other conversions, and tests this one again. */
-function demote(master: Master, copy: WantingCopy): void {
+function demote(master: MasterServices, copy: WantingCopy): void {
   const { resource, wanted, range } = copy
   noteDemoted(copy)
   copy.token = undefined
@@ -182,7 +189,7 @@ function demote(master: Master, copy: WantingCopy): void {
 }
 
 /** The holder has done this conversion already, so the master neither refuses nor answers it. */
-function convertDown(master: Master, copy: MasterCopy, wanted: Terms): void {
+function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): void {
   const { resource, range } = copy
   if (valueMove(copy.granted, wanted.mode) === 'write') write(resource, wanted)
   noteHeld(master, copy)
@@ -195,7 +202,7 @@ function convertDown(master: Master, copy: MasterCopy, wanted: Terms): void {
   pass(master, resource, [range])
 }
 
-function enqueue(master: Master, copy: WantingCopy, queue: 'converting' | 'waiting'): void {
+function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' | 'waiting'): void {
   const { resource } = copy
   const wanted = copy.wanted
   const place = has(wanted.flags, flag.atHead) ? 'head' : 'tail'
@@ -218,7 +225,7 @@ function enqueue(master: Master, copy: WantingCopy, queue: 'converting' | 'waiti
  * the next pass. Conversions that wait for what the new head holds are left out, because the new head was
  * tested against them. Returns what was given up.
  */
-function judgeBehind(master: Master, head: MasterCopy): readonly Freed[] {
+function judgeBehind(master: MasterServices, head: MasterCopy): readonly Freed[] {
   const freed: Freed[] = []
   master.looked(head.resource.converting.size)
   for (const copy of [...head.resource.converting]) {
@@ -233,7 +240,7 @@ function judgeBehind(master: Master, head: MasterCopy): readonly Freed[] {
 }
 
 /** Takes a queued conversion down to NL. It keeps its place. Returns what it gave up. */
-function demoteQueued(master: Master, copy: MasterCopy): Freed {
+function demoteQueued(master: MasterServices, copy: MasterCopy): Freed {
   copy.resource.demote(copy)
   noteDemoted(copy)
   copy.token = undefined
@@ -242,14 +249,14 @@ function demoteQueued(master: Master, copy: MasterCopy): Freed {
   return copy.range
 }
 
-export function sendQueued(master: Master, copy: MasterCopy): void {
+export function sendQueued(master: MasterServices, copy: MasterCopy): void {
   const { holder, lock, ask, order, resource } = copy
   const { takenOver } = resource.tree
   master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...correctionsOf(copy) })
 }
 
 /** Frees a lock, in whatever queue it is. */
-export function unlock(master: Master, copy: MasterCopy, message: Unlock): void {
+export function unlock(master: MasterServices, copy: MasterCopy, message: Unlock): void {
   const { resource, holder, lock } = copy
   const isWriter = canWriteValue(copy.granted)
   if (message.invalidate && (isWriter || mayHaveBeenWriter(copy, message))) {
@@ -274,7 +281,7 @@ function mayHaveBeenWriter({ resource }: MasterCopy, { ended }: Unlock): boolean
 }
 
 /** Cancels the queued call. Returns true when that ends the lock, because the call was a request. */
-export function cancel(master: Master, copy: MasterCopy, ask: number): boolean {
+export function cancel(master: MasterServices, copy: MasterCopy, ask: number): boolean {
   const { holder, lock } = copy
   const cancelled = copy.wanted !== undefined
   const told = cancelled ? correctionsOf(copy) : {}
@@ -284,7 +291,7 @@ export function cancel(master: Master, copy: MasterCopy, ask: number): boolean {
 }
 
 /** Ends the queued call without an answer. Returns true when that ends the lock. */
-function withdraw(master: Master, copy: MasterCopy): boolean {
+function withdraw(master: MasterServices, copy: MasterCopy): boolean {
   const { resource } = copy
   resource.remove(copy)
   keepGranted(master, copy)
@@ -293,7 +300,7 @@ function withdraw(master: Master, copy: MasterCopy): boolean {
 }
 
 /** The session has ended and the lock stays. Its queued call ends, and nobody is notified of what it blocks. */
-export function orphan(master: Master, copy: MasterCopy): void {
+export function orphan(master: MasterServices, copy: MasterCopy): void {
   noteSurvival(copy, { orphan: true })
   copy.traits &= ~flag.notify
   if (copy.wanted === undefined) copy.resource.noteOrphan(copy)
@@ -305,7 +312,11 @@ export function orphan(master: Master, copy: MasterCopy): void {
  * parent names one. The oldest such orphan is taken. Both copies stay until the former holder has let go:
  * see `adoptions.ts`.
  */
-export function adopt(master: Master, copy: MasterCopy, mode: LockMode): MasterCopy | undefined {
+export function adopt(
+  master: MasterServices,
+  copy: MasterCopy,
+  mode: LockMode,
+): MasterCopy | undefined {
   const { owner, parent, resource } = copy
   // A lock and its parent have the same owner, or both have none.
   const whose = owner === undefined && parent === undefined ? anybody : owner
@@ -328,7 +339,7 @@ export function adopt(master: Master, copy: MasterCopy, mode: LockMode): MasterC
  * the former holder keeps its lock.
  */
 export function inherit(
-  master: Master,
+  master: MasterServices,
   copy: MasterCopy,
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
@@ -342,7 +353,12 @@ export function inherit(
   return take(master, copy, held, held.granted)
 }
 
-function take(master: Master, asked: MasterCopy, former: MasterCopy, mode: LockMode): MasterCopy {
+function take(
+  master: MasterServices,
+  asked: MasterCopy,
+  former: MasterCopy,
+  mode: LockMode,
+): MasterCopy {
   const { resource, owner, priority, range } = former
   const copy: MasterCopy = { ...asked, owner, priority }
   if (has(asked.traits, flag.backup)) pairUp(former, copy)
@@ -359,7 +375,7 @@ function take(master: Master, asked: MasterCopy, former: MasterCopy, mode: LockM
 }
 
 /** Ends a queued call that lost a deadlock. Returns true when that ends the lock. */
-export function denyDeadlock(master: Master, copy: MasterCopy, words: string): boolean {
+export function denyDeadlock(master: MasterServices, copy: MasterCopy, words: string): boolean {
   const { resource } = copy
   resource.remove(copy)
   deny(master, copy, { why: 'deadlock', words })
@@ -370,7 +386,7 @@ export function denyDeadlock(master: Master, copy: MasterCopy, words: string): b
 
 /** Answers for a lock that the master does not have: it is unlocked, and has nothing to cancel. */
 export function answerUnknown(
-  master: Master,
+  master: MasterServices,
   from: NodeId,
   { kind, lock, ask }: HolderMessage,
 ): void {

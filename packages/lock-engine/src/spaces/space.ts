@@ -20,11 +20,11 @@
  * lock and be back before the others, for ever.
  *
  * Invariants:
- *   S1  A node that has the lockspace open holds PR, and the value has been valid ever since.
- *   S2  A node that had EX and wrote nothing leaves no value. A new lock in EX finds none, because no other lock
+ *   O1  A node that has the lockspace open holds PR, and the value has been valid ever since.
+ *   O2  A node that had EX and wrote nothing leaves no value. A new lock in EX finds none, because no other lock
  *       exists, and a value lives as long as a lock. A converted lock found none. And a lost lock leaves a value
  *       that is not valid.
- *   S3  In every state but `closed` and `open`, exactly one internal call is pending.
+ *   O3  In every state but `closed` and `open`, exactly one internal call is pending.
  *
  * So if a joining node reads a value, the lockspace was open while the node waited. If it reads none, no node had
  * the lockspace open.
@@ -180,7 +180,7 @@ export class Space {
     this.#refuseExisting()
     this.#creator = this.#openers.shift()
     if (this.#creator === undefined)
-      this.#release() // S2
+      this.#release() // O2
     else this.#write(withDefaults(this.#creator.call.attributes ?? {}))
   }
 
@@ -235,7 +235,7 @@ export class Space {
     this.#creator = undefined
     this.#refuseAll(`this lockspace could not be opened: ${reason}`)
     if (mode === undefined) this.#onReleased()
-    else this.#release() // S2
+    else this.#release() // O2
   }
 
   #release(): void {

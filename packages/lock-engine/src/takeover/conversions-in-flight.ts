@@ -14,7 +14,7 @@ import { noteDemoted, noteInDoubt } from '../master/corrections.ts'
 import { lacksToken, nextToken } from '../master/granting.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuilt.ts'
 import { hasWholeResource } from './surviving-value.ts'
 import type { ConversionInFlight, WriterRecord } from './transfer.ts'
@@ -27,7 +27,7 @@ interface InFlight {
 }
 
 /** Gives each lock with such a conversion the mode and range that it has. */
-export function resolveConversions(master: Master, rebuilt: RebuiltResource): void {
+export function resolveConversions(master: MasterServices, rebuilt: RebuiltResource): void {
   const { resource, locks, handedOver } = rebuilt
   const all = [...resource.copies()].flatMap((copy): InFlight[] => {
     const lock = locks.get(copy)
@@ -55,7 +55,7 @@ export function resolveConversions(master: Master, rebuilt: RebuiltResource): vo
  * does not name a lock that could write, the conversion was carried out. Returns false for other locks.
  */
 function resolveByHandover(
-  master: Master,
+  master: MasterServices,
   inFlight: InFlight,
   writers: ReadonlyMap<string, WriterRecord>,
 ): boolean {
@@ -73,7 +73,7 @@ function resolveByHandover(
  * Carries out what the former master had carried out. The call itself stays queued, or is asked again. What
  * it wrote on the way is lost, so the holder's value block does not count.
  */
-function complete(master: Master, { copy, lock, conversion }: InFlight): void {
+function complete(master: MasterServices, { copy, lock, conversion }: InFlight): void {
   const { resource, queue } = copy
   resource.remove(copy)
   if (canWriteValue(copy.granted)) lock.value = undefined

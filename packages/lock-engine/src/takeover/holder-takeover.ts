@@ -10,7 +10,7 @@ import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { Job } from '../long-work.ts'
 import type { Services } from '../services.ts'
 import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
-import { moveResource } from './moved-resources.ts'
+import { moveTree } from './moved-locks.ts'
 import type { ViewChange } from './rule.ts'
 import type { Transfer } from './transfer.ts'
 
@@ -32,10 +32,10 @@ export class HolderTakeover {
     this.#moved = []
     const entries: Transfer[] = []
     const writes = [...finalWritesAgain(this.#finalWrites, change)]
-    for (const resource of registry.resources.values()) {
-      if (moveResource(resource, change)) this.#moved.push(resource)
-      else for (const write of finalWritesOf(resource, change)) writes.push(write)
-      for (const entry of entryOf(resource, change)) entries.push(entry)
+    for (const tree of registry.trees.values()) {
+      if (moveTree(tree, change)) this.#moved.push(tree)
+      else for (const write of finalWritesOf(tree, change)) writes.push(write)
+      for (const entry of entryOf(tree, change)) entries.push(entry)
       yield
     }
     this.#finalWrites = writes
@@ -51,15 +51,15 @@ export class HolderTakeover {
 
   /** Sends again what no master will answer any more. The messages follow the transfers. */
   *resume(): Job {
-    for (const resource of this.#moved) {
-      for (const lock of [...resource.locks]) yield this.#resend(lock)
+    for (const tree of this.#moved) {
+      for (const lock of [...tree.locks]) yield this.#resend(lock)
     }
     this.#moved = []
-    for (const resource of [...this.#table.registry.resources.values()]) {
+    for (const tree of [...this.#table.registry.trees.values()]) {
       yield
-      if (resource.unsent.size === 0) continue
-      for (const lock of [...resource.unsent]) this.#endIfAnswered(lock)
-      this.#table.findMaster(resource)
+      if (tree.unsent.size === 0) continue
+      for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)
+      this.#table.findMaster(tree)
     }
   }
 
@@ -68,14 +68,14 @@ export class HolderTakeover {
     const isGivenUp = lock.unlock !== undefined && lock.sentTo === undefined
     const isAnswered = lock.granted === undefined ? lock.pending === undefined : isGivenUp
     if (!isAnswered) return false
-    lock.resource.unsent.delete(lock)
+    lock.tree.unsent.delete(lock)
     endUnsent(this.#engine, lock)
     this.#table.removeIfOver(lock)
     return true
   }
 
   #resend(lock: HeldLock): void {
-    if (lock.resource.unsent.has(lock) || this.#endIfAnswered(lock)) return
+    if (lock.tree.unsent.has(lock) || this.#endIfAnswered(lock)) return
     if (lock.pending !== undefined && lock.pending.order === undefined) {
       sendPending(this.#engine, lock)
     } else sendFollowUps(this.#engine, lock)

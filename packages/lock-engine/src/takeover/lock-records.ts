@@ -20,12 +20,12 @@ import {
 type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
 /**
- * The entry of a resource that was taken over, for its directory node. The new master cannot send it while
+ * The entry of a tree that was taken over, for its directory node. The new master cannot send it while
  * the reports of the holders are in flight, because it does not know that it is the master. Without the
  * entry, a part of the directory that moves would open without the name, and appoint a second master.
  */
-export function entryOf(resource: KnownTree, change: ViewChange): readonly Transfer[] {
-  const { key, mastery } = resource
+export function entryOf(tree: KnownTree, change: ViewChange): readonly Transfer[] {
+  const { key, mastery } = tree
   if (mastery === undefined || mastery.takenOver === 0) return []
   const to = change.directory(key)
   if (to === mastery.master) return []
@@ -33,9 +33,9 @@ export function entryOf(resource: KnownTree, change: ViewChange): readonly Trans
 }
 
 /** What the unlocks in flight write, for locks without a certain master. The holder ends these locks in `resume`. */
-export function finalWritesOf(resource: KnownTree, change: ViewChange): readonly Transfer[] {
+export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
-  for (const lock of resource.unsent) {
+  for (const lock of tree.unsent) {
     const { number, key } = lock
     const unlock = finalWriteOf(lock)
     if (unlock === undefined) continue
@@ -43,7 +43,7 @@ export function finalWritesOf(resource: KnownTree, change: ViewChange): readonly
     const adopted = lock.survival?.adopted
     const orphan = adopted && { adopted }
     const record = { kind: 'final-write', key, takenOver, lock: number, unlock, ...orphan } as const
-    transfers.push({ to: change.goal(resource.key), record })
+    transfers.push({ to: change.goal(tree.key), record })
   }
   return transfers
 }
@@ -60,7 +60,7 @@ export function finalWritesAgain(
 
 /** A lock of this node, for the new master. */
 export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
-  const to = lock.resource.mastery?.master
+  const to = lock.tree.mastery?.master
   const record = lockRecord(lock, now)
   return to === undefined || record === undefined ? [] : [{ to, record }]
 }
@@ -70,14 +70,14 @@ export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
  * calls are not in the record: the holder sends them again behind it.
  */
 function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
-  const { number, key, granted, pending, resource, priority, value } = lock
+  const { number, key, granted, pending, tree, priority, value } = lock
   const { session, sessionLock, owner, parent, range, token, survival, partner } = lock
   const queued = pending?.order === undefined ? undefined : queuedRecord(pending, now)
   if (granted === undefined && queued === undefined) return undefined
   return defined<LockRecord>({
     kind: 'lock',
     key,
-    takenOver: resource.mastery?.takenOver ?? 0,
+    takenOver: tree.mastery?.takenOver ?? 0,
     lock: number,
     ask: lock.asks,
     session,

@@ -10,7 +10,7 @@ import { pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, Tree } from '../master/resource.ts'
 import { type ResourceKey, rootOf } from '../resource-key.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import type { Mastery } from '../view.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
@@ -20,7 +20,7 @@ import { freeStranded, strand } from './stranded-locks.ts'
 import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
 export class MasterTakeover {
-  readonly #master: Master
+  readonly #master: MasterServices
   readonly #table: MasterTable
   readonly movedTrees: MovedTrees = new MovedTrees()
   /** What the transfers say of the resources that are not open yet. */
@@ -28,7 +28,7 @@ export class MasterTakeover {
   /** Writes of unlocks in flight, for resources that are not open yet. */
   #finalWrites: FinalWrite[] = []
 
-  constructor(master: Master, table: MasterTable) {
+  constructor(master: MasterServices, table: MasterTable) {
     this.#master = master
     this.#table = table
   }

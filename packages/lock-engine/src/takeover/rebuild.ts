@@ -10,7 +10,7 @@ import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
-import type { Master } from '../services.ts'
+import type { MasterServices } from '../services.ts'
 import { invalidated, written } from '../value-block.ts'
 import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
 import { formersOf, joinPairs } from './pairs.ts'
@@ -30,7 +30,7 @@ type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
 /** Makes the copy of a lock that a holder reports. */
 export function acceptLock(
-  master: Master,
+  master: MasterServices,
   rebuilt: RebuiltResource,
   from: NodeId,
   record: LockRecord,
@@ -65,7 +65,7 @@ function queueOf({ granted, queued }: LockRecord): MasterCopy['queue'] {
 
 /** All transfers have come: restores the pairs, the queues and the value block, and grants what can be granted. */
 export function finishRebuild(
-  master: Master,
+  master: MasterServices,
   table: MasterTable,
   rebuilt: RebuiltResource,
   finalWrites: readonly FinalWrite[],
@@ -91,7 +91,7 @@ export function finishRebuild(
  * Grants a conversion that no granted lock blocks, wherever it is in the queue. The old order cannot be restored in
  * every case, and a wrong order could block all conversions for ever.
  */
-function grantOutOfTurn(master: Master, copy: WantingCopy): void {
+function grantOutOfTurn(master: MasterServices, copy: WantingCopy): void {
   const { resource, wanted } = copy
   const mode = [wanted.mode, alternateOf(wanted)].find(
     (one) => one !== undefined && !resource.isBlocked(copy, one, wanted.range),

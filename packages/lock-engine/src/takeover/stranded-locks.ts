@@ -5,7 +5,7 @@
 
 import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
-import { isHeldTwice, part } from '../master/backups.ts'
+import { isHeldTwice, unpair } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import { invalidated } from '../value-block.ts'
@@ -38,7 +38,7 @@ export function* freeStranded(stranded: readonly MasterCopy[]): Job<ReadonlySet<
     if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {
       resource.value = invalidated(resource.value)
     }
-    part(copy)
+    unpair(copy)
     resources.add(resource)
     yield
   }

@@ -1,5 +1,6 @@
 /**
- * The locks that may have a backup, and the calls that wait until a backup has gone.
+ * A second session, on another node, holds backups of this session's locks. A call on such a lock waits here until
+ * that session has unlocked the backup.
  *
  * Invariants:
  *

@@ -87,7 +87,7 @@ export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent):
 
 /**
  * The locks that their program has given up, and how requests for them end. Nobody waits for such a request any
- * more, so the next session must not make it again.
+ * more, so the heir must not make it again.
  */
 export function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked' | 'cancelled'> {
   const given = new Map<number, 'unlocked' | 'cancelled'>()
@@ -98,7 +98,7 @@ export function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked
   return given
 }
 
-/** How a call ends whose lock did not come; `again`: the next session makes it. `undefined`: with the session. */
+/** How a call ends whose lock did not come; `again`: the heir makes it. `undefined`: with the session. */
 export function endOf(
   call: LockCall | PlainCall,
   given: ReturnType<typeof givenUp>,

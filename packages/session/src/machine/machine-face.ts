@@ -21,7 +21,7 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
   hold(lock: number, listener: LockListener): void
   /** Removes a lock that the node freed without a call of the session. */
   letGo(lock: number): void
-  /** This session, in the form that its successor uses. */
+  /** This session, in the form that its heir uses. */
   readonly former: FormerSession
 }
 

@@ -1,9 +1,9 @@
 /**
- * An operator takes locks away from a session. The program hears of the loss first. Only then does the node get
- * the answer, and free the locks.
+ * An operator takes locks away from a session, and the node sends `revoking`. The session tells the program that the
+ * locks are lost, and then answers `give-up`. Only then does the node free them.
  *
- * Invariant: after the answer the program gets none of these locks, and none below them. The node may still grant or
- * move such a lock before it reads the answer. So their calls end at once, and later events find nobody.
+ * Invariant: after `give-up` the program gets none of these locks, and none below them. The node may still grant or
+ * move such a lock before it reads `give-up`. So their calls end at once, and the session drops their later events.
  */
 import type { NumberMap } from '@holdfast/primitives'
 import type { LockEnd } from '../ends.ts'

@@ -20,6 +20,7 @@ import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pingPause } from '../limits.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
 import { answersTo, endedLost, endedRefused, isOfLock, unlockedBy } from './call-ends.ts'
+import { Continuation, type ContinuationServices } from './continuation.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
 import { Outgoing, type SentCall } from './outgoing.ts'
 import { giveUp, type RevocationServices } from './revocation.ts'
@@ -35,7 +36,6 @@ import type {
   SessionInput,
   SessionOutput,
 } from './session-words.ts'
-import { Succession, type SuccessionServices } from './succession.ts'
 import { Trust } from './trust.ts'
 
 /** Events that keep their order behind a grant that waits for trust. */
@@ -60,7 +60,7 @@ class OwnedSession implements SessionMachine {
   readonly #pending = new NumberMap<AskedOfLock | AskedOfNode>()
   readonly #held = new NumberMap<LockListener | undefined>()
   readonly #outgoing = new Outgoing()
-  readonly #succession: Succession
+  readonly #continuation: Continuation
   readonly #numbers: Numbers
   readonly #trust: Trust
   #outputs: SessionOutput[] = []
@@ -82,13 +82,13 @@ class OwnedSession implements SessionMachine {
     this.#limits = limits
     this.#trust = new Trust(limits.guardMs)
     this.#numbers = numbers
-    this.#succession = new Succession(this.#services, {
+    this.#continuation = new Continuation(this.#services, {
       survival,
       backUpAfterMs: backups ? limits.backUpAfterMs : undefined,
     })
   }
 
-  get #services(): SuccessionServices & RevocationServices {
+  get #services(): ContinuationServices & RevocationServices {
     return {
       held: this.#held,
       pending: this.#pending,
@@ -99,13 +99,13 @@ class OwnedSession implements SessionMachine {
       settle: (completion) => this.#settle(completion),
       end: (end) => this.#end(end),
       lose: (lock, end) => this.#lose(lock, end),
-      takeArriving: (gone) => this.#succession.takeArriving(gone),
+      takeArriving: (gone) => this.#continuation.takeArriving(gone),
       trust: this.#trust,
     }
   }
 
   get former(): FormerSession {
-    return this.#succession
+    return this.#continuation
   }
 
   handle(input: SessionInput, now: Instant): void {
@@ -120,7 +120,7 @@ class OwnedSession implements SessionMachine {
     if (input.kind === 'event') this.#onEvent(input.event, now)
     else if (input.kind === 'clock-jumped') this.#onClockJumped(now)
     else if (input.kind === 'close') this.#stop({ reason: 'asked' })
-    else if (input.kind !== 'call') this.#succession.handle(input, now)
+    else if (input.kind !== 'call') this.#continuation.handle(input, now)
   }
 
   drain(): readonly SessionOutput[] {
@@ -133,7 +133,7 @@ class OwnedSession implements SessionMachine {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
     const { leaseUntil } = this.#trust
-    const next = this.#succession.pings ? Math.min(this.#pingAt, leaseUntil) : leaseUntil
+    const next = this.#continuation.pings ? Math.min(this.#pingAt, leaseUntil) : leaseUntil
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
 
@@ -151,7 +151,7 @@ class OwnedSession implements SessionMachine {
   }
 
   get canGrant(): boolean {
-    const { isLeaving, isAdrift } = this.#succession
+    const { isLeaving, isAdrift } = this.#continuation
     const isOver = isLeaving || isAdrift || this.#ended !== undefined
     return this.#hasAuthority && !isOver
   }
@@ -166,7 +166,7 @@ class OwnedSession implements SessionMachine {
 
   letGo(lock: number): void {
     this.#held.delete(lock)
-    this.#succession.left(lock)
+    this.#continuation.left(lock)
   }
 
   /**
@@ -175,11 +175,11 @@ class OwnedSession implements SessionMachine {
    */
   #isCutOff(now: Instant): boolean {
     if (this.#unanswered <= UNANSWERED_MAX) return false
-    if (this.#held.size > 0) return this.#succession.outlives
+    if (this.#held.size > 0) return this.#continuation.outlives
     return (
       this.#pending.size > 0 &&
       now >= this.#trust.until &&
-      this.#succession.credentials !== undefined
+      this.#continuation.credentials !== undefined
     )
   }
 
@@ -188,13 +188,13 @@ class OwnedSession implements SessionMachine {
     const isTooLate = this.#held.size > 0 && now >= this.#trust.until
     if (isTooLate || now >= this.#trust.leaseUntil) {
       const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)
-      const end = this.#succession.whyLost ?? this.#trust.whyOver(now, pauseMs)
+      const end = this.#continuation.whyLost ?? this.#trust.whyOver(now, pauseMs)
       // The program must first hear that the second session has to go on with the backups.
-      const isUntold = this.#succession.freedBy !== undefined && this.#outputs.length > 0
-      if (!isUntold && !this.#succession.useBackups(end, now)) this.#stop(end)
-    } else if (now >= this.#pingAt && this.#succession.pings) {
+      const isUntold = this.#continuation.freedBy !== undefined && this.#outputs.length > 0
+      if (!isUntold && !this.#continuation.useBackups(end, now)) this.#stop(end)
+    } else if (now >= this.#pingAt && this.#continuation.pings) {
       this.#unanswered += 1
-      if (this.#isCutOff(now)) this.#succession.onDisconnected('the node answers no more', now)
+      if (this.#isCutOff(now)) this.#continuation.onDisconnected('the node answers no more', now)
       else this.#ping(now)
     }
   }
@@ -211,7 +211,7 @@ class OwnedSession implements SessionMachine {
       return
     }
     this.#pending.set(call.call, asked)
-    if (this.#succession.holdsBack(asked)) return
+    if (this.#continuation.holdsBack(asked)) return
     this.#send(call)
     if (this.#outgoing.wantsPing) this.#ping(now)
   }
@@ -264,7 +264,7 @@ class OwnedSession implements SessionMachine {
         this.#outputs.push({ kind: 'recovery', recovery: event })
         break
       default:
-        this.#succession.onEvent(event, now)
+        this.#continuation.onEvent(event, now)
     }
   }
 
@@ -279,7 +279,7 @@ class OwnedSession implements SessionMachine {
     this.#opened = event
     this.#trust.begin(event.leaseMs, now)
     this.#openedAt = now
-    this.#succession.onOpened(event.session)
+    this.#continuation.onOpened(event.session)
     this.#ping(now)
   }
 
@@ -290,7 +290,7 @@ class OwnedSession implements SessionMachine {
     const sent = Math.floor(now)
     this.#trust.asked(call, { at: sent, after: this.#outgoing.ping() })
     this.#pingAt = now + pingPause(this.#opened.leaseMs, this.#limits)
-    if (this.canGrant) this.#succession.look(now)
+    if (this.canGrant) this.#continuation.look(now)
     this.#outputs.push({ kind: 'send', call: { kind: 'ping', call, sent } })
   }
 
@@ -300,9 +300,9 @@ class OwnedSession implements SessionMachine {
     this.#unanswered = 0
     const wasCrowded = this.#outgoing.isCrowded
     this.#outgoing.read(ping.after)
-    if (wasCrowded && !this.#succession.isAdrift) this.#sendWaiting(now)
+    if (wasCrowded && !this.#continuation.isAdrift) this.#sendWaiting(now)
     const isTrusted = now < this.#trust.until
-    if (isTrusted && !this.#succession.isLeaving && !this.#hasAuthority) {
+    if (isTrusted && !this.#continuation.isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true
       this.#outputs.push({ kind: 'authority' })
     }
@@ -316,7 +316,7 @@ class OwnedSession implements SessionMachine {
       this.#pingAt = Math.min(this.#pingAt, soon)
       return
     }
-    this.#succession.onTrusted(now)
+    this.#continuation.onTrusted(now)
     const waiting = this.#parked
     this.#parked = []
     for (const waited of waiting) this.#pass(waited, now)
@@ -336,8 +336,8 @@ class OwnedSession implements SessionMachine {
 
   #pass(event: Parked, now: Instant): void {
     if (event.kind === 'completion') this.#settle(event)
-    else if (event.kind === 'inherited') this.#succession.onInherited(event, now)
-    else if (event.kind === 'continued') this.#succession.onEvent(event, now)
+    else if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
+    else if (event.kind === 'continued') this.#continuation.onEvent(event, now)
     else this.#tellHolder(event)
   }
 
@@ -347,7 +347,7 @@ class OwnedSession implements SessionMachine {
     if (event.kind === 'lost') this.#lose(lock, { reason: 'lockspace-left' })
     else {
       const { mode } = event
-      this.#succession.onBlocking(lock, mode)
+      this.#continuation.onBlocking(lock, mode)
       this.#outputs.push({ kind: 'blocking', lock, mode, listener: this.#held.get(lock) })
     }
   }
@@ -356,14 +356,14 @@ class OwnedSession implements SessionMachine {
     const asked = this.#pending.get(completion.call)
     if (asked === undefined || !isOfLock(asked)) return
     const { call } = asked
-    if (this.#succession.keeps(call, completion)) return
+    if (this.#continuation.keeps(call, completion)) return
     this.#pending.delete(completion.call)
     for (const lock of unlockedBy(call, completion)) {
       const listener = this.#held.get(lock)
-      this.#succession.left(lock)
+      this.#continuation.left(lock)
       if (this.#held.delete(lock)) this.#outputs.push({ kind: 'unlocked', lock, listener })
     }
-    if (call.kind === 'unlock') this.#succession.onUnlocked(call.lock)
+    if (call.kind === 'unlock') this.#continuation.onUnlocked(call.lock)
     if (completion.outcome === 'granted') this.#granted(asked)
     if (completion.outcome === 'lost' && call.kind !== 'cancel' && this.#held.has(call.lock)) {
       this.#lose(call.lock, { reason: 'lockspace-left' })
@@ -378,7 +378,7 @@ class OwnedSession implements SessionMachine {
   #lose(lock: number, end: LockEnd): void {
     const listener = this.#held.get(lock)
     this.#held.delete(lock)
-    this.#succession.left(lock)
+    this.#continuation.left(lock)
     this.#outputs.push({ kind: 'lost', lock, end, listener })
   }
 
@@ -399,7 +399,7 @@ class OwnedSession implements SessionMachine {
   #end(end: SessionEnd): void {
     if (this.#ended !== undefined) return
     this.#ended = end
-    this.#succession.end()
+    this.#continuation.end()
     for (const lock of this.#held.keys()) this.#lose(lock, end)
     for (const asked of this.#pending.values()) this.#outputs.push(endedLost(asked))
     this.#pending.clear()

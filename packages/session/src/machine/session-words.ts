@@ -51,7 +51,7 @@ export interface AskedOfNode {
 
 export type Asked = AskedOfLock | AskedOfNode
 
-/** A lock that is held or asked for, on its way to the next session. */
+/** A lock that is held or asked for, on its way to the heir. */
 export interface MovedLock {
   readonly lock: number
   readonly listener: LockListener | undefined
@@ -59,13 +59,13 @@ export interface MovedLock {
   readonly calls: readonly AskedOfLock[]
 }
 
-/** Proves to a node that the next session may take the locks of a former one. */
+/** Proves to a node that the heir may take the locks of a former one. */
 export interface Credentials {
   readonly session: string
   readonly ticket: string
 }
 
-/** A session, in the form that its successor uses. */
+/** A session, in the form that its heir uses. */
 export interface FormerSession {
   /** True when the session only waits for the next one. */
   readonly isAdrift: boolean
@@ -77,17 +77,17 @@ export interface FormerSession {
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */
   readonly freedBy: SessionEnd | undefined
-  /** True while the node of the session may have locks that the next session has not taken. */
+  /** True while the node of the session may have locks that the heir has not taken. */
   readonly hasMore: boolean
-  /** Stops the session: it sends only pings, and keeps its calls for the next session, which has that trust. */
+  /** Stops the session: it sends only pings, and keeps its calls for the heir, which has that trust. */
   release(heir: Trusted): void
-  /** Gives a lock to the next session. `undefined` when this session has no lock of that number. */
+  /** Gives a lock to the heir. `undefined` when this session has no lock of that number. */
   take(lock: number): MovedLock | undefined
   /** Adds each lock that this session holds or asks for below one of `gone`. */
   addLocksBelow(gone: Set<number>): void
-  /** Gives the next session the requests that need not wait for an answer of the former node. */
+  /** Gives the heir the requests that need not wait for an answer of the former node. */
   takeIndependent(): readonly MovedLock[]
-  /** Gives the next session the requests that wait below these locks. */
+  /** Gives the heir the requests that wait below these locks. */
   takeBelow(parents: NumberMap<unknown>): readonly MovedLock[]
   /**
    * Ends the session, and with it each lock that was not taken. Returns the calls that have to be made
@@ -154,7 +154,7 @@ export type SessionOutput =
   /** The connection has failed. Another session can continue this one while its locks are trusted. */
   | { readonly kind: 'adrift'; readonly reason: string }
   /** The lock, or a call that asks for it, has come to this session from a former one. */
-  | ({ readonly kind: 'moved' } & HeldLock)
+  | ({ readonly kind: 'moved' } & LockWithListener)
   /**
    * These locks should have backups: open the second session, or pass this on to it. Without locks: close the second
    * session. The program has had only short locks for a while, or the second node answers too slowly.
@@ -177,15 +177,15 @@ export type SessionOutput =
       readonly asked: AskedOfNode
       readonly answer: Answer | undefined
     }
-  | ({ readonly kind: 'blocking'; readonly mode: LockMode } & HeldLock)
+  | ({ readonly kind: 'blocking'; readonly mode: LockMode } & LockWithListener)
   /** The program has unlocked the lock, or a lock above it. */
-  | ({ readonly kind: 'unlocked' } & HeldLock)
-  | ({ readonly kind: 'lost'; readonly end: LockEnd } & HeldLock)
+  | ({ readonly kind: 'unlocked' } & LockWithListener)
+  | ({ readonly kind: 'lost'; readonly end: LockEnd } & LockWithListener)
   | { readonly kind: 'recovery'; readonly recovery: RecoveryEvent }
   /** The session has ended. No output follows. */
   | { readonly kind: 'ended'; readonly end: SessionEnd }
 
-interface HeldLock {
+interface LockWithListener {
   readonly lock: number
   readonly listener: LockListener | undefined
 }

@@ -1,9 +1,9 @@
 /**
- * The requests of a session whose node leaves. The next session makes them again, so that the program gets no new
+ * The requests of a session whose node leaves. The heir makes them again, so that the program gets no new
  * lock from a node that is about to stop.
  *
- * A request that waits stays in its queue, because the next session takes over its place. The program does not hear of
- * its grant here. When no next session comes soon, this one frees the request, so that it blocks nobody.
+ * A request that waits stays in its queue, because the heir takes over its place. The program does not hear of
+ * its grant here. When no heir comes soon, this one frees the request, so that it blocks nobody.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'
@@ -11,7 +11,7 @@ import { givenUp, isForAnyNode, isWithdrawn } from './call-ends.ts'
 import type { SentCall } from './outgoing.ts'
 import type { Asked, CompletionEvent } from './session-words.ts'
 
-/** How long requests keep their places at most, for a next session that has not come yet. */
+/** How long requests keep their places at most, for an heir that has not come yet. */
 const PATIENCE_MS: Millis = 3_000
 
 export interface WithdrawalsServices {
@@ -22,7 +22,7 @@ export interface WithdrawalsServices {
 
 export class Withdrawals {
   readonly #services: WithdrawalsServices
-  /** The locks that the next session asks for again. */
+  /** The locks that the heir asks for again. */
   readonly #withdrawn = new Set<number>()
   /** Those of them that the node may have queued or granted. */
   readonly #placed = new Set<number>()
@@ -54,7 +54,7 @@ export class Withdrawals {
     if (this.#freeAt !== undefined && now >= this.#freeAt) this.free()
   }
 
-  /** No next session will come in time. */
+  /** No heir will come in time. */
   free(): void {
     if (this.#freeAt === undefined) return
     this.#freeAt = undefined
@@ -72,7 +72,7 @@ export class Withdrawals {
     return 'lock' in call && this.#withdrawn.has(call.lock)
   }
 
-  /** True when the program must not hear the completion, because the next session ends the call. */
+  /** True when the program must not hear the completion, because the heir ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     if (!this.#withdrawn.has(call.lock)) return false
     const { outcome } = completion

@@ -81,9 +81,9 @@ export const callPlants: readonly Bug[] = [
   {
     name: 'token-counter-of-its-own-below-the-root',
     file: 'packages/lock-engine/src/master/granting.ts',
-    find: 'export function nextToken(master: Master, { tree }: Resource, flags: number): bigint {',
+    find: 'export function nextToken(master: MasterServices, { tree }: Resource, flags: number): bigint {',
     replace:
-      'export function nextToken(master: Master, tree: Resource & { counter: number }, flags: number): bigint {',
+      'export function nextToken(master: MasterServices, tree: Resource & { counter: number }, flags: number): bigint {',
     note: 'a name below another that comes and goes repeats its tokens',
   },
   {

@@ -105,12 +105,12 @@ export const continuationPlants: readonly Bug[] = [
     file: 'packages/session/src/machine/session-machine.ts',
     find: 'const isTooLate = this.#held.size > 0 && now >= this.#trust.until',
     replace:
-      'const isTooLate = this.#held.size > 0 && now >= this.#trust.until && !this.#succession.isAdrift',
+      'const isTooLate = this.#held.size > 0 && now >= this.#trust.until && !this.#continuation.isAdrift',
     also: [
       {
         file: 'packages/session/src/machine/session-machine.ts',
         find: 'return this.#held.size > 0 ? Math.min',
-        replace: 'return this.#held.size > 0 && !this.#succession.isAdrift ? Math.min',
+        replace: 'return this.#held.size > 0 && !this.#continuation.isAdrift ? Math.min',
       },
     ],
     note: 'a program trusts a lock by its next session before that session has the lock',

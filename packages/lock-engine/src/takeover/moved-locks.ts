@@ -3,26 +3,26 @@ import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
 /**
- * Applies the takeover rule to a resource on which this node has locks. Returns true when the resource has a
+ * Applies the takeover rule to a tree on which this node has locks. Returns true when the tree has a
  * new master: then this node reports its locks there.
  *
  * The rule needs a master that is known for certain. Such a master has confirmed a lock of this node, so it
- * cannot have given the resource up. Otherwise the master that this node knows may be out of date. Then this
+ * cannot have given the tree up. Otherwise the master that this node knows may be out of date. Then this
  * node asks the directory again, for every lock. A master that knows a lock already repeats its answer. Lookups
  * in flight are forgotten, because their answers will be dropped with the old view.
  */
-export function moveResource(resource: KnownTree, change: ViewChange): boolean {
-  const { mastery, lookup } = resource
+export function moveTree(tree: KnownTree, change: ViewChange): boolean {
+  const { mastery, lookup } = tree
   if (lookup !== undefined) {
-    resource.lookup = undefined
-    putFirst(resource, lookup)
+    tree.lookup = undefined
+    putFirst(tree, lookup)
   }
-  resource.lookups = 0
-  const next = mastery === undefined ? undefined : change.apply(resource.key, mastery)
-  const isCertain = [...resource.locks].some(isConfirmed)
+  tree.lookups = 0
+  const next = mastery === undefined ? undefined : change.apply(tree.key, mastery)
+  const isCertain = [...tree.locks].some(isConfirmed)
   const moves = isCertain && next !== mastery
-  resource.mastery = isCertain ? next : undefined
-  for (const lock of resource.locks) {
+  tree.mastery = isCertain ? next : undefined
+  for (const lock of tree.locks) {
     forgetFormerHolder(lock, change)
     if (lock.sentTo === undefined) continue
     if (moves && next !== undefined) noteNewMaster(lock, next)
@@ -40,19 +40,16 @@ function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
 
 /**
  * True when the holder must ask anew for a lock without a certain master. A granted lock here is being unlocked. Such
- * a lock waits for the master that was asked, unless the takeover rule moves the resource.
+ * a lock waits for the master that was asked, unless the takeover rule moves the tree.
  */
-function mustAskAgain(
-  { granted, resource, sentTo, sentFor }: HeldLock,
-  change: ViewChange,
-): boolean {
+function mustAskAgain({ granted, tree, sentTo, sentFor }: HeldLock, change: ViewChange): boolean {
   if (granted === undefined || sentTo === undefined) return true
   const asked = { master: sentTo, takenOver: sentFor }
-  return change.apply(resource.key, asked) !== asked
+  return change.apply(tree.key, asked) !== asked
 }
 
 /**
- * The holder listens only to the new master from now on. The holder counts a new attempt, because a resource may move
+ * The holder listens only to the new master from now on. The holder counts a new attempt, because a tree may move
  * back to its own master, which could still answer the last attempt.
  */
 function noteNewMaster(lock: HeldLock, { master, takenOver }: Mastery): void {
@@ -75,7 +72,7 @@ function putFirst({ unsent }: KnownTree, lookup: HeldLock): void {
 function unsend(lock: HeldLock): void {
   lock.sentTo = undefined
   if (lock.pending !== undefined) delete lock.pending.order
-  lock.resource.unsent.add(lock)
+  lock.tree.unsent.add(lock)
   forgetSending(lock)
 }
 

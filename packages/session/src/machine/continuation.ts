@@ -1,17 +1,16 @@
 /**
  * Lets a session continue another one of the same program, so that locks survive a broken connection and
- * the restart of a node. Each session has this part for both ends: as the former session, and as the next
- * one.
+ * the restart of a node. Each session has this part for both ends: as the *former* session, and as its *heir*.
  *
  *   former session    disconnected, or its node leaves ──► adrift: it only pings, and its calls wait
- *   next session      continue ──► inherited, for each lock ──► continued: the former session has ended
+ *   heir              continue ──► inherited, for each lock ──► continued: the former session has ended
  *
  * Invariants:
  *
  * - S1: Between `continue` and its `inherited` event, either node may have a lock. So the lock is trusted only
  *   while both sessions are. Both nodes answer pings meanwhile, so any number of locks has time to move.
- * - S2: A call is settled once: by the former session, or by the next one that took it over.
- * - S3: Without `outliveMs` the node frees the locks when the connection ends. Then the session ends, too.
+ * - S2: Each call ends once: in the former session, or in the heir that has made it again.
+ * - S3: `outliveMs` is how long a node keeps the locks of a broken connection. With 0 the session ends with its connection.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
@@ -41,8 +40,8 @@ import type {
 import type { Trust } from './trust.ts'
 import { Withdrawals } from './withdrawals.ts'
 
-/** The parts of the session that the succession uses. */
-export interface SuccessionServices {
+/** The parts of the session that the continuation uses. */
+export interface ContinuationServices {
   readonly held: NumberMap<LockListener | undefined>
   readonly pending: NumberMap<Asked>
   readonly trust: Trust
@@ -56,20 +55,20 @@ export interface SuccessionServices {
   end(end: SessionEnd): void
 }
 
-export interface SuccessionOptions {
+export interface ContinuationOptions {
   readonly survival: SurvivalOptions | undefined
   /** How long a lock is held before it gets a backup. `undefined`: it gets none. */
   readonly backUpAfterMs: Millis | undefined
 }
 
-export class Succession implements FormerSession {
+export class Continuation implements FormerSession {
   isAdrift = false
   isSaved = false
   /** True when the node has begun to move the locks. */
   #isMoving = false
   /** Why the node has freed the locks of this session. Then only their backups are left. */
   freedBy: SessionEnd | undefined
-  readonly #services: SuccessionServices
+  readonly #services: ContinuationServices
   readonly #survival: SurvivalOptions | undefined
   readonly #backed: BackedLocks | undefined
   readonly #backups: Backups
@@ -87,7 +86,7 @@ export class Succession implements FormerSession {
   isLeaving = false
   #isConnected = true
 
-  constructor(services: SuccessionServices, { survival, backUpAfterMs }: SuccessionOptions) {
+  constructor(services: ContinuationServices, { survival, backUpAfterMs }: ContinuationOptions) {
     this.#services = services
     this.#survival = survival
     if (backUpAfterMs !== undefined) this.#backed = new BackedLocks(services, backUpAfterMs)
@@ -180,7 +179,7 @@ export class Succession implements FormerSession {
   }
 
   /**
-   * True when the call must not be sent now. It waits for the next session, or for locks that are still to
+   * True when the call must not be sent now. It waits for the heir, or for locks that are still to
    * come.
    */
   holdsBack(asked: Asked): boolean {
@@ -190,7 +189,7 @@ export class Succession implements FormerSession {
     return this.#backed?.holdsBack(asked) === true || this.#early.holdsBack(asked)
   }
 
-  /** True when the program must not hear the completion, because the next session ends the call. */
+  /** True when the program must not hear the completion, because the heir ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     return this.#withdrawals?.keeps(call, completion) === true
   }
@@ -291,7 +290,7 @@ export class Succession implements FormerSession {
     return again
   }
 
-  // --- the next session -----------------------------------------------------------------------------
+  // --- the heir -----------------------------------------------------------------------------
 
   onTrusted(now: Instant): void {
     if (this.isAdrift) return
@@ -401,7 +400,7 @@ export class Succession implements FormerSession {
   }
 
   #sendEarly(): void {
-    // The calls move to the next session, together with their locks.
+    // The calls move to the heir, together with their locks.
     if (this.isAdrift) return
     for (const asked of this.#early.takeAll()) {
       if (this.#services.pending.get(asked.call.call) === asked) this.#services.send(asked.call)

@@ -40,6 +40,8 @@ export function outcomeError(
     case 'not-found':
       return new OrphanNotFoundError(subject)
     case 'lost':
+      if (reason !== undefined)
+        return new LockLostError(subject, undefined, { reason: 'revoked', detail: reason })
       return ended === undefined
         ? new LockLostError(subject, undefined, { reason: 'lockspace-left' })
         : new SessionClosedError(ended)

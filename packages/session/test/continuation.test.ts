@@ -45,6 +45,14 @@ describe('after a broken connection', () => {
     expect(kinds(former.tick(worth))).toContain('lost')
   })
 
+  test('the move ends when the node refuses it, so that no call waits for it for ever', () => {
+    const { former, next } = pair()
+    former.disconnect(10)
+    const call = callOf(next.continue(former, 20), 'continue')
+    expect(kinds(next.event({ kind: 'refused', call, reason: 'full' }, 30))).toContain('continued')
+    expect(former.machine.ended).toEqual({ reason: 'connection-lost' })
+  })
+
   test('the next session has the lock from its `inherited` event on', () => {
     const { former, next, held } = pair()
     former.disconnect(10)

@@ -56,10 +56,28 @@ test('locks below a revoked one are lost with it, also those that the former ses
   expect(kinds(next.event(inherited(child), 32))).toEqual(['send give-up'])
 })
 
-test('a revoked backup that is still on its way does not count as one', () => {
+function backUp(first: Bench, second: Bench, lock: number): void {
+  second.machine.handle({ kind: 'back-up', former: first.machine.former, locks: [lock] }, 5)
+  second.machine.drain()
+}
+
+test('a second session ends when a backup on its way is revoked, so that it cannot go on with that one', () => {
   const [first, second] = sessions()
   const lock = hold(first)
-  second.machine.handle({ kind: 'back-up', former: first.machine.former, locks: [lock] }, 5)
+  backUp(first, second, lock)
   second.event(revoking(lock), 6)
-  expect(kinds(second.event(inherited(lock), 7))).toEqual(['send give-up', 'no-backups'])
+  first.disconnect(7)
+  second.continue(first, 8)
+  // The node has sent this before it read the answer, and has freed the backup since.
+  expect(kinds(second.event(inherited(lock), 9))).toEqual([])
+  expect(second.machine.ended?.reason).toBe('revoked')
+})
+
+test('the first session hears of the end of a backup that is revoked during its unlock', () => {
+  const [first, second] = sessions()
+  const lock = hold(first)
+  backUp(first, second, lock)
+  second.event(inherited(lock), 6)
+  second.machine.handle({ kind: 'drop-backups', locks: [lock], isLost: false }, 7)
+  expect(kinds(second.event(revoking(lock), 8))).toContain('no-backups')
 })

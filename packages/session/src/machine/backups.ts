@@ -110,14 +110,9 @@ export class Backups {
   drop(locks: readonly number[], fate: Fate): void {
     for (const lock of locks) {
       if (this.#mine.has(lock)) this.#giveBack(lock, fate)
-      else if (this.#isAsked(lock)) this.#unwanted.set(lock, fate)
+      else if (this.isAsked(lock)) this.#unwanted.set(lock, fate)
       else if (!this.#dropping.has(lock)) this.#tellNone(lock)
     }
-  }
-
-  /** The node frees these locks, so those that are still to come will be no backups. */
-  refuse(locks: Iterable<number>): void {
-    for (const lock of locks) if (this.#isAsked(lock)) this.#unwanted.set(lock, { isLost: true })
   }
 
   /** True for a backup, also while it is given back. The program's own calls on that lock are in the first session. */
@@ -125,7 +120,8 @@ export class Backups {
     return this.#mine.has(lock) || this.#dropping.has(lock)
   }
 
-  #isAsked(lock: number): boolean {
+  /** True for a backup that is on its way. */
+  isAsked(lock: number): boolean {
     return [...this.#asked.values()].some((locks) => locks.has(lock))
   }
 
@@ -133,9 +129,9 @@ export class Backups {
     this.#services.put({ kind: 'no-backups', locks: [lock] })
   }
 
-  /** The session does not have this lock any more, and has not given it back. */
+  /** The session does not have this lock any more. */
   left(lock: number): void {
-    if (this.#mine.delete(lock)) this.#tellNone(lock)
+    if (this.#mine.delete(lock) || this.#dropping.delete(lock)) this.#tellNone(lock)
   }
 
   /** An unlock of this session has ended. */

@@ -52,10 +52,12 @@ export function isOfLock(asked: AskedOfLock | AskedOfNode): asked is AskedOfLock
   return 'lock' in asked.call
 }
 
-export function endedLost(asked: AskedOfLock | AskedOfNode): SessionOutput {
+/** `revoked`: why an operator has taken the lock. The completion has it as its `reason`. */
+export function endedLost(asked: AskedOfLock | AskedOfNode, revoked?: string): SessionOutput {
   if (!isOfLock(asked)) return { kind: 'answered', asked, answer: undefined }
   const { call, lock } = asked.call
-  const completion = { kind: 'completion', call, lock, outcome: 'lost' } as const
+  const why = revoked === undefined ? {} : { reason: revoked }
+  const completion = { kind: 'completion', call, lock, outcome: 'lost', ...why } as const
   return { kind: 'settled', asked, completion }
 }
 

@@ -374,9 +374,12 @@ export class Continuation implements FormerSession {
     }
   }
 
+  awaitsBackup(lock: number): boolean {
+    return this.#backups.isAsked(lock)
+  }
+
   /** See `RevocationServices`. */
   takeArriving(gone: Set<number>): readonly MovedLock[] {
-    this.#backups.refuse(gone)
     for (const former of this.#formers.all) former.addLocksBelow(gone)
     return [...gone].flatMap((lock) => this.#formers.take(lock) ?? [])
   }

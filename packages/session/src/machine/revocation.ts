@@ -6,7 +6,7 @@
  * move such a lock before it reads `give-up`. So their calls end at once, and the session drops their later events.
  */
 import type { NumberMap } from '@holdfast/primitives'
-import type { LockEnd } from '../ends.ts'
+import type { LockEnd, SessionEnd } from '../ends.ts'
 import { REVOKED_MAX } from '../limits.ts'
 import { endedLost, isNewLock, isOfLock } from './call-ends.ts'
 import type { Asked, Event, LockListener, MovedLock, SessionOutput } from './session-words.ts'
@@ -20,6 +20,9 @@ export interface RevocationServices extends Locks {
   nextNumber(): number
   put(output: SessionOutput): void
   lose(lock: number, end: LockEnd): void
+  stop(end: SessionEnd): void
+  /** True for a lock whose backup is on its way to this session. */
+  awaitsBackup(lock: number): boolean
   /** Takes those of the locks that are on their way to this session. Adds the locks below them to `gone`. */
   takeArriving(gone: Set<number>): readonly MovedLock[]
 }
@@ -27,17 +30,22 @@ export interface RevocationServices extends Locks {
 export function giveUp(session: RevocationServices, { locks, detail }: Event<'revoking'>): void {
   const { held, pending, put } = session
   const end = { reason: 'revoked', detail } as const
+  // The backup may still come, although the node frees it. After a move the session would take it for the lock itself.
+  if (locks.some(session.awaitsBackup)) {
+    session.stop(end)
+    return
+  }
   const gone = new Set(locks)
   addLocksBelow(gone, session)
   for (const { lock, listener, calls } of session.takeArriving(gone)) {
     if (!calls.some(({ call }) => isNewLock(call))) put({ kind: 'lost', lock, end, listener })
-    for (const asked of calls) put(endedLost(asked))
+    for (const asked of calls) put(endedLost(asked, detail))
   }
   for (const lock of gone) if (held.has(lock)) session.lose(lock, end)
   for (const asked of pending.values()) {
     if (!isOfLock(asked) || !gone.has(asked.call.lock)) continue
     pending.delete(asked.call.call)
-    put(endedLost(asked))
+    put(endedLost(asked, detail))
   }
   const named = [...gone].slice(0, REVOKED_MAX)
   put({ kind: 'send', call: { kind: 'give-up', call: session.nextNumber(), locks: named } })

@@ -99,6 +99,8 @@ class OwnedSession implements SessionMachine {
       settle: (completion) => this.#settle(completion),
       end: (end) => this.#end(end),
       lose: (lock, end) => this.#lose(lock, end),
+      stop: (end) => this.#stop(end),
+      awaitsBackup: (lock) => this.#continuation.awaitsBackup(lock),
       takeArriving: (gone) => this.#continuation.takeArriving(gone),
       trust: this.#trust,
     }
@@ -255,7 +257,7 @@ class OwnedSession implements SessionMachine {
       case 'revoked':
       case 'space':
       case 'refused':
-        this.#onAnswer(event)
+        this.#onAnswer(event, now)
         break
       case 'revoking':
         giveUp(this.#services, event)
@@ -382,8 +384,12 @@ class OwnedSession implements SessionMachine {
     this.#outputs.push({ kind: 'lost', lock, end, listener })
   }
 
-  #onAnswer(answer: Answer): void {
+  #onAnswer(answer: Answer, now: Instant): void {
     const asked = this.#pending.get(answer.call)
+    // Only a `continue` is refused without being pending. No lock comes then.
+    if (asked === undefined && answer.kind === 'refused') {
+      this.#onLockEvent({ kind: 'continued', call: answer.call, isKnown: false }, now)
+    }
     if (asked === undefined || isOfLock(asked) || !answersTo(asked.call, answer)) return
     this.#pending.delete(answer.call)
     this.#outputs.push({ kind: 'answered', asked, answer })

@@ -1,5 +1,6 @@
 import type { LockManager as NodeLockManager } from 'node:worker_threads'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { SeveralNodes } from './several-nodes.ts'
 import type { Cluster } from '../src/cluster.ts'
 import { type LockManager, webLocks } from '../src/web-locks/index.ts'
 import { createEngineNode, type EngineNode } from './engine-node.ts'
@@ -357,4 +358,16 @@ describe('wrong arguments reject', () => {
     expect(await request('jobs', null, name)).toBe('jobs')
     expect(await request('jobs', undefined, name, 'more')).toBe('jobs')
   })
+})
+
+test('the signal tells of the loss at once when the callback has blocked the event loop for too long', async () => {
+  const nodes = new SeveralNodes(['n1'])
+  await using cluster = await nodes.connect({ portsMax: 1 })
+  let wasAborted = false
+  const request = webLocks(cluster).request('a', (lock) => {
+    nodes.skipped += nodes.leaseMs
+    wasAborted = lock.signal.aborted
+  })
+  await expect(request).rejects.toMatchObject({ code: 'lock-lost' })
+  expect(wasAborted).toBe(true)
 })

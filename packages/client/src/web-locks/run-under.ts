@@ -7,11 +7,13 @@ class WebLock {
   readonly #request: LockRequest
   readonly #signal: AbortSignal
   readonly #token: bigint | undefined
+  readonly #lock: Lock
 
-  constructor(request: LockRequest, signal: AbortSignal, token: bigint | undefined) {
+  constructor(request: LockRequest, signal: AbortSignal, lock: Lock) {
     this.#request = request
     this.#signal = signal
-    this.#token = token
+    this.#token = lock.token
+    this.#lock = lock
   }
 
   get name(): string {
@@ -23,6 +25,8 @@ class WebLock {
   }
 
   get signal(): AbortSignal {
+    // A program that has just stood still may ask here first. `held` looks at the clock.
+    void this.#lock.held
     return this.#signal
   }
 
@@ -59,7 +63,7 @@ export async function runUnder(
   const signal = AbortSignal.any([lock.signal, theft.signal])
   const run = async (): Promise<unknown> => {
     try {
-      return await runCallback(request, new WebLock(request, signal, lock.token))
+      return await runCallback(request, new WebLock(request, signal, lock))
     } finally {
       const queued = earlier.thief()
       if (queued !== undefined) {

@@ -32,7 +32,7 @@ export interface LockManager {
 export interface Lock {
   readonly name: string
   readonly mode: LockMode
-  /** Aborts when the lock is lost or stolen, before the cluster can grant it again. */
+  /** Aborts when the lock is lost or stolen, before the cluster can grant it again. Each read looks at the clock. */
   readonly signal: AbortSignal
   /** The fencing token, which rises from grant to grant. `undefined` for a shared lock. */
   readonly token: bigint | undefined

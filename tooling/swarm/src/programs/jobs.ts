@@ -5,60 +5,81 @@ import { webLocks } from '@holdfast/client/web-locks'
 import type { Millis, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
-import type { Entry, Ledger } from './ledger.ts'
+import type { Entry, Held, Ledger } from './ledger.ts'
+import type { Process } from './process.ts'
 import { delay, performance, setTimeout } from './virtual-system.ts'
 
 export interface Desk {
-  readonly program: string
+  readonly process: Process
   readonly cluster: Cluster
   readonly ledger: Ledger
   readonly random: Random
+  /** Takes an error that the job does not throw. */
+  judge(error: unknown): void
 }
 
 export type Job = (desk: Desk) => Promise<unknown>
 
-const MODES: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PR', 'PW', 'EX', 'EX']
+export const MODES: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PR', 'PW', 'EX', 'EX']
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']
 /** The reason with which a program aborts its own calls. */
 export const IMPATIENCE = new Error('the program waits no longer')
 /** By the docs of `timeoutMs`. Naming the holder may take the same time again. */
 const LATE_MS = 250 + 250
 
-function drawHoldMs(random: Random): Millis {
+export function drawHoldMs(random: Random): Millis {
   return random.below(random.pick([5, 50, 50, 500, 3_000]))
 }
 
-/** Draws one way to limit a wait, or none. */
-function drawLimit(random: Random): Pick<AcquireOptions, 'signal' | 'timeoutMs' | 'noQueue'> {
-  const limitMs = 1 + random.below(random.pick([20, 500, 5_000]))
-  const way = random.below(6)
-  if (way === 0) return { timeoutMs: limitMs }
-  if (way === 1) return { noQueue: true }
-  if (way > 2) return {}
-  const impatience = new AbortController()
-  setTimeout(() => impatience.abort(IMPATIENCE), limitMs).unref()
-  return { signal: impatience.signal }
+function drawLimitMs(random: Random): Millis {
+  return 1 + random.below(random.pick([20, 500, 5_000]))
 }
 
-async function take(desk: Desk, space: Lockspace, key: string, given: AcquireOptions) {
-  const { program, ledger, random } = desk
+export function drawSignal(random: Random): AbortSignal {
+  const impatience = new AbortController()
+  setTimeout(() => impatience.abort(IMPATIENCE), drawLimitMs(random)).unref()
+  return impatience.signal
+}
+
+/** Draws one way to limit a wait, or none. */
+export function drawLimit(
+  random: Random,
+): Pick<AcquireOptions, 'signal' | 'timeoutMs' | 'noQueue'> {
+  const way = random.below(6)
+  if (way === 0) return { timeoutMs: drawLimitMs(random) }
+  if (way === 1) return { noQueue: true }
+  return way === 2 ? { signal: drawSignal(random) } : {}
+}
+
+export async function take(
+  desk: Desk,
+  space: Lockspace,
+  key: string,
+  given: AcquireOptions,
+): Promise<Entry<Lock>> {
+  const { process, ledger, random } = desk
+  const { program } = process
   const options = { ...drawLimit(random), ...given }
   const { mode, timeoutMs = Number.POSITIVE_INFINITY } = options
-  const since = performance.now()
+  const since = performance.now() - process.stoodMs
   ledger.note(program, 'asks', { key, mode, timeoutMs })
   const lock = await space.acquire(key.slice(key.lastIndexOf('/') + 1), options).finally(() => {
-    const tookMs = performance.now() - since
+    const tookMs = performance.now() - process.stoodMs - since
     if (tookMs <= timeoutMs + LATE_MS) return
     throw new Violation('programs', `a call of ${program} took ${tookMs} ms of ${timeoutMs}`)
   })
-  const entry = { program, key, lock, isSteady: key.startsWith('steady/') }
+  const entry = { process, key, lock, isSteady: key.startsWith('steady/') }
   ledger.enter(entry)
   if (mode === 'EX') ledger.assertNewest(entry)
   return entry
 }
 
 /** Does the work, and unlocks the lock in one of the ways that programs have. */
-async function holding(desk: Desk, entry: Entry, work: () => Promise<unknown>): Promise<void> {
+export async function holding(
+  desk: Desk,
+  entry: Entry<Lock>,
+  work: () => Promise<unknown>,
+): Promise<void> {
   const { ledger, random } = desk
   const { key, lock } = entry
   try {
@@ -75,7 +96,10 @@ function mayWrite({ mode, value }: Lock): boolean {
   return value !== undefined && mode === 'EX'
 }
 
-async function convert({ ledger, program, random }: Desk, entry: Entry): Promise<void> {
+async function convert(
+  { ledger, process: { program }, random }: Desk,
+  entry: Entry<Lock>,
+): Promise<void> {
   const { key, lock } = entry
   const mode = random.pick(MODES)
   // A conversion that never waits must not have a limit for its wait.
@@ -110,7 +134,7 @@ const plain: Job = (desk) =>
   work(desk, desk.cluster.lockspace('plain'), `plain/${desk.random.pick(NAMES)}`)
 
 const steady: Job = async (desk) => {
-  const { cluster, program, random } = desk
+  const { cluster, process, random } = desk
   const hold = async (key: string, parent?: Lock): Promise<void> => {
     const options = { mode: 'EX', useValue: true, ...(parent && { parent }) } as const
     const entry = await take(desk, cluster.lockspace('steady'), key, options)
@@ -118,13 +142,13 @@ const steady: Job = async (desk) => {
     const goesDeeper = key.split('/').length < 4 && random.chance(1, 2)
     await holding(desk, entry, goesDeeper ? below : () => delay(random.below(20_000)))
   }
-  await hold(`steady/${program}-${random.pick(NAMES)}`)
+  await hold(`steady/${process.program}-${random.pick(NAMES)}`)
 }
 
 /** Waits behind the requests that a list shows, for a lock or for one below it. */
 const queuer: Job = async (desk) => {
-  const { cluster, ledger, program, random } = desk
-  const [space, owner] = [cluster.lockspace('queue'), ledger.newOwner(program)]
+  const { cluster, ledger, process, random } = desk
+  const [space, owner] = [cluster.lockspace('queue'), ledger.newOwner(process.program)]
   const earlier: string[] = []
   const filter = { resource: { space: 'queue', name: 'top' }, below: true }
   const isBelow = random.chance(1, 2)
@@ -137,7 +161,7 @@ const queuer: Job = async (desk) => {
   }
   await using lock = await space.acquire('top', { owner, ...(parent && { parent }) })
   ledger.assertInTurn(owner, earlier)
-  const entry = { program, key: isBelow ? 'queue/top/top' : 'queue/top', lock }
+  const entry = { process, key: isBelow ? 'queue/top/top' : 'queue/top', lock }
   await holding(desk, entry, async () => {
     ledger.enter(entry)
     await delay(random.below(1_000))
@@ -169,22 +193,30 @@ const tenant: Job = async (desk) => {
 }
 
 /** Enters the locks that a recipe has taken, for as long as its body runs. */
-async function inBody({ program, ledger, random }: Desk, locks: readonly Lock[]): Promise<void> {
-  const entries = locks.map((lock) => ({ program, key: `recipes/${lock.name}`, lock }))
+export async function inBody(
+  { process, ledger, random }: Desk,
+  locks: readonly (readonly [key: string, Held])[],
+): Promise<void> {
+  const entries = locks.map(([key, lock]) => ({ process, key, lock }))
   for (const entry of entries) ledger.enter(entry)
   await delay(drawHoldMs(random))
   for (const entry of entries) ledger.leave(entry)
 }
 
 const recipe: Job = (desk) => {
-  const { cluster, program, random } = desk
+  const { cluster, process, random } = desk
   const space = cluster.lockspace('recipes')
   const names = [random.pick(NAMES), random.pick(NAMES)]
   const pause = (): Promise<void> => delay(drawHoldMs(random))
+  const body = (...locks: Lock[]): Promise<void> =>
+    inBody(
+      desk,
+      locks.map((lock) => [`recipes/${lock.name}`, lock]),
+    )
   return random.pick<() => Promise<unknown>>([
-    () => requestAll(space, names, ({ locks }) => inBody(desk, [...new Set(locks)])),
-    () => semaphore(space, 'slots', { slots: 2 }).request((lock) => inBody(desk, [lock])),
-    () => leaderElection(space, 'leader').lead(program, pause),
+    () => requestAll(space, names, ({ locks }) => body(...new Set(locks))),
+    () => semaphore(space, 'slots', { slots: 2 }).request(body),
+    () => leaderElection(space, 'leader').lead(process.program, pause),
     () => leaderElection(space, 'leader').leader(),
     () => webLocks(cluster).request(random.pick(NAMES), pause),
   ])()

@@ -1,14 +1,20 @@
 /** Checks the locks of all programs by what the client library shows, and by nothing else. */
-import { type Lock, LockLostError } from '@holdfast/client'
+import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
 import type { World } from '../world.ts'
+import type { Process } from './process.ts'
+
+/** What the ledger reads of a lock. */
+export type Held = Pick<LockHandle, 'mode' | 'token' | 'held' | 'signal'> &
+  Partial<Pick<LockHandle, 'range'>>
 
 /** A lock from its grant until its program begins to unlock it, or its signal aborts. */
-export interface Entry {
-  readonly program: string
+export interface Entry<Kind extends Held = Held> {
+  readonly process: Process
   readonly key: string
-  readonly lock: Lock
+  readonly lock: Kind
+  readonly owner?: string | undefined
   /** True for a lock that the program leaves as it is, so that its backup stays. */
   readonly isSteady?: boolean
 }
@@ -37,22 +43,23 @@ export class Ledger {
   }
 
   enter(entry: Entry): void {
-    const { program, key, lock } = entry
+    const { process, key, lock } = entry
     this.#entries.add(entry)
     this.granted(entry)
     const since = this.#world.simulation.now
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
-      this.assertExcused(program, `lost ${key}`, lock.signal.reason)
-      if (entry.isSteady === true) this.#assertYoung(entry, this.#world.simulation.now - since)
+      this.assertExcused(process, `lost ${key}`, lock.signal.reason)
+      if (entry.isSteady === true && !process.isClosed)
+        this.#assertYoung(entry, this.#world.simulation.now - since)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
   }
 
   /** A program notices a fault within one promise. */
-  #assertYoung({ program, key, lock }: Entry, heldMs: number): void {
+  #assertYoung({ process: { program }, key, lock }: Entry, heldMs: number): void {
     const { mayLose, timing } = this.#world.options
     if (mayLose === undefined || heldMs < BACKED_UP_MS + timing.promiseMs) return
     const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
@@ -60,26 +67,31 @@ export class Ledger {
   }
 
   leave(entry: Entry): void {
-    this.note(entry.program, 'unlocks', entry.key)
+    this.note(entry.process.program, 'unlocks', entry.key)
     this.#entries.delete(entry)
   }
 
   /** Call this after each grant, also that of a conversion. */
   granted(entry: Entry): void {
-    const { program, key, lock } = entry
+    const {
+      process: { program },
+      key,
+      lock,
+    } = entry
     this.note(program, 'has', { key, mode: lock.mode, token: lock.token, held: lock.held })
     this.#world.counts.grants += 1
     if (!lock.held) return
     for (const other of this.#entries) {
-      if (other === entry || other.key !== key) continue
-      if (areCompatible(other.lock.mode, lock.mode)) continue
-      const theirs = `${other.program} had ${other.lock.mode}, and its signal was silent`
+      if (other === entry || other.process.isKilled || !conflicts(other, entry)) continue
+      // No signal aborts in a process that stands still. It must notice the loss when it looks at the lock.
+      if (other.process.isStill && !other.process.run(() => other.lock.held)) continue
+      const theirs = `${other.process.program} had ${other.lock.mode}, and its signal was silent`
       throw new Violation('programs', `${program} got ${lock.mode} on ${key} while ${theirs}`)
     }
   }
 
   /** Call this for a new lock in EX. */
-  assertNewest({ program, key, lock }: Entry): void {
+  assertNewest({ process: { program }, key, lock }: Entry<Lock>): void {
     const { token = 0n, value } = lock
     if (!lock.held) return
     const last = this.#tokens.get(key) ?? 0n
@@ -120,12 +132,28 @@ export class Ledger {
   }
 
   /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
-  assertExcused(program: string, what: string, error: unknown): void {
+  assertExcused({ program, isClosed }: Process, what: string, error: unknown): void {
     this.note(program, what, String(error))
+    const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
+    if (isClosed && isEnd && error.reason === 'asked') return
+    if (
+      LockLostError.is(error) &&
+      error.reason === 'lockspace-left' &&
+      error.resource.space !== 'opened'
+    ) {
+      throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
+    }
     const { mayLose, connectionMs } = this.#world.options
     // The connection may end between the unlock that writes a value and its answer.
     const isInDoubt = connectionMs !== undefined && LockLostError.is(error) && error.mayHaveWritten
     if (mayLose !== 'nothing' || isInDoubt) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
+}
+
+function conflicts(one: Entry, other: Entry): boolean {
+  if (one.key !== other.key || (one.owner !== undefined && one.owner === other.owner)) return false
+  const [a, b] = [one.lock.range, other.lock.range]
+  if (a !== undefined && b !== undefined && (a.end < b.start || b.end < a.start)) return false
+  return !areCompatible(one.lock.mode ?? 'NL', other.lock.mode ?? 'NL')
 }

@@ -9,8 +9,11 @@ import { Violation } from '../checkers/checker.ts'
 import { leftInTables, missingView } from '../conditions.ts'
 import { runFaults } from '../run-faults.ts'
 import type { World } from '../world.ts'
+import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
-import { Program } from './program.ts'
+import { type After, Process } from './process.ts'
+import { connectTo, type Fate, Program } from './program.ts'
+import { heir, rareJobs } from './rare-jobs.ts'
 import { Sockets } from './sockets.ts'
 import { findKeepingTimer, useSystem } from './virtual-system.ts'
 
@@ -23,15 +26,14 @@ const EXIT_MS = 500
 export async function liveWithPrograms(world: World): Promise<void> {
   const { options, simulation } = world
   await using loop = new Loop(world)
-  const sockets = new Sockets(world, loop.wake)
+  const sockets = new Sockets(world)
   useSystem({
     random: simulation.random('system'),
     now: () => simulation.now,
-    after: loop.after,
-    dial: (token, address, signal) => sockets.dial(token.replaceAll('.', ''), address, signal),
+    dial: (address, signal) => sockets.dial(address, signal),
   })
   await loop.run(options.warmUpMs)
-  const programs = createPrograms(world, sockets)
+  const programs = createPrograms(world, sockets, loop.after)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -46,21 +48,59 @@ export async function liveWithPrograms(world: World): Promise<void> {
   for (const program of programs) program.end()
   await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
   await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets))
-  await loop.until('all clusters are closed', options.boundMs, () => leftInTables(world.nodes))
+  await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
+  void new Process('operator', [], loop.after).run(async () => {
+    await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
+    await cluster.purge()
+  })
+  await loop.run(simulation.now + EXIT_MS)
+  await loop.until('all orphans are purged', options.boundMs, () => leftInTables(world.nodes))
   world.inspect()
 }
 
-/** Some programs know one node, and ask it for the others. */
-function createPrograms(world: World, sockets: Sockets): readonly Program[] {
+function membersOf({ options }: World): readonly string[] {
+  return options.nodes.filter(({ witness }) => !witness).map(({ name }) => name)
+}
+
+/** Some programs know one node, and ask it for the others. Some share a machine with one node, or with all. */
+function createPrograms(world: World, sockets: Sockets, after: After): readonly Program[] {
   const ledger = new Ledger(world)
-  const members = world.options.nodes.filter(({ witness }) => !witness)
-  const all = members.map(({ name }) => sockets.addressOf(name))
-  return Array.from({ length: 2 + world.simulation.random('programs').below(5) }, (_, at) => {
+  const members = membersOf(world)
+  const all = members.map(sockets.addressOf)
+  const shared = world.simulation.random('programs')
+  const { mayLose, nodeLimits } = world.options
+  // A node that is alone saves no persistent lock. It saves nothing while it awaits a program that has gone.
+  const mustSave = mayLose === 'nothing' && nodeLimits.restartMs > 0
+  const rare = mustSave ? rareJobs : [...rareJobs, heir]
+  const menu = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
+  const fates: Fate[] = mustSave
+    ? ['finishes']
+    : ['finishes', 'finishes', 'finishes', 'closes', 'killed']
+  // A program that stands still for long loses its locks.
+  if (mayLose === undefined) fates.push('stands-still')
+  return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
-    return new Program({ name, addresses, ledger, random })
+    const neighbours = random.chance(1, 4) ? random.pick([[random.pick(members)], members]) : []
+    const fate = random.pick(fates)
+    const start = (): Process => new Process(name, neighbours, after)
+    return new Program({
+      name,
+      addresses,
+      jobs: menu,
+      fate,
+      ledger,
+      random,
+      start,
+      kill: sockets.kill,
+    })
   })
+}
+
+function leftOfPrograms({ nodes }: World): string | undefined {
+  const node = nodes.find(({ machine }) => machine?.engine.held().some(({ orphan }) => !orphan))
+  return node && `${node.name} still has a lock that is no orphan`
 }
 
 function cutConnections(world: World, sockets: Sockets, until: Instant): void {
@@ -74,9 +114,10 @@ function cutConnections(world: World, sockets: Sockets, until: Instant): void {
     simulation.after(gapMs + drawExponential(random, connectionMs), () => {
       if (simulation.now >= until) return
       cutLater()
-      if (sockets.open.size === 0) return
-      const socket = random.pick([...sockets.open])
-      simulation.trace.add(simulation.now, socket.program, 'cut from', socket.remote.node)
+      const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
+      if (remote.length === 0) return
+      const socket = random.pick(remote)
+      simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
       socket.cut(random.chance(1, 2) ? random.below(50) : undefined)
     })
   cutLater()
@@ -92,7 +133,8 @@ function unfinished(all: readonly Program[], running: ReadonlySet<Program>): str
 }
 
 function leftInProcess({ open: [socket] }: Sockets): string | undefined {
-  if (socket !== undefined) return `${socket.program} has a connection to ${socket.remote.node}`
+  if (socket !== undefined)
+    return `${socket.process.program} has a connection to ${socket.remote.node}`
   const timer = findKeepingTimer()
   return timer && `a timer of ${timer.delayMs} ms keeps a process alive`
 }
@@ -110,13 +152,9 @@ class Loop implements AsyncDisposable {
 
   readonly #onError = (error: unknown): void => void this.#errors.push(error)
 
-  readonly wake = (): void => {
-    this.#isAwake = true
-  }
-
   readonly after = (delayMs: number, action: () => void): void =>
     this.#world.simulation.after(delayMs, () => {
-      this.wake()
+      this.#isAwake = true
       action()
     })
 

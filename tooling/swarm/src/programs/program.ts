@@ -1,9 +1,10 @@
 /** A program of a user. It connects, runs some tasks side by side, closes its cluster, and begins again. */
-import { connect } from '@holdfast/client'
+import { type Cluster, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
-import { type Desk, IMPATIENCE, type Job, jobs } from './jobs.ts'
+import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
 import type { Ledger } from './ledger.ts'
+import { currentProcess, type Process } from './process.ts'
 import { delay, performance } from './virtual-system.ts'
 
 /** The errors that other programs cause by their locks. */
@@ -11,11 +12,18 @@ const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
 /** The errors that a fault may cause. Any other error is a bug. */
 const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError']
 
+/** How the processes of a program fare: they finish their jobs, close the cluster before that, are killed or stand still. */
+export type Fate = 'finishes' | 'closes' | 'killed' | 'stands-still'
+
 export interface ProgramSetup {
   readonly name: string
   readonly addresses: readonly string[]
+  readonly jobs: readonly Job[]
+  readonly fate: Fate
   readonly ledger: Ledger
   readonly random: Random
+  start(): Process
+  kill(process: Process): void
 }
 
 export class Program {
@@ -26,38 +34,59 @@ export class Program {
   #isEnding = false
 
   constructor(setup: ProgramSetup) {
-    const { random } = setup
+    const { jobs, random } = setup
     this.#setup = setup
     this.#jobs = Array.from({ length: random.pick([1, 3, 10]) }, () => random.pick(jobs))
   }
 
   /** Resolves after `end`, when the program has closed its cluster. */
   async run(): Promise<void> {
-    while (!this.#isEnding) await this.#live().catch(this.#judge)
+    while (!this.#isEnding) {
+      const process = this.#setup.start()
+      await process.run(() => this.#live(process).catch(this.#judge))
+    }
   }
 
   end(): void {
     this.#isEnding = true
   }
 
-  async #live(): Promise<void> {
-    const { name, addresses, ledger, random } = this.#setup
+  async #live(process: Process): Promise<void> {
+    const { addresses, fate, ledger, random } = this.#setup
     await delay(random.below(300))
-    await using cluster = await connect(addresses, {
-      name,
-      token: name.padEnd(16, '.'),
-      order: 'random',
-      clock: { now: performance.now, jumps: () => 0 },
-      onCallbackError: this.#judge,
-    })
-    const desk = { program: name, cluster, ledger, random }
+    const cluster = await connectTo(addresses, this.#judge)
+    const desk = { process, cluster, ledger, random, judge: this.#judge }
     const until = performance.now() + random.pick([3_000, 100_000, 100_000])
-    await Promise.all(Array.from({ length: 1 + random.below(3) }, () => this.#work(desk, until)))
+    const work = Promise.all(
+      Array.from({ length: 1 + random.below(3) }, () => this.#work(desk, until)),
+    )
+    if (fate === 'stands-still') void this.#standStill(process)
+    const isCutShort = fate === 'closes' || fate === 'killed'
+    await (isCutShort ? Promise.race([work, delay(random.below(10_000), 0, { ref: false })]) : work)
+    ledger.note(process.program, fate)
+    if (fate === 'killed') {
+      this.running.clear()
+      return this.#setup.kill(process)
+    }
+    process.isClosed = true
+    await cluster.close()
+    await work
+  }
+
+  async #standStill(process: Process): Promise<void> {
+    const { ledger, random } = this.#setup
+    for (;;) {
+      await delay(random.below(8_000), 0, { ref: false })
+      if (this.#isEnding || process.isClosed) return
+      const forMs = random.below(random.pick([300, 3_000, 6_000]))
+      ledger.note(process.program, 'stands still', forMs)
+      process.standStill(forMs, random.chance(1, 2))
+    }
   }
 
   async #work(desk: Desk, until: number): Promise<void> {
-    const { random } = desk
-    while (!this.#isEnding && performance.now() < until) {
+    const { process, random } = desk
+    while (!this.#isEnding && !process.isClosed && performance.now() < until) {
       const entry = { job: random.pick(this.#jobs), since: performance.now() }
       this.running.add(entry)
       await entry.job(desk).catch(this.#judge)
@@ -74,7 +103,23 @@ export class Program {
     const kind = error instanceof Error ? error.name : ''
     if (error instanceof Violation) throw error
     if (error === IMPATIENCE || CONFLICTS.includes(kind)) ledger.note(name, 'gives up', kind)
-    else if (LOSSES.includes(kind)) ledger.assertExcused(name, 'failed', error)
+    else if (LOSSES.includes(kind)) ledger.assertExcused(currentProcess(), 'failed', error)
     else throw new Violation('programs', `${name} got an error that no caller expects: ${error}`)
   }
+}
+
+/** Connects the process whose code runs. */
+export function connectTo(
+  addresses: readonly string[],
+  onCallbackError?: (error: unknown) => void,
+): Promise<Cluster> {
+  const { program: name } = currentProcess()
+  const clock = { now: performance.now, jumps: () => 0 }
+  return connect(addresses, {
+    name,
+    token: name.padEnd(16, '.'),
+    order: 'random',
+    clock,
+    ...(onCallbackError && { onCallbackError }),
+  })
 }

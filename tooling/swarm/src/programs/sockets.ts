@@ -12,6 +12,7 @@ import { Violation } from '../checkers/checker.ts'
 import type { Connection } from '../client/connection.ts'
 import type { World } from '../world.ts'
 import type { WorldNode } from '../world-node.ts'
+import { currentProcess, type Process } from './process.ts'
 import { delay } from './virtual-system.ts'
 
 const FRAME = { frameBytesMax: SHARED_FRAME_BYTES }
@@ -25,33 +26,30 @@ export class Sockets {
   readonly open = new Set<Socket>()
   readonly #world: World
   readonly #random: Random
-  readonly #wake: () => void
   readonly #domain: string
 
-  /** `wake` is called when code of a program is about to run. */
-  constructor(world: World, wake: () => void) {
+  constructor(world: World) {
     this.#world = world
     this.#random = world.simulation.random('sockets')
-    this.#wake = wake
     worlds += 1
     this.#domain = `world-${worlds}`
   }
 
   readonly addressOf = (node: string): string => `wss://${node}.${this.#domain}`
 
+  /** The system closes the connections of a killed process. */
+  readonly kill = (process: Process): void => {
+    process.isKilled = true
+    for (const socket of this.open) if (socket.process === process) socket.close()
+  }
+
   /** The host of a dead node refuses the dial, or is silent. */
-  async dial(program: string, address: string, signal: AbortSignal | undefined): Promise<Channel> {
+  async dial(address: string, signal: AbortSignal | undefined): Promise<Channel> {
     const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
     await wait(3 * this.#world.options.clientLatencyMs)
     if (node?.state === 'running') {
-      return new Socket(this, {
-        world: this.#world,
-        node,
-        program,
-        random: this.#random,
-        wake: this.#wake,
-      })
+      return new Socket(this, { world: this.#world, node, random: this.#random })
     }
     const mayBeSilent = this.#world.options.mayLose !== 'nothing'
     const isSilent = node?.state !== 'down' || (mayBeSilent && this.#random.chance(1, 3))
@@ -64,28 +62,29 @@ export class Sockets {
 interface SocketSetup {
   readonly world: World
   readonly node: WorldNode
-  readonly program: string
   readonly random: Random
-  readonly wake: () => void
 }
 
 export class Socket implements Channel {
   readonly remote: Channel['remote']
   readonly dialed = true
   readonly queuedBytes = 0
-  readonly program: string
+  readonly process: Process = currentProcess()
+  readonly isDirect: boolean
   readonly #sockets: Sockets
   readonly #connection: Connection
-  readonly #wake: () => void
+  readonly #random: Random
+  /** What has arrived, and what the program has not read yet. */
+  readonly #unread: SessionEvent[] = []
   readonly #reader = createCallReader(FRAME)
   readonly #writer = createEventWriter(FRAME)
   #events: ChannelEvents | undefined
 
-  constructor(sockets: Sockets, { world, node, program, random, wake }: SocketSetup) {
+  constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
-    this.program = program
-    this.#wake = wake
-    this.#connection = world.connect(node, program, random, {
+    this.#random = random
+    this.isDirect = this.process.neighbours.includes(node.name)
+    this.#connection = world.connect(node, this.process.program, random, {
       onEvent: (event) => this.#deliver(event),
       onExpired: () => undefined,
       onCut: () => this.#end(),
@@ -123,17 +122,24 @@ export class Socket implements Channel {
 
   #end(): void {
     if (!this.#sockets.open.delete(this)) return
-    this.#wake()
-    this.#events?.onClose('the connection has ended')
+    this.process.after(0, () => {
+      this.#read()
+      this.#events?.onClose('the connection has ended')
+    })
+  }
+
+  /** Events that arrive within a short time share a frame. */
+  #deliver(event: SessionEvent): void {
+    if (this.#unread.push(this.#withAddresses(event)) > 1) return
+    this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
 
   /** The gateway closes the connection after the last event of a session. */
-  #deliver(event: SessionEvent): void {
-    this.#wake()
-    for (const frame of this.#writer.encode([this.#withAddresses(event)])) {
-      this.#events?.onFrame(frame)
-    }
-    if (event.kind === 'closed') this.cut(0)
+  #read(): void {
+    const events = this.#unread.splice(0)
+    if (events.length === 0) return
+    for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
+    if (events.some(({ kind }) => kind === 'closed')) this.cut(0)
   }
 
   #withAddresses(event: SessionEvent): SessionEvent {

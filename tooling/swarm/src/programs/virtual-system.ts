@@ -4,6 +4,7 @@
  */
 import type { Instant, Millis, Random } from '@holdfast/primitives'
 import type { Channel } from '@holdfast/transport'
+import { currentProcess, type Process } from './process.ts'
 
 export { createHash } from 'node:crypto'
 
@@ -11,10 +12,7 @@ export { createHash } from 'node:crypto'
 export interface System {
   readonly random: Random
   now(): Instant
-  /** Runs code of a program later. Its promises settle before the next event of the world. */
-  after(delayMs: Millis, action: () => void): void
-  /** The token tells which program dials. */
-  dial(token: string, address: string, signal: AbortSignal | undefined): Promise<Channel>
+  dial(address: string, signal: AbortSignal | undefined): Promise<Channel>
 }
 
 let system: System
@@ -28,23 +26,24 @@ export function useSystem(next: System): void {
 
 /** A timer that would keep a process from ending. */
 export function findKeepingTimer(): Timer | undefined {
-  return [...timers].find(({ keepsProcess }) => keepsProcess)
+  return [...timers].find(({ keepsProcess, process }) => keepsProcess && !process.isKilled)
 }
 
 class Timer {
   keepsProcess = true
   readonly delayMs: Millis
+  readonly process: Process = currentProcess()
 
   constructor(action: () => void, delayMs: Millis, isRepeated = false) {
     this.delayMs = delayMs
     const fire = (): void => {
       if (!timers.has(this)) return
-      if (isRepeated) system.after(delayMs, fire)
+      if (isRepeated) this.process.after(delayMs, fire)
       else timers.delete(this)
       action()
     }
     timers.add(this)
-    system.after(delayMs, fire)
+    this.process.after(delayMs, fire)
   }
 
   unref(): this {
@@ -93,7 +92,8 @@ export function randomBytes(length: number): Buffer {
   return Buffer.from(Array.from({ length }, () => system.random.below(256)))
 }
 
-export const isLoopback = (): boolean => false
+/** `isDirect` of a socket tells whether its node is on the same machine. */
+export const isLoopback = (): boolean => true
 export const readLoopbackToken = async (): Promise<undefined> => undefined
 export const tokenFolders = (): readonly string[] => []
 
@@ -102,9 +102,9 @@ interface Dialer {
   close(): Promise<void>
 }
 
-export function webSocketTransport({ tokens }: { tokens: { client: string } }): Dialer {
+export function webSocketTransport(): Dialer {
   return {
-    dial: ({ address }, { signal }) => system.dial(tokens.client, address, signal),
+    dial: ({ address }, { signal }) => system.dial(address, signal),
     close: async () => undefined,
   }
 }

@@ -52,7 +52,7 @@ export const restartsAlone: Schedule = inRounds({
 
 function startAgain(stage: Stage, node: WorldNode): void {
   const { promiseMs, random, world } = stage
-  if (random.chance(2, 3)) clientHang(world, random)
+  if (random.chance(2, 3) && world.residents.length > 0) clientHang(world, random)
   world.abandoned.delete(node.name)
   node.start()
   stage.after(promiseMs * random.pick([0.1, 0.5, 1, 2]), () => {

@@ -1,0 +1,220 @@
+/** Jobs with the calls that few programs make. The programs of a world share some of them, so that they meet. */
+import { type Lock, type LockHandle, type LockMode, OrphanNotFoundError } from '@holdfast/client'
+import { leaderElection, readWriteLock, runOnce } from '@holdfast/client/recipes'
+import { type Lock as WebLock, webLocks } from '@holdfast/client/web-locks'
+import type { Random } from '@holdfast/primitives'
+import { Violation } from '../checkers/checker.ts'
+import { areCompatible } from '../checkers/lock-modes.ts'
+import {
+  drawHoldMs,
+  drawLimit,
+  drawSignal,
+  holding,
+  inBody,
+  type Job,
+  MODES,
+  take,
+} from './jobs.ts'
+import type { Entry, Held } from './ledger.ts'
+import { delay } from './virtual-system.ts'
+
+const NAMES = ['a', 'b']
+
+function drawRange(random: Random): { readonly start: number; readonly end: number } {
+  const start = random.below(8)
+  return { start, end: start + random.below(4) }
+}
+
+/** Keeps a lock until it blocks another one. A notice that never comes lets the job run for ever. */
+const cached: Job = async (desk) => {
+  const { cluster, ledger, random } = desk
+  const name = random.pick(NAMES)
+  const key = `cached/${name}`
+  const entry = await take(desk, cluster.lockspace('cached'), key, { mode: 'PR', useValue: true })
+  const { lock } = entry
+  let givingWay: Promise<void> | undefined
+  const giveWay = (): Promise<void> =>
+    lock.mode === 'EX'
+      ? ledger.write(key, (value) => lock.convert('NL', { value }))
+      : lock.convert('NL')
+  const isWanted = async (): Promise<boolean> => {
+    const filter = { resource: { space: 'cached', name } }
+    for await (const { wanted } of cluster.locks({ filter })) {
+      if (wanted !== undefined && !areCompatible(lock.mode, wanted)) return true
+    }
+    return false
+  }
+  await holding(desk, entry, async () => {
+    for (;;) {
+      givingWay = undefined
+      const stop = lock.onBlocking(() => {
+        givingWay ??= giveWay()
+        return givingWay
+      })
+      try {
+        do await delay(100 + drawHoldMs(random))
+        while (givingWay === undefined && lock.held && (await isWanted()))
+      } finally {
+        stop()
+        await givingWay
+      }
+      if (givingWay === undefined || random.chance(1, 5)) return
+      await lock.convert(random.pick(['PR', 'EX']))
+      ledger.granted(entry)
+      if (lock.mode === 'EX') ledger.assertNewest(entry)
+    }
+  })
+}
+
+/** Makes calls on a handle without waiting for their answers. Each call must end. */
+const hasty: Job = async (desk) => {
+  const { cluster, ledger, process, random } = desk
+  const [name, mode] = [random.pick(NAMES), random.pick(MODES)]
+  const range = (): object => (random.chance(1, 2) ? { range: drawRange(random) } : {})
+  const handle: LockHandle = cluster.lockspace('hasty').enqueue({
+    name,
+    mode,
+    alone: random.chance(3, 4),
+    ...range(),
+    onCompletion({ of, outcome }) {
+      ledger.note(process.program, 'hears', { lock: handle.number, of, outcome })
+      if (outcome !== 'granted' || !handle.held) return
+      if (of === 'request') ledger.enter(entry)
+      else ledger.granted(entry)
+    },
+  })
+  const entry = { process, key: `hasty/${name}`, lock: handle }
+  const calls = [handle.completion]
+  do {
+    if (random.chance(3, 4)) await delay(drawHoldMs(random))
+    const isCancel = handle.mode === undefined || random.chance(1, 3)
+    calls.push(isCancel ? handle.cancel() : handle.convert(random.pick(MODES), range()))
+  } while (random.chance(2, 3))
+  if (random.chance(1, 2)) await delay(drawHoldMs(random))
+  ledger.leave(entry)
+  const { outcome, reason } = await handle.unlock()
+  await Promise.all(calls)
+  if (!handle.held) return
+  throw new Violation('programs', `the unlock of ${entry.key} ended with ${outcome}: ${reason}`)
+}
+
+/** Takes ranges below a lock, some for an owner that several programs share. Unlocks the tree while some still wait. */
+const tree: Job = async (desk) => {
+  const { cluster, ledger, process, random } = desk
+  const owner = random.chance(1, 2) ? random.pick(['one team', 'another team']) : undefined
+  const space = owner ? cluster.lockspace('tree').as(owner) : cluster.lockspace('tree')
+  const parent = await space.acquire('file', { mode: 'CR' })
+  const entries: Entry[] = []
+  let isUnlocking = false
+  const takeRange = async (): Promise<Lock> => {
+    const options = { parent, mode: random.pick(MODES), range: drawRange(random) }
+    const lock = await space.acquire('content', { ...drawLimit(random), ...options })
+    const entry = { process, key: 'tree/file/content', lock, owner }
+    if (!isUnlocking) ledger.enter(entry)
+    entries.push(entry)
+    return lock
+  }
+  const asked = Promise.allSettled(Array.from({ length: 1 + random.below(3) }, takeRange))
+  await delay(drawHoldMs(random) + drawHoldMs(random))
+  isUnlocking = true
+  for (const entry of entries) ledger.leave(entry)
+  await parent.unlock({ subtree: true })
+  for (const result of await asked) {
+    if (result.status === 'rejected') {
+      if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)
+    } else if (result.value.held || !result.value.signal.aborted) {
+      throw new Violation('programs', `${process.program} has a lock below an unlocked one`)
+    }
+  }
+}
+
+/** Takes over the persistent lock of a program that has gone, or purges it. */
+export const heir: Job = async (desk) => {
+  const { cluster, ledger, process, random } = desk
+  const [space, name] = [cluster.lockspace('estate'), random.pick(NAMES)]
+  if (random.chance(1, 10)) {
+    await space.purge().catch((error: unknown) => {
+      if (!String(error).includes('the cluster has changed')) throw error
+    })
+  }
+  const options = { persistent: true, useValue: true, timeoutMs: 1 + random.below(3_000) }
+  const lock = await space.acquireOrphan(name, options).catch((error: unknown) => {
+    if (!OrphanNotFoundError.is(error)) throw error
+    return space.acquire(name, options)
+  })
+  const entry = { process, key: `estate/${name}`, lock }
+  ledger.enter(entry)
+  ledger.assertNewest(entry)
+  await holding(desk, entry, () => delay(drawHoldMs(random)))
+}
+
+/** The ledger's view of a lock that a recipe does not show. `look` lets the library read the clock. */
+function heldBy(
+  mode: LockMode,
+  { signal, token }: Pick<WebLock, 'signal' | 'token'>,
+  look: () => unknown,
+): Held {
+  return {
+    mode,
+    signal,
+    token,
+    get held(): boolean {
+      try {
+        look()
+      } catch {
+        // The signal has the error.
+      }
+      return !signal.aborted
+    },
+  }
+}
+
+const web: Job = async (desk) => {
+  const { cluster, process, random } = desk
+  const [locks, name] = [webLocks(cluster, 'thefts'), random.pick(NAMES)]
+  const mode = random.pick(['shared', 'exclusive'] as const)
+  const ways = [{ mode }, { mode, ifAvailable: true }, { steal: true }]
+  const options = random.chance(1, 4) ? { mode, signal: drawSignal(random) } : random.pick(ways)
+  const body = async (lock: WebLock | null): Promise<void> => {
+    if (lock === null) return
+    await inBody(desk, [
+      [`web/${name}`, heldBy(lock.mode === 'shared' ? 'PR' : 'EX', lock, () => lock.signal)],
+    ])
+    if (lock.signal.aborted || random.chance(3, 4)) return
+    const { held } = await locks.query()
+    if (lock.signal.aborted || held.some((one) => one.name === name)) return
+    throw new Violation('programs', `a query does not show ${name} of ${process.program}`)
+  }
+  await locks.request(name, options, body).catch((error: unknown) => {
+    if (!(error instanceof DOMException && error.name === 'AbortError')) throw error
+  })
+}
+
+const readerOrWriter: Job = (desk) => {
+  const { cluster, random } = desk
+  const space = cluster.lockspace('recipes')
+  const body = (lock: Lock): Promise<void> => inBody(desk, [[`recipes/${lock.name}`, lock]])
+  const once = { atLeastMs: random.below(500), takeOver: random.chance(1, 2) }
+  const way = random.pick(['read', 'read', 'write', 'once'] as const)
+  return way === 'once'
+    ? runOnce(space, 'once', body, once)
+    : readWriteLock(space, 'catalogue')[way](body)
+}
+
+const voter: Job = async (desk) => {
+  const { cluster, process, random } = desk
+  const election = leaderElection(cluster.lockspace('recipes'), 'term')
+  if (random.chance(1, 2)) {
+    await election.lead(process.program, (term) =>
+      inBody(desk, [['term', heldBy('EX', term, term.assertLeading)]]),
+    )
+    return
+  }
+  let last = 0n
+  for await (const { token } of election.follow({ signal: drawSignal(random) })) {
+    if (token <= last) throw new Violation('programs', `the term ${token} came after ${last}`)
+    last = token
+  }
+}
+
+export const rareJobs: readonly Job[] = [cached, hasty, tree, web, readerOrWriter, voter]

@@ -218,7 +218,10 @@ const recipe: Job = (desk) => {
     () => semaphore(space, 'slots', { slots: 2 }).request(body),
     () => leaderElection(space, 'leader').lead(process.program, pause),
     () => leaderElection(space, 'leader').leader(),
-    () => webLocks(cluster).request(random.pick(NAMES), pause),
+    () =>
+      webLocks(cluster).request(random.pick(NAMES), () =>
+        delay(drawHoldMs(random), 0, { ref: false }),
+      ),
   ])()
 }
 

@@ -74,7 +74,7 @@ function createPrograms(world: World, sockets: Sockets, after: After): readonly 
   const rare = mustSave ? rareJobs : [...rareJobs, heir]
   const menu = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
   const fates: Fate[] = mustSave
-    ? ['finishes']
+    ? ['stays']
     : ['finishes', 'finishes', 'finishes', 'closes', 'killed']
   // A program that stands still for long loses its locks.
   if (mayLose === undefined) fates.push('stands-still')

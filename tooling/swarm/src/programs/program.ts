@@ -12,8 +12,8 @@ const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
 /** The errors that a fault may cause. Any other error is a bug. */
 const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError']
 
-/** How the processes of a program fare: they finish their jobs, close the cluster before that, are killed or stand still. */
-export type Fate = 'finishes' | 'closes' | 'killed' | 'stands-still'
+/** What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early, is killed, or stands still. */
+export type Fate = 'stays' | 'finishes' | 'closes' | 'killed' | 'stands-still'
 
 export interface ProgramSetup {
   readonly name: string
@@ -56,7 +56,8 @@ export class Program {
     await delay(random.below(300))
     const cluster = await connectTo(addresses, this.#judge)
     const desk = { process, cluster, ledger, random, judge: this.#judge }
-    const until = performance.now() + random.pick([3_000, 100_000, 100_000])
+    const isBrief = fate !== 'stays' && random.chance(1, 3)
+    const until = performance.now() + (isBrief ? 3_000 : 100_000)
     const work = Promise.all(
       Array.from({ length: 1 + random.below(3) }, () => this.#work(desk, until)),
     )

@@ -185,9 +185,16 @@ const web: Job = async (desk) => {
     if (lock.signal.aborted || held.some((one) => one.name === name)) return
     throw new Violation('programs', `a query does not show ${name} of ${process.program}`)
   }
-  await locks.request(name, options, body).catch((error: unknown) => {
-    if (!(error instanceof DOMException && error.name === 'AbortError')) throw error
+  let running: Promise<void> | undefined
+  const run = (lock: WebLock | null): Promise<void> => {
+    running = body(lock)
+    return running
+  }
+  await locks.request(name, options, run).catch((error: unknown) => {
+    if (!(error instanceof DOMException && error.name === 'AbortError')) desk.judge(error)
   })
+  // The callback goes on after a theft or a loss.
+  await running
 }
 
 const readerOrWriter: Job = (desk) => {

@@ -82,8 +82,9 @@ export const callPlants: readonly Bug[] = [
     name: 'token-counter-of-its-own-below-the-root',
     file: 'packages/lock-engine/src/master/granting.ts',
     find: 'export function nextToken(master: MasterServices, { tree }: Resource, flags: number): bigint {',
-    replace:
-      'export function nextToken(master: MasterServices, tree: Resource & { counter: number }, flags: number): bigint {',
+    replace: `export function nextToken(master, resource, flags) {
+  resource.counter ??= 0
+  const tree = resource === resource.tree.root ? resource.tree : resource`,
     note: 'a name below another that comes and goes repeats its tokens',
   },
   {

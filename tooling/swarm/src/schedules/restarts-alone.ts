@@ -1,6 +1,5 @@
 /** A node without peers restarts in order, and saves the locks of its clients for its next start. */
 import type { Millis } from '@holdfast/primitives'
-import { clientHang } from '../faults/client-faults.ts'
 import type { SwarmOptions } from '../options.ts'
 import type { WorldNode } from '../world-node.ts'
 import { withMovingClients } from './moves.ts'
@@ -9,6 +8,8 @@ import { inRounds, type Stage } from './stage.ts'
 
 /** How many promises the next start keeps the locks. */
 const KEPT = 3
+/** Two starts take this long until they lead, whatever the timing. */
+const STARTS_MS: Millis = 1_200
 
 /** The node is soon back, and nothing else fails. Programs must lose nothing. */
 export const upgradedAlone: Schedule = inRounds({
@@ -26,10 +27,13 @@ export const upgradedAlone: Schedule = inRounds({
 export const restartsAlone: Schedule = inRounds({
   name: 'restarts-alone',
   prepare(options) {
-    const world = alone(options, Math.min(10_000, Math.round(KEPT * options.timing.promiseMs)))
+    const world = alone(
+      options,
+      Math.min(10_000, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),
+    )
     return { ...world, faultMs: 3 * world.faultMs }
   },
-  promises: 2 * KEPT,
+  promises: 3 * KEPT,
   round(stage, node) {
     const { promiseMs, random, world } = stage
     const ms = promiseMs * random.pick([0.001, 0.05])
@@ -52,10 +56,11 @@ export const restartsAlone: Schedule = inRounds({
 
 function startAgain(stage: Stage, node: WorldNode): void {
   const { promiseMs, random, world } = stage
-  if (random.chance(2, 3) && world.residents.length > 0) clientHang(world, random)
+  const hangMs = world.options.nodeLimits.restartMs * random.pick([0.3, 1])
+  for (const { client } of world.residents) if (random.chance(1, 3)) client.hang(hangMs)
   world.abandoned.delete(node.name)
   node.start()
-  stage.after(promiseMs * random.pick([0.1, 0.5, 1, 2]), () => {
+  stage.after(STARTS_MS / 2 + promiseMs * random.pick([-0.1, 0.1, 0.5, 1]), () => {
     const way = random.below(4)
     if (way === 0) stage.restart(node)
     else if (way === 1) node.give({ kind: 'leave' })

@@ -360,6 +360,22 @@ describe('with three sessions, each of which continues the one before', () => {
     expect(kinds(first.tick(71))).not.toContain('lost')
   })
 
+  test("the first session's copy of a repeated request does not pass for the lock", () => {
+    const { former: first, next: second } = pair()
+    const request = { ...first.request(3), alone: true } as LockCall
+    first.put(request)
+    first.disconnect(10)
+    second.continue(first, 20)
+    second.grant(request, 30)
+    const survival = { ticket, outliveMs: 1_000 }
+    const third = readyBench(undefined, { survival, numbers: { last: 99 } })
+    const call = callOf(third.continue(second, 40), 'continue')
+    expect(kinds(third.continue(first, 40))).not.toContain('send continue')
+    const answered = third.event({ kind: 'continued', call, isKnown: false }, 50)
+    expect(kinds(answered)).toContain('send continue')
+    expect(kinds(third.event(inherited(request.lock), 60))).toEqual(['send give-up'])
+  })
+
   test('the second gives nothing back when it hears of a lock after the third', () => {
     const { second, third, lock, calls } = three()
     third.event(inherited(lock), 50)

@@ -18,12 +18,12 @@ import type { LockCall, LockMode } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
 import { Backups } from './backups.ts'
 import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
+import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
 import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
 import { resumed } from './lost-answers.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
-import type { SentCall } from './outgoing.ts'
 import { addLocksBelow } from './revocation.ts'
 import type {
   Asked,
@@ -31,39 +31,16 @@ import type {
   Credentials,
   Event,
   FormerSession,
-  LockListener,
   MovedLock,
   SessionInput,
-  SessionOutput,
   Trusted,
 } from './session-words.ts'
-import type { Trust } from './trust.ts'
 import { Withdrawals } from './withdrawals.ts'
-
-/** The parts of the session that the continuation uses. */
-export interface ContinuationServices {
-  readonly held: NumberMap<LockListener | undefined>
-  readonly pending: NumberMap<Asked>
-  readonly trust: Trust
-  nextNumber(): number
-  put(output: SessionOutput): void
-  /** Sends a call, behind those that wait to be sent. */
-  send(call: SentCall): void
-  /** Makes a call of the program. */
-  call(asked: Asked, now: Instant): void
-  settle(completion: CompletionEvent): void
-  end(end: SessionEnd): void
-}
-
-export interface ContinuationOptions {
-  readonly survival: SurvivalOptions | undefined
-  /** How long a lock is held before it gets a backup. `undefined`: it gets none. */
-  readonly backUpAfterMs: Millis | undefined
-}
 
 export class Continuation implements FormerSession {
   isAdrift = false
   isSaved = false
+  readonly repeated: Set<number> = new Set()
   /** True when the node has begun to move the locks. */
   #isMoving = false
   /** Why the node has freed the locks of this session. Then only their backups are left. */
@@ -85,6 +62,7 @@ export class Continuation implements FormerSession {
   #session: string | undefined
   isLeaving = false
   #isConnected = true
+  #isAnswered = false
 
   constructor(services: ContinuationServices, { survival, backUpAfterMs }: ContinuationOptions) {
     this.#services = services
@@ -248,7 +226,12 @@ export class Continuation implements FormerSession {
   }
 
   take(lock: number): MovedLock | undefined {
-    return this.#backups.has(lock) ? undefined : this.#moving.take(lock)
+    const isOther = this.#backups.has(lock) || (this.#isAnswered && this.repeated.has(lock))
+    return isOther ? undefined : this.#moving.take(lock)
+  }
+
+  noteAnswered(): void {
+    this.#isAnswered = true
   }
 
   addLocksBelow(gone: Set<number>): void {
@@ -311,7 +294,10 @@ export class Continuation implements FormerSession {
     this.#takeBackedUp(former, now)
     // These requests go first. They tell the node that the former session does not need these locks any
     // more. It may have been granted some of them without an answer that arrived.
-    this.#takeAll(former.takeIndependent(), now)
+    const requests = former.takeIndependent()
+    for (const lock of [...former.repeated, ...requests.map(({ lock }) => lock)])
+      this.repeated.add(lock)
+    this.#takeAll(requests, now)
     const call = { kind: 'continue', call: this.#services.nextNumber(), ...credentials } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
@@ -394,6 +380,7 @@ export class Continuation implements FormerSession {
     for (const { former, isKnown: isSure } of answered) this.#leave(former, isSure, now)
     // All requests are made again. The node may free the places in queues that none of them has taken.
     if (this.isAdrift) return
+    if (this.#deferred.length === 0) this.repeated.clear()
     this.#services.send({ kind: 'give-up', call: this.#services.nextNumber(), locks: [] })
   }
 

@@ -4,6 +4,9 @@
  * A former session may have gone on with the backup of a lock, and the master may not have heard that yet. An older
  * session would then still pass that lock on, and the late message would take it away again. So this session asks
  * the older ones only after the answer for that session. By then the masters have heard all its messages.
+ *
+ * A former session may also have repeated a request that an older session still has. Then two locks have one number,
+ * and only the newer one is the program's. So here, too, the older sessions are asked later, and their lock is refused.
  */
 import type { SentCall } from './outgoing.ts'
 import type { FormerSession, MovedLock } from './session-words.ts'
@@ -42,7 +45,7 @@ export class FormerSessions {
       const call = this.#unsent.get(number)
       this.#unsent.delete(number)
       if (call !== undefined) this.#send(call)
-      if (former.hadBackups) return
+      if (former.hadBackups || former.repeated.size > 0) return
     }
   }
 
@@ -67,6 +70,7 @@ export class FormerSessions {
     const former = this.#waiting.get(call)
     if (former === undefined) return []
     this.#waiting.delete(call)
+    former.noteAnswered()
     this.#answered.push({ former, isKnown })
     this.#sendDue()
     return this.#waiting.size > 0 ? [] : this.#answered.splice(0)

@@ -20,7 +20,8 @@ import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pingPause } from '../limits.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
 import { answersTo, endedLost, endedRefused, isOfLock, unlockedBy } from './call-ends.ts'
-import { Continuation, type ContinuationServices } from './continuation.ts'
+import { Continuation } from './continuation.ts'
+import type { ContinuationServices } from './continuation-services.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
 import { Outgoing, type SentCall } from './outgoing.ts'
 import { giveUp, type RevocationServices } from './revocation.ts'
@@ -225,7 +226,7 @@ class OwnedSession implements SessionMachine {
   #sendWaiting(now: Instant): void {
     for (const call of this.#outgoing.next()) this.#outputs.push({ kind: 'send', call })
     if (this.#outgoing.wantsPing) this.#ping(now)
-    if (!this.#outgoing.isCrowded) this.#outputs.push(ROOM)
+    if (!this.#outgoing.isCrowded) this.#outputs.push({ kind: 'room' })
   }
 
   #refusal(call: LockCall | PlainCall): string | undefined {
@@ -415,4 +416,3 @@ class OwnedSession implements SessionMachine {
 }
 
 const NOTHING: readonly SessionOutput[] = []
-const ROOM: SessionOutput = { kind: 'room' }

@@ -73,6 +73,8 @@ export interface FormerSession {
   readonly isSaved: boolean
   /** True when the session has asked for backups of the locks of another one. */
   readonly hadBackups: boolean
+  /** The locks whose first request an older session may still have. */
+  readonly repeated: ReadonlySet<number>
   /** `undefined` when no other session can continue this one. */
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */
@@ -83,6 +85,8 @@ export interface FormerSession {
   release(heir: Trusted): void
   /** Gives a lock to the heir. `undefined` when this session has no lock of that number. */
   take(lock: number): MovedLock | undefined
+  /** The node has offered all locks of this session. A repeated one that comes later is that of an older session. */
+  noteAnswered(): void
   /** Adds each lock that this session holds or asks for below one of `gone`. */
   addLocksBelow(gone: Set<number>): void
   /** Gives the heir the requests that need not wait for an answer of the former node. */

@@ -55,7 +55,7 @@ export const continuationPlants: readonly Bug[] = [
   {
     name: 'backup-used-too-late',
     file: 'packages/session/src/machine/former-sessions.ts',
-    find: '      if (former.hadBackups) return\n',
+    find: 'former.hadBackups || ',
     replace: '',
     note: 'a backup that the master hears of late takes the lock away from a later session',
     schedule: 'broken-moves',

@@ -1,0 +1,28 @@
+/** What a continuation needs from its session. */
+import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
+import type { SessionEnd } from '../ends.ts'
+import type { SurvivalOptions } from './machine-face.ts'
+import type { SentCall } from './outgoing.ts'
+import type { Asked, CompletionEvent, LockListener, SessionOutput } from './session-words.ts'
+import type { Trust } from './trust.ts'
+
+/** The parts of the session that the continuation uses. */
+export interface ContinuationServices {
+  readonly held: NumberMap<LockListener | undefined>
+  readonly pending: NumberMap<Asked>
+  readonly trust: Trust
+  nextNumber(): number
+  put(output: SessionOutput): void
+  /** Sends a call, behind those that wait to be sent. */
+  send(call: SentCall): void
+  /** Makes a call of the program. */
+  call(asked: Asked, now: Instant): void
+  settle(completion: CompletionEvent): void
+  end(end: SessionEnd): void
+}
+
+export interface ContinuationOptions {
+  readonly survival: SurvivalOptions | undefined
+  /** How long a lock is held before it gets a backup. `undefined`: it gets none. */
+  readonly backUpAfterMs: Millis | undefined
+}

@@ -81,7 +81,7 @@ export class Restart {
   readonly #node: RestartContext
   /** The newest record of the membership. */
   #record: unknown
-  /** What each record has besides. */
+  /** The saved locks, which the node adds to each record that it writes. */
   #saved: Saved | undefined
   /** In the start that stops: the sessions that wait for the disk. */
   #saving: readonly SessionNumber[] | undefined
@@ -89,7 +89,7 @@ export class Restart {
   #restoring: Generator<void, boolean, Instant> | 'stuck' | undefined
   readonly #restored = new Set<SessionNumber>()
   #keptUntil: Instant | undefined
-  /** The time of day less the instant of this start's clock. */
+  /** An instant of this start's clock plus this offset is the time of day. */
   #dayOffset: number | undefined
 
   constructor(node: RestartContext, { followsSaved, timeOfDay, ...options }: NodeMachineOptions) {
@@ -109,7 +109,7 @@ export class Restart {
     return this.#saved !== undefined
   }
 
-  /** The record to write for one of the membership. */
+  /** Adds the saved locks to a record of the membership. */
   recordFor(membership: unknown): unknown {
     this.#record = membership
     return this.#saved === undefined
@@ -140,7 +140,7 @@ export class Restart {
   }
 
   /** True when the programs have the promise. The engine frees their locks then, so no session may be trusted. */
-  get hasSaved(): boolean {
+  get hasPromised(): boolean {
     return this.#saved !== undefined && this.#saved.isStale !== true && !this.isSaving
   }
 
@@ -188,7 +188,7 @@ export class Restart {
       const now = yield
       engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, now)
       engine.handle({ kind: 'session-ticket', session, ticket }, now)
-      keep(session, this.#keptUntil ?? now)
+      keep(session, this.#keptUntil ?? now + saved.keptMs)
       this.#restored.add(session)
       for (const lock of locks) {
         const later = yield
@@ -199,7 +199,7 @@ export class Restart {
     return true
   }
 
-  /** A program names its former session by the number of the last start. The ticket tells the present one. */
+  /** A restored session has a new number, which its program does not know. The node finds that number by the ticket. */
   translate(call: SessionCall): SessionCall {
     if (call.kind !== 'continue' || this.#saved?.isStale !== true) return call
     const at = this.#saved.sessions.findIndex(({ ticket }) => ticket === call.ticket)

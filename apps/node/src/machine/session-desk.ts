@@ -258,20 +258,20 @@ export class SessionDesk {
    * for the promises to other holders, so that it stops soon.
    */
   closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
-    const kept = { keptMs: lengthForClients(forMs, this.#context.rho()) }
-    const idle = [...this.#sessions.all()].filter((one) => !this.#context.engine.holds(one))
-    for (const [at, session] of [...saved, ...idle].entries()) {
-      if (!this.#sessions.end(session)) continue
-      const promise = at < saved.length ? kept : {}
-      this.#context.outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...promise })
-      // The next start covers only `forMs` of the last pong's promise.
-      const until = at < saved.length ? (this.#promises.until(session) ?? now) - forMs : now
-      this.#free(session, until, true)
+    const { engine, outbox, rho } = this.#context
+    const end = (session: SessionNumber, until: Instant, more = {}): void => {
+      if (!this.#sessions.end(session)) return
+      outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
+      this.keep(session, until)
     }
+    const keptMs = lengthForClients(forMs, rho())
+    // The next start covers only `forMs` of the last pong's promise.
+    for (const one of saved) end(one, (this.#promises.until(one) ?? now) - forMs, { keptMs })
+    for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }
 
-  /** Keeps the locks of a session of the last start, so that its program can continue it. */
+  /** Keeps the locks of a session that has ended, so that its program can continue it. */
   keep(session: SessionNumber, until: Instant): void {
     this.#free(session, until, true)
   }

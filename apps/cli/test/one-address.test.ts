@@ -1,8 +1,8 @@
 /** A program that was given one address finds the other nodes by itself. */
-import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, connect } from '@holdfast/client'
+import { connect } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { startPlayCluster } from './play-cluster.ts'
+import type { Running } from './running.ts'
 
 const names = ['n1', 'n2', 'n3']
 const cluster = await startPlayCluster({ nodes: names.length })
@@ -14,24 +14,23 @@ async function end(name: string | undefined, signal: NodeJS.Signals): Promise<vo
   await node?.gone
 }
 
-async function sessionsOf(observer: Cluster, pid: number | undefined): Promise<number> {
-  let count = 0
-  for await (const { program } of observer.sessions()) if (program.pid === pid) count += 1
-  return count
+/** A busy machine may need more time for the backup than the command waits. */
+async function runWithBackup(): Promise<Running> {
+  for (let tries = 0; tries < 20; tries += 1) {
+    const work = ['sh', '-c', 'echo begun; read line']
+    const run = cluster.holdfast(['run', '--verbose', 'job', ...work], { HOLDFAST_ADDRESS: first })
+    await run.said('begun')
+    if (run.stderr().includes('a second node has its backup')) return run
+    run.child.stdin?.end('\n')
+    await run.ended
+  }
+  throw new Error('no command began with a backup')
 }
 
 test.each(['SIGKILL', 'SIGTERM'] as const)(
-  'a running command keeps its lock when its node gets %s',
+  'a command that has just begun keeps its lock when its node gets %s',
   async (signal) => {
-    await using rival = await cluster.connect(2)
-    const work = ['sh', '-c', 'echo begun; read line']
-    const run = cluster.holdfast(['run', 'job', ...work], { HOLDFAST_ADDRESS: first })
-    await run.said('begun')
-    if (signal === 'SIGKILL') {
-      await expect.poll(() => sessionsOf(rival, run.child.pid)).toBe(2)
-      // The backup follows with the next ping.
-      await delay(1_500)
-    }
+    const run = await runWithBackup()
     await end('n1', signal)
     cluster.startNode('n1')
     await cluster.gathered(names)

@@ -9,6 +9,12 @@ export function assertOptions(check: Check, options: unknown, whose: string): vo
 
 export const isSignal: Check<AbortSignal> = worded('an AbortSignal', isAbortSignal)
 
+/** A limit that has passed is no mistake: a free lock is still granted. */
+export const isTimeLeft: Check<number> = worded(
+  'a number of ms',
+  (value) => typeof value === 'number' && !Number.isNaN(value),
+)
+
 /** Throws `TypeError` when the options are none, as in `acquire('order/42', 'PR')`. */
 export function assertObject(options: unknown, whose: string, example: string): void {
   if (typeof options === 'object' && options !== null) return

@@ -33,6 +33,7 @@ export type {
 } from '@holdfast/session'
 export { CLIENT_LIMITS, nameOfBytes, nameOfText, textOfName } from '@holdfast/session'
 export { readAddresses } from './addresses.ts'
+export type { BackUpOptions } from './back-up.ts'
 export type { Cluster } from './cluster.ts'
 export { createCluster } from './cluster.ts'
 export type { ClusterOptions, LeavingNode } from './cluster-options.ts'

@@ -26,7 +26,9 @@ export class SecondSession {
   #second: Session | undefined
   /** The next second session, while its tenants move in. */
   #preparing: Session | undefined
-  #isOpening = false
+  #opening: Promise<void> | undefined
+  /** The calls of `backUp` that wait for news of the second session. */
+  readonly #waiting: (() => void)[] = []
   #pauseMs = FIRST_PAUSE_MS
   #openAt: Instant = Number.NEGATIVE_INFINITY
 
@@ -48,6 +50,7 @@ export class SecondSession {
   hear(from: Session, news: BackupNews): void {
     if (news.kind === 'no-backups') {
       if (from === this.#second) this.#first?.hearBackups(news)
+      this.#wake()
       return
     }
     if (news.locks.length === 0) {
@@ -62,10 +65,33 @@ export class SecondSession {
     else second.hearBackups({ ...news, former: from.asFormer })
   }
 
+  /** Gets a backup of a lock now. Resolves with false when there is none to be had. */
+  async backUp(first: Session, lock: number): Promise<boolean> {
+    if (first === this.#first && this.#second === undefined) await this.#open(first)
+    const second = first === this.#first ? this.#second : undefined
+    if (second === undefined) return false
+    first.hearBackups({ kind: 'back-up-now', lock })
+    while (second === this.#second && second.backupOf(lock) === 'asked') {
+      await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    }
+    return second === this.#second && second.backupOf(lock) === 'held'
+  }
+
+  #wake(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve()
+  }
+
+  /** Resolves when the attempt to open the second session has ended. Never rejects. */
   async #open(first: Session): Promise<void> {
+    if (this.#options.now() < this.#openAt) return
+    this.#opening ??= this.#tryToOpen(first).finally(() => {
+      this.#opening = undefined
+    })
+    await this.#opening
+  }
+
+  async #tryToOpen(first: Session): Promise<void> {
     const { countAddresses, now } = this.#options
-    if (this.#isOpening || now() < this.#openAt) return
-    this.#isOpening = true
     try {
       const second = await this.#findOther(first, await countAddresses(first))
       this.#preparing = second
@@ -77,7 +103,6 @@ export class SecondSession {
       // The addresses are tried again, as long as there are locks without a backup.
     }
     this.#preparing = undefined
-    this.#isOpening = false
     if (this.#second !== undefined) return
     this.#openAt = now() + this.#pauseMs
     this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX)
@@ -100,6 +125,7 @@ export class SecondSession {
       if (this.#second !== second) return
       this.#second = undefined
       first.hearBackups({ kind: 'second', isOpen: false })
+      this.#wake()
     })
     first.hearBackups({ kind: 'second', isOpen: true })
   }
@@ -112,6 +138,7 @@ export class SecondSession {
     const second = this.#second
     this.#first = undefined
     this.#second = undefined
+    this.#wake()
     return second
   }
 

@@ -267,6 +267,7 @@ export class SessionKeeper {
       clock: this.#clock,
       name,
       onCallbackError,
+      backUp: async (first, lock) => this.reconnect && this.#second.backUp(first, lock),
       signal,
       ...(this.reconnect ? { machine: this.#survivalOn(port) } : {}),
     })

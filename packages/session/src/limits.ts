@@ -55,3 +55,11 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
 export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pingMsMax'>): Millis {
   return Math.min(leaseMs / 6, pingMsMax)
 }
+
+/**
+ * The pause after a pong that gives no trust, in a session that has been open for so long. A node that starts can
+ * grant within moments. So the session asks again after 10 ms at first, and then ever less often.
+ */
+export function pauseWithoutTrust(openMs: Millis): Millis {
+  return Math.max(10, openMs / 4)
+}

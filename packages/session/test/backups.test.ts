@@ -57,7 +57,9 @@ function backUp(): void {
   const { former } = first.machine
   const asked = call(give(second, { kind: 'back-up', former, locks: [held.lock] }, 800), 'continue')
   second.event(inherited(held.lock), 801)
-  expect(second.event({ kind: 'continued', call: asked, isKnown: true }, 802)).toEqual([])
+  expect(second.event({ kind: 'continued', call: asked, isKnown: true }, 802)).toEqual([
+    { kind: 'no-backups', locks: [] },
+  ])
 }
 
 test('a lock that is held for a while wants a backup, again and again until it has one', () => {
@@ -145,7 +147,7 @@ test('the answer for backups does not overtake a backup that waits for trust', (
     { kind: 'continued', call: call(asked, 'continue'), isKnown: true },
     worth + 2,
   )
-  expect(kinds([...answered, ...second.pong(worth + 3)])).not.toContain('no-backups')
+  expect(locksIn([...answered, ...second.pong(worth + 3)], 'no-backups')).toEqual([[]])
 })
 
 test('a request of a session that has ended is made again before its node can hand the lock over', () => {
@@ -230,7 +232,7 @@ test('an unlock waits for a backup that is still on its way, and that goes back 
   expect(give(second, drop, 4)).toEqual([])
   const back = call(second.event(inherited(held.lock), 5), 'unlock')
   const over = { kind: 'continued', call: call(asked, 'continue'), isKnown: true } as const
-  expect(second.event(over, 6)).toEqual([])
+  expect(second.event(over, 6)).toEqual([{ kind: 'no-backups', locks: [] }])
   const completion = { kind: 'completion', lock: held.lock, outcome: 'unlocked' } as const
   expect(kinds(second.event({ ...completion, call: back }, 7))).toContain('no-backups')
 })

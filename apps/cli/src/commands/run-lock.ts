@@ -4,6 +4,7 @@ import {
   ConnectError,
   type Lock,
   LockDeniedError,
+  LockLostError,
   type NodeStatus,
   SessionClosedError,
 } from '@holdfast/client'
@@ -36,6 +37,7 @@ export interface LockRequest {
 export interface LockOfRun {
   readonly cluster: Cluster
   readonly lock: Lock
+  readonly hasBackup: boolean
 }
 
 /**
@@ -48,13 +50,22 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   for (let patienceMs = waitMs ?? PATIENCE_MS; ; patienceMs = endsAt - performance.now()) {
     const cluster = await openPatiently(request, patienceMs)
     try {
-      return { cluster, lock: await acquire(cluster, request, endsAt) }
+      const lock = await acquire(cluster, request, endsAt)
+      // With its backup the command survives the death of the node from its first moment on.
+      const hasBackup = await lock.backUp()
+      request.signal.throwIfAborted()
+      return { cluster, lock, hasBackup }
     } catch (error) {
       await cluster.close()
-      const isOutage = ConnectError.is(error) || SessionClosedError.is(error)
-      if (!isOutage || performance.now() >= endsAt) throw error
+      if (!isOutage(error) || performance.now() >= endsAt) throw error
     }
   }
+}
+
+/** True for an error that another session may not meet. A revocation is the will of an operator. */
+function isOutage(error: unknown): boolean {
+  if (LockLostError.is(error)) return error.reason !== 'revoked'
+  return ConnectError.is(error) || SessionClosedError.is(error)
 }
 
 async function openPatiently(

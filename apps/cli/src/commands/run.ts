@@ -35,8 +35,9 @@ export async function run({ name, command, flags, access, terminal }: RunRequest
   try {
     const holder = basename(command[0] ?? 'holdfast')
     const wish = { name, holder, options, access, terminal, signal }
-    const { cluster, lock } = await waitForLock(wish)
+    const { cluster, lock, hasBackup } = await waitForLock(wish)
     interruption.end()
+    if (options.isVerbose) tellGranted(terminal, lock, hasBackup)
     try {
       return await runUnder(lock, { name, command, options, terminal })
     } finally {
@@ -63,7 +64,6 @@ async function runUnder(lock: Lock, { name, command, options, terminal }: Job): 
   const since = performance.now()
   // From now on, so that a signal counts that comes while the command runs or ends.
   const interruption = interruptible()
-  if (isVerbose) tellGranted(terminal, lock)
   const code = await runChild({
     command,
     environment: childEnvironment(name, lock),
@@ -94,9 +94,10 @@ async function keepOn(ms: number, end: AbortSignal): Promise<void> {
   if (ms > 0) await delay(ms, end).catch(() => undefined)
 }
 
-function tellGranted(terminal: Terminal, { token, name }: Lock): void {
+function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
   const shown = token === undefined ? '' : ` with token ${token}`
-  terminal.tell(`lock ${name} granted${shown}`, { event: 'granted', token })
+  const backup = hasBackup ? '; a second node has its backup' : ''
+  terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 
 function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {

@@ -8,11 +8,11 @@
  */
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import { assertOptions, assertWork, isSignal } from '../check-options.ts'
+import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
-import { deadline, isTimeLeft, type WaitOptions } from './deadline.ts'
+import { deadline, type WaitOptions } from './deadline.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */

@@ -1,16 +1,10 @@
-import { type Check, isShape, worded } from '@holdfast/primitives'
+import { type Check, isShape } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
-import { isSignal } from '../check-options.ts'
+import { isSignal, isTimeLeft } from '../check-options.ts'
 import type { AcquireOptions } from '../request-options.ts'
 
 /** Limits the whole time of a call that waits several times. */
 export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
-
-/** A limit that has passed is no mistake: a free lock is still granted. */
-export const isTimeLeft: Check<number> = worded(
-  'a number of ms',
-  (value) => typeof value === 'number' && !Number.isNaN(value),
-)
 
 /** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
 export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(

@@ -2,7 +2,7 @@
  * The locks of a session that have a backup: a second lock of the same program, in its second session on another node.
  * When the node of this session dies, the second session has the locks already (`backups.ts`).
  *
- *   held since the last ping ──► back-up ──► the second session gets a backup
+ *   held since the last ping, or `back-up-now` ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
  *
  * `backup-order.ts` has the rules for those calls.
@@ -60,16 +60,30 @@ export class BackedLocks {
   look(now: Instant): void {
     if (now < this.#lookAt) return
     this.#lookAt = now + this.#pauseMs
-    const { held, pending, put } = this.#services
-    const locks = Math.max(held.size, pending.size) > LOCKS_MAX ? [] : held.keys()
-    const busy = locks.length === 0 ? new Set() : locksOf(pending.each())
-    const due = this.#choose(locks.filter((lock) => this.#seen.has(lock) && !busy.has(lock)))
+    const { held, put } = this.#services
+    const locks = this.#hasTooMany ? [] : held.keys()
+    const due = this.#choose(locks.filter((lock) => this.#seen.has(lock)))
     this.#seen = new Set(locks)
     this.#idleLooks = this.#backed.isEmpty ? this.#idleLooks + 1 : 0
     const isStuck = this.#isSecondStuck()
     const isIdle = this.#hasSecond && this.#idleLooks > IDLE_LOOKS
     if (isStuck || (isIdle && due.length === 0)) put({ kind: 'back-up', locks: [] })
     else if (due.length > 0) put({ kind: 'back-up', locks: due })
+  }
+
+  /** Asks for backups of a lock and of those above it, without waiting for a look. */
+  hurry(lock: number): void {
+    const { held, put } = this.#services
+    if (this.#hasTooMany) return
+    const locks = [...this.#above(held.get(lock)), lock].filter((one) => held.has(one))
+    for (const one of locks) this.#resting.delete(one)
+    const due = this.#choose(locks)
+    if (due.length > 0) put({ kind: 'back-up', locks: due })
+  }
+
+  get #hasTooMany(): boolean {
+    const { held, pending } = this.#services
+    return Math.max(held.size, pending.size) > LOCKS_MAX
   }
 
   /**
@@ -86,8 +100,13 @@ export class BackedLocks {
 
   /** The locks that should get a backup now, each after its parent. A backup needs that of its parent. */
   #choose(locks: readonly number[]): readonly number[] {
+    if (locks.length === 0) return NONE
+    const { held, pending } = this.#services
+    const busy = locksOf(pending.each())
     const due: number[] = []
-    const all = locks.map((lock) => ({ lock, above: this.#above(this.#services.held.get(lock)) }))
+    const all = locks
+      .filter((lock) => !busy.has(lock))
+      .map((lock) => ({ lock, above: this.#above(held.get(lock)) }))
     for (const { lock, above } of all.sort((a, b) => a.above.length - b.above.length)) {
       if (!above.every((one) => this.#backed.keeps(one)) || !this.#isDue(lock)) continue
       due.push(lock)

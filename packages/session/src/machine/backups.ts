@@ -37,6 +37,9 @@ interface Fate {
   readonly isLost: boolean
 }
 
+/** Whether a second session has the backup of a lock, or waits for it. */
+export type BackupState = 'held' | 'asked' | 'none'
+
 export class Backups {
   /** True once the session has asked for a backup. */
   wereAsked = false
@@ -97,7 +100,7 @@ export class Backups {
     if (locks === undefined) return false
     this.#asked.delete(call)
     for (const lock of locks) this.#unwanted.delete(lock)
-    if (locks.size > 0) this.#services.put({ kind: 'no-backups', locks: [...locks] })
+    this.#services.put({ kind: 'no-backups', locks: [...locks] })
     return true
   }
 
@@ -110,7 +113,7 @@ export class Backups {
   drop(locks: readonly number[], fate: Fate): void {
     for (const lock of locks) {
       if (this.#mine.has(lock)) this.#giveBack(lock, fate)
-      else if (this.isAsked(lock)) this.#unwanted.set(lock, fate)
+      else if (this.stateOf(lock) === 'asked') this.#unwanted.set(lock, fate)
       else if (!this.#dropping.has(lock)) this.#tellNone(lock)
     }
   }
@@ -120,9 +123,9 @@ export class Backups {
     return this.#mine.has(lock) || this.#dropping.has(lock)
   }
 
-  /** True for a backup that is on its way. */
-  isAsked(lock: number): boolean {
-    return [...this.#asked.values()].some((locks) => locks.has(lock))
+  stateOf(lock: number): BackupState {
+    if ([...this.#asked.values()].some((locks) => locks.has(lock))) return 'asked'
+    return this.#mine.has(lock) ? 'held' : 'none'
   }
 
   #tellNone(lock: number): void {

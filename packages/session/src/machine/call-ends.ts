@@ -3,7 +3,9 @@
  * node.
  */
 
+import { callFault } from '../check-call.ts'
 import type { SessionEnd } from '../ends.ts'
+import type { ClientLimits } from '../limits.ts'
 import { type LockCall, type PlainCall, refusalOf } from '../messages.ts'
 import type {
   Answer,
@@ -20,6 +22,16 @@ const NONE: readonly number[] = []
 
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }
+}
+
+/** Why the session refuses a call itself, while so many others wait. `undefined` for a call that it sends. */
+export function whyRefused(
+  call: LockCall | PlainCall,
+  pending: number,
+  { pendingCallsMax }: ClientLimits,
+): string | undefined {
+  if (pending < pendingCallsMax || call.kind === 'unlock') return callFault(call)
+  return `more than ${pendingCallsMax} calls wait in this session; let some of them end`
 }
 
 /** The locks that the session no longer has after this completion. */

@@ -16,7 +16,7 @@ import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import type { LockCall, LockMode } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
-import { Backups } from './backups.ts'
+import { type BackupState, Backups } from './backups.ts'
 import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
 import { EarlyCalls } from './early-calls.ts'
@@ -76,6 +76,7 @@ export class Continuation implements FormerSession {
     if (input.kind === 'disconnected') this.onDisconnected(input.reason, now)
     else if (input.kind === 'continue') this.#continue(input.former, now)
     else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen)
+    else if (input.kind === 'back-up-now') this.#backable?.hurry(input.lock)
     else if (input.kind === 'back-up') this.#backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.#backups.drop(input.locks, input)
     else if (input.kind === 'no-backups') this.#backed?.onNone(input.locks)
@@ -112,8 +113,13 @@ export class Continuation implements FormerSession {
 
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
-    // No new backups while locks move here. At the end of a backup the session sends its calls, and would skip `#early`.
-    if (this.#early.fresh.size === 0) this.#backed?.look(now)
+    this.#backable?.look(now)
+  }
+
+  /** No new backups while locks move. At the end of a backup the session sends its calls, and would skip `#early`. */
+  get #backable(): BackedLocks | undefined {
+    const isMoving = this.isLeaving || this.isAdrift || this.#early.fresh.size > 0
+    return isMoving ? undefined : this.#backed
   }
 
   /** The session does not have this lock any more. */
@@ -360,8 +366,8 @@ export class Continuation implements FormerSession {
     }
   }
 
-  awaitsBackup(lock: number): boolean {
-    return this.#backups.isAsked(lock)
+  backupOf(lock: number): BackupState {
+    return this.#backups.stateOf(lock)
   }
 
   /** See `RevocationServices`. */

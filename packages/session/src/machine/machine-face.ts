@@ -1,6 +1,7 @@
 /** The interface of a session machine. */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import type { BackupState } from './backups.ts'
 import type { FormerSession, LockListener, SessionInput, SessionOutput } from './session-words.ts'
 
 /** A session as its program sees it. */
@@ -21,6 +22,8 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
   hold(lock: number, listener: LockListener): void
   /** Removes a lock that the node freed without a call of the session. */
   letGo(lock: number): void
+  /** For a second session: whether it has a backup of the lock, or waits for one. */
+  backupOf(lock: number): BackupState
   /** This session, in the form that its heir uses. */
   readonly former: FormerSession
 }

@@ -15,11 +15,18 @@
  *    process that stood still could find an old grant in its socket and believe it.
  */
 import { type Instant, NumberMap } from '@holdfast/primitives'
-import { callFault } from '../check-call.ts'
 import type { LockEnd, SessionEnd } from '../ends.ts'
-import { CLIENT_LIMITS, type ClientLimits, pingPause } from '../limits.ts'
-import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
-import { answersTo, endedLost, endedRefused, isOfLock, unlockedBy } from './call-ends.ts'
+import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
+import type { SessionEvent } from '../messages.ts'
+import type { BackupState } from './backups.ts'
+import {
+  answersTo,
+  endedLost,
+  endedRefused,
+  isOfLock,
+  unlockedBy,
+  whyRefused,
+} from './call-ends.ts'
 import { Continuation } from './continuation.ts'
 import type { ContinuationServices } from './continuation-services.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
@@ -44,9 +51,6 @@ type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continue
 
 /** How many regular pings may have no answer before the client takes the node for cut off. */
 const UNANSWERED_MAX = 3
-
-/** The shortest pause before the next ping to a node without authority. */
-const SOON_MS = 10
 
 /** Creates a session that waits for the event `opened` of its node. */
 export function createSessionMachine(
@@ -101,7 +105,7 @@ class OwnedSession implements SessionMachine {
       end: (end) => this.#end(end),
       lose: (lock, end) => this.#lose(lock, end),
       stop: (end) => this.#stop(end),
-      awaitsBackup: (lock) => this.#continuation.awaitsBackup(lock),
+      awaitsBackup: (lock) => this.backupOf(lock) === 'asked',
       takeArriving: (gone) => this.#continuation.takeArriving(gone),
       trust: this.#trust,
     }
@@ -163,6 +167,10 @@ class OwnedSession implements SessionMachine {
     return this.#outgoing.isCrowded && this.#ended === undefined
   }
 
+  backupOf(lock: number): BackupState {
+    return this.#continuation.backupOf(lock)
+  }
+
   hold(lock: number, listener: LockListener): void {
     this.#held.set(lock, listener)
   }
@@ -208,7 +216,7 @@ class OwnedSession implements SessionMachine {
       this.#outputs.push(endedLost(asked))
       return
     }
-    const reason = this.#refusal(call)
+    const reason = whyRefused(call, this.#pending.size, this.#limits)
     if (reason !== undefined) {
       this.#outputs.push(endedRefused(asked, reason))
       return
@@ -227,14 +235,6 @@ class OwnedSession implements SessionMachine {
     for (const call of this.#outgoing.next()) this.#outputs.push({ kind: 'send', call })
     if (this.#outgoing.wantsPing) this.#ping(now)
     if (!this.#outgoing.isCrowded) this.#outputs.push({ kind: 'room' })
-  }
-
-  #refusal(call: LockCall | PlainCall): string | undefined {
-    const { pendingCallsMax } = this.#limits
-    if (this.#pending.size >= pendingCallsMax && call.kind !== 'unlock') {
-      return `more than ${pendingCallsMax} calls wait in this session; let some of them end`
-    }
-    return callFault(call)
   }
 
   #onEvent(event: SessionEvent, now: Instant): void {
@@ -314,9 +314,7 @@ class OwnedSession implements SessionMachine {
       this.#outputs.push({ kind: 'ready', opened: this.#opened })
     }
     if (!isTrusted) {
-      // A node that starts can grant within moments. So the session asks soon, and then ever less often.
-      const soon = now + Math.max(SOON_MS, (now - this.#openedAt) / 4)
-      this.#pingAt = Math.min(this.#pingAt, soon)
+      this.#pingAt = Math.min(this.#pingAt, now + pauseWithoutTrust(now - this.#openedAt))
       return
     }
     this.#continuation.onTrusted(now)

@@ -136,6 +136,8 @@ export type SessionInput =
   | { readonly kind: 'continue'; readonly former: FormerSession }
   /** The program has a second session on another node, for backups of the locks of this one. Or that has ended. */
   | { readonly kind: 'second'; readonly isOpen: boolean }
+  /** Asks for backups of this lock and of those above it, however young they are. */
+  | { readonly kind: 'back-up-now'; readonly lock: number }
   /** For the second session: gets backups of these locks. */
   | { readonly kind: 'back-up'; readonly former: FormerSession; readonly locks: readonly number[] }
   /** For the second session: gives backups back. */
@@ -166,7 +168,7 @@ export type SessionOutput =
   | { readonly kind: 'back-up'; readonly locks: readonly number[] }
   /** Is passed on to the second session. */
   | DropBackups
-  /** From the second session, for the first one. */
+  /** From the second session, for the first one. It follows each answer about backups, also without locks. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
   /** This session takes nothing more from the former one. Give that one a tick, so that its program hears the rest. */
   | { readonly kind: 'continued'; readonly former: FormerSession }

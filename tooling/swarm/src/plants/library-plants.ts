@@ -72,6 +72,14 @@ const bugs: readonly Bug[] = [
     schedule: 'one-node-fails',
   },
   {
+    name: 'backup-promised-unasked',
+    file: 'packages/client/src/second-session.ts',
+    find: "first.hearBackups({ kind: 'back-up-now', lock })",
+    replace: 'if (lock > 0) return true',
+    note: '`backUp` resolves with true although the lock has no backup',
+    schedule: 'one-node-fails',
+  },
+  {
     name: 'second-node-gets-the-blame',
     file: 'packages/session/src/machine/backed-locks.ts',
     find: 'until > (trusts[1] ?? until) + this.#pauseMs / 2',

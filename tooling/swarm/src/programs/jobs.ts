@@ -140,7 +140,11 @@ const steady: Job = async (desk) => {
     const entry = await take(desk, cluster.lockspace('steady'), key, options)
     const below = (): Promise<void> => hold(`${key}/below`, entry.lock)
     const goesDeeper = key.split('/').length < 4 && random.chance(1, 2)
-    await holding(desk, entry, goesDeeper ? below : () => delay(random.below(20_000)))
+    await holding(desk, entry, async () => {
+      const isUrgent = random.chance(1, 2)
+      if (isUrgent) entry.isBackedUp = await entry.lock.backUp()
+      await (goesDeeper ? below() : delay(random.below(isUrgent ? 4_000 : 20_000)))
+    })
   }
   await hold(`steady/${process.program}-${random.pick(NAMES)}`)
 }

@@ -17,6 +17,8 @@ export interface Entry<Kind extends Held = Held> {
   readonly owner?: string | undefined
   /** True for a lock that the program leaves as it is, so that its backup stays. */
   readonly isSteady?: boolean
+  /** True when `backUp` has said that the lock has its backup. */
+  isBackedUp?: boolean
 }
 
 /** A steady lock has its backup after this time, ms. */
@@ -59,9 +61,10 @@ export class Ledger {
   }
 
   /** A program notices a fault within one promise. */
-  #assertYoung({ process: { program }, key, lock }: Entry, heldMs: number): void {
+  #assertYoung({ process: { program }, key, lock, isBackedUp }: Entry, heldMs: number): void {
     const { mayLose, timing } = this.#world.options
-    if (mayLose === undefined || heldMs < BACKED_UP_MS + timing.promiseMs) return
+    const isYoung = isBackedUp !== true && heldMs < BACKED_UP_MS + timing.promiseMs
+    if (mayLose === undefined || isYoung) return
     const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
     throw new Violation('programs', `${text}: ${lock.signal.reason}`)
   }

@@ -1,6 +1,7 @@
 import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
+import { loopbackMarksKeptMs } from '@holdfast/transport-ws'
 import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
 
@@ -13,15 +14,23 @@ import type { NodeOptions } from './options.ts'
  *   that is cut off, relies on them until they run out. An order may have changed the timing since the options
  *   were written, so the node expects the longest promise.
  *
- * A node that only programs of its own machine can reach, and no other node, does not wait.
+ * A node that only programs of its own machine can reach, and no other node, does not wait. Its one promise that
+ * outlasts it is that of saved locks, and a mark tells of those (`saved-mark.ts`). But a new container has no marks,
+ * so the node waits there, too.
  */
-export function listenMsOf(options: NodeOptions): Millis {
+export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
   const isAlone = peers.length === 0 && (peerToken ?? transport ?? tls) === undefined
-  if (isAlone) return 0
+  if (isAlone && !(await mayMissMark(options))) return 0
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
   if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
+}
+
+/** True for a node that saves locks, while the folders for marks are younger than the promise of such locks. */
+async function mayMissMark({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
+  if (dataDir === undefined || limits?.restartMs === 0 || quickStart === true) return false
+  return (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }
 
 /**

@@ -12,6 +12,8 @@ export interface NodeProcess extends AsyncDisposable {
   readonly lastWords: () => string
   /** Makes the process hang: its connections stay open, and it answers nothing. */
   readonly freeze: () => void
+  /** Stops the node in order. */
+  readonly leave: () => Promise<unknown>
 }
 
 export interface NodeProcessOptions {
@@ -20,12 +22,15 @@ export interface NodeProcessOptions {
   readonly flags?: readonly string[]
   /** How many files the process may open, connections included. */
   readonly filesMax?: number
+  /** A command that runs the command behind it, such as `unshare`. */
+  readonly within?: readonly string[]
 }
 
 export async function startNodeProcess(options: NodeProcessOptions): Promise<NodeProcess> {
-  const { node, flags = [], filesMax } = options
+  const { node, flags = [], filesMax, within = [] } = options
   const limit = filesMax === undefined ? '' : `ulimit -n ${filesMax} && `
   const command = [
+    ...within,
     process.execPath,
     '--conditions=@holdfast/source',
     ...flags,
@@ -59,6 +64,10 @@ export async function startNodeProcess(options: NodeProcessOptions): Promise<Nod
     events,
     lastWords: () => ((child.exitCode ?? child.signalCode) ? errors : ''),
     freeze: () => void child.kill('SIGSTOP'),
+    leave() {
+      child.kill('SIGTERM')
+      return ended
+    },
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')
       await ended
@@ -75,11 +84,12 @@ const patient: Pick<NodeOptions, 'timing' | 'limits'> = {
 async function main(options: string): Promise<void> {
   // The process would outlive the test.
   process.stdin.on('end', () => process.exit()).resume()
-  await createNode({
+  const node = await createNode({
     ...patient,
     ...JSON.parse(options),
     onEvent: (event) => process.stdout.write(`${JSON.stringify(event)}\n`),
   })
+  process.once('SIGTERM', () => void node.leave().then(() => process.exit()))
 }
 
 const { NODE_TO_RUN: toRun } = process.env

@@ -6,6 +6,7 @@ export { type AdmissionLimits, admissionLimits } from './admission.ts'
 export { isLoopback } from './loopback.ts'
 export {
   loopbackMarkAgeMs,
+  loopbackMarksKeptMs,
   loopbackPort,
   markLoopbackPort,
   publishLoopbackToken,

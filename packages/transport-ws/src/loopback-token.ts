@@ -7,10 +7,10 @@
  * in every folder that it finds, and a program looks into all of them. The system empties such folders at a
  * logout or after some days, so the node writes its files again and again.
  */
-import { chmod, lstat, mkdir, open, readFile, rename, rm } from 'node:fs/promises'
+import { chmod, lstat, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
-import { join } from 'node:path'
-import { clearInterval, setInterval } from '@holdfast/transport/timers'
+import { dirname, join } from 'node:path'
+import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
 const GROUP_AND_OTHERS = 0o077
 const AGAIN_MS = 10 * 60_000
@@ -56,6 +56,22 @@ export async function loopbackMarkAgeMs(port: number): Promise<number | undefine
   return ageMs >= 0 ? ageMs : undefined
 }
 
+/**
+ * For how long a mark could have lain here, in ms. A new container begins with new folders, so it cannot have the marks
+ * of the one before. Infinite when no folder takes marks.
+ */
+export async function loopbackMarksKeptMs(): Promise<number> {
+  const results = await Promise.allSettled(tokenFolders().map(ageOfPlace))
+  const ages = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+  return ages.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...ages)
+}
+
+/** A container copies a folder of its image at the first write. Only then the folder shows the age of the container. */
+async function ageOfPlace(folder: string): Promise<number> {
+  await makePrivate(folder)
+  return timeOfDay() - (await stat(dirname(folder))).birthtimeMs
+}
+
 async function readNewest(name: string): Promise<Found | undefined> {
   const found = await Promise.all(tokenFolders().map((folder) => read(folder, name)))
   // A killed node may have left an older token in a folder that the present node does not use.
@@ -96,12 +112,16 @@ function assertAny(results: readonly PromiseSettledResult<void>[], what: string)
   throw new Error(`${what} could not be left in any folder: ${reasons.join('; ')}`)
 }
 
-async function write(folder: string, name: string, text: string): Promise<void> {
+async function makePrivate(folder: string): Promise<void> {
   // The folder around it belongs to the system. Where it does not exist, the token is not needed.
   await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })
   await assertPrivate(folder)
+}
+
+async function write(folder: string, name: string, text: string): Promise<void> {
+  await makePrivate(folder)
   const path = join(folder, name)
   const draft = `${path}.${process.pid}`
   await rm(draft, { force: true })

@@ -10,15 +10,15 @@ import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { earliestOf, Inbox } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { REVOKED_MAX, refusalOf } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session'
 import { countsAfterEnd, isForThoseWhoStay, statusFault } from './call-rules.ts'
 import { lengthForClients } from './client-clocks.ts'
 import { Endings } from './endings.ts'
 import type { NodeInput, SessionNumber } from './inputs.ts'
-import type { Question } from './operators/questions.ts'
 import type { NodeLimits } from './options.ts'
 import type { Outbox } from './outbox.ts'
 import { Promises } from './promises.ts'
+import { Revocations } from './revocations.ts'
 import { type KnownSession, Sessions } from './sessions.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
@@ -26,7 +26,6 @@ export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
-export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 
 /** The parts of the node that the desk uses. */
@@ -62,6 +61,7 @@ interface HeldCall {
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
 export class SessionDesk {
+  readonly revocations: Revocations
   readonly #context: SessionDeskContext
   readonly #sessions: Sessions
   readonly #endings = new Endings((session) =>
@@ -80,6 +80,11 @@ export class SessionDesk {
   constructor(context: SessionDeskContext) {
     this.#context = context
     this.#sessions = new Sessions(context.limits.sessionLeaseMs)
+    this.revocations = new Revocations({
+      ...context,
+      isOpen: (session) => this.#sessions.has(session),
+      end: (session, detail, now) => this.#endByNode(session, 'revoked', now, detail),
+    })
   }
 
   open({ session, label, from, isEmbedded = false }: Opening, now: Instant): void {
@@ -225,29 +230,6 @@ export class SessionDesk {
     return this.#sessions.get(session)
   }
 
-  /**
-   * Revokes a session, or one of its locks. Returns the reason in words when that is impossible. The program is
-   * notified at once. Its locks are free when it has confirmed that, or when it could not trust them any more.
-   */
-  revoke({ session, lock, detail }: Revocation, now: Instant): string | undefined {
-    if (!this.#sessions.has(session)) return 'there is no such session any more'
-    if (this.#context.isSaving()) return 'its node stops: try again after the next start'
-    if (lock === undefined) {
-      // No other session may continue this one, so its locks end with the connection.
-      this.#sessions.outlive(session, 0)
-      this.#context.engine.handle({ kind: 'session-ticket', session }, now)
-      this.#endByNode(session, 'revoked', now, detail)
-      return undefined
-    }
-    const locks = this.#context.engine.subtreeOf(session, lock)
-    if (locks.length === 0) return 'the session has no such lock any more'
-    if (locks.length > REVOKED_MAX)
-      return 'too many locks are below this one: take the whole session'
-    this.#context.outbox.tell(session, { kind: 'revoking', locks, detail })
-    this.#context.outbox.observe({ kind: 'locks-lost', why: 'revoked', count: locks.length })
-    return undefined
-  }
-
   closeAll(reason: CloseReason, now: Instant): void {
     for (const session of [...this.#sessions.all()]) this.#endByNode(session, reason, now)
     this.#endings.endMoves()
@@ -319,7 +301,7 @@ export class SessionDesk {
     const { session, call } = next
     const { engine } = this.#context
     if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
-    else if (call.kind === 'give-up') this.#giveUp(session, call.locks, now)
+    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call.locks, now)
     else if (this.#sessions.has(session) || countsAfterEnd(call))
       engine.handle({ kind: 'call', session, call }, now)
     return true
@@ -366,19 +348,6 @@ export class SessionDesk {
   #introduce(session: SessionNumber, { kind: _, call: __, ...program }: Introduction): void {
     const known = this.#sessions.get(session)
     if (known !== undefined) known.program = { ...known.program, ...program }
-  }
-
-  /** The program has not yet heard of a lock that was granted below these in the meantime. */
-  #giveUp(session: SessionNumber, locks: readonly number[], now: Instant): void {
-    const { engine } = this.#context
-    const all = locks.flatMap((lock) => engine.subtreeOf(session, lock))
-    // While the session leaves a lockspace, a request below these locks may still wait in the engine.
-    const isWhole = all.every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
-    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
-    else {
-      const detail = 'taken with the lock above it'
-      this.tell(session, { kind: 'revoking', locks: all, detail }, now)
-    }
   }
 
   #query(session: SessionNumber, query: SessionQuery, now: Instant): void {

@@ -1,4 +1,4 @@
-import type { SessionEvent } from '@holdfast/session'
+import { REVOKED_MAX, type SessionEvent } from '@holdfast/session'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
@@ -91,6 +91,35 @@ describe('an operator who takes', () => {
     cluster.run(50)
     expect(cluster.completion('n2', operator, next)?.outcome).toBe('granted')
   })
+
+  test('a broken connection does not tell that a program on another machine has heard of it', () => {
+    cluster.call('n1', owner, { kind: 'ticket', ticket: 'a-ticket-of-this-test', outliveMs: 2_000 })
+    held(1, 'payroll')
+    ping()
+    const pingedAt = cluster.now
+    const next = cluster.request('n2', operator, 1, 'payroll')
+    answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
+    cluster.give('n1', { kind: 'session-gone', session: owner })
+    cluster.runUntil(() => cluster.completion('n2', operator, next) !== undefined)
+    expect(cluster.now - pingedAt).toBeGreaterThanOrEqual(2_000)
+  })
+
+  test.each([
+    [3, { kind: 'revoking', locks: [1, 2, 3] }],
+    [REVOKED_MAX + 1, { kind: 'closed', reason: 'revoked' }],
+  ])(
+    'an answer that forgets some of %d locks gets an event that a program can read',
+    (count, event) => {
+      held(1, 'top')
+      const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+      for (let lock = 2; lock <= count; lock += 1) {
+        const resource = { space: 'test', name: `${lock}` }
+        cluster.call('n1', owner, { kind: 'request', lock, resource, parent: 1, ...terms })
+      }
+      cluster.call('n1', owner, { kind: 'give-up', locks: [1, 2, 1] })
+      expect(cluster.heard('n1', owner).at(-1)).toMatchObject(event)
+    },
+  )
 
   test('a lock leaves the others of the session, and waits until the owner has given it up', () => {
     held(7, 'payroll')

@@ -21,7 +21,8 @@ import {
 import type { SessionNumber } from '../inputs.ts'
 import type { Outbox } from '../outbox.ts'
 import { lockReports } from '../reports.ts'
-import type { Revocation, SessionDesk, SessionOrder, SessionQuery } from '../session-desk.ts'
+import type { Revocation } from '../revocations.ts'
+import type { SessionDesk, SessionOrder, SessionQuery } from '../session-desk.ts'
 import type { ClusterOrders } from './cluster-orders.ts'
 import { portionsOf, programOf, withPrograms } from './lock-programs.ts'
 import {
@@ -221,7 +222,7 @@ export class OperatorDesk {
     const { desk, outbox, self } = this.#context
     const { session, lock, detail } = revocation
     const program = this.#nameOf(session)
-    const fault = desk.revoke(revocation, now)
+    const fault = desk.revocations.begin(revocation, now)
     if (fault !== undefined) return { fault }
     const target = `${self}/${session}${lock === undefined ? '' : `#${lock}`}`
     outbox.observe({ kind: 'revoked', target, program, detail })

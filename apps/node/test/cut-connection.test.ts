@@ -14,8 +14,10 @@ let line: Line
 class Line {
   readonly #server: Server
   readonly #lines = new Set<Socket>()
+  readonly #port: number
 
   constructor(port: number) {
+    this.#port = port
     this.#server = createServer((near) => {
       const far = tcpConnect(port, '127.0.0.1')
       for (const [from, to] of [
@@ -39,6 +41,13 @@ class Line {
   cut(): void {
     for (const line of this.#lines) line.destroy()
     this.#lines.clear()
+  }
+
+  /** Only the node learns of the cut. */
+  cutAtNode(): void {
+    this.silence()
+    for (const line of this.#lines)
+      if (line.remotePort === this.#port) line.removeAllListeners('close').destroy()
   }
 
   /** Nothing passes any more, and nobody is told. */
@@ -122,6 +131,15 @@ test.each([
     expect(next.held).toBe(true)
   },
 )
+
+test('the node keeps the lock of a program without `reconnect` for as long as that one trusts it', async () => {
+  await using cluster = await connect(address, { token, reconnect: false })
+  await using here = await connect(node.address ?? '', { token })
+  const lock = await cluster.lockspace('cut').acquire('once')
+  line.cutAtNode()
+  await using _ = await here.lockspace('cut').acquire('once')
+  expect(lock.held).toBe(false)
+})
 
 test('the dialer tells a direct connection from one through the line', async () => {
   const isDirectTo = async (at: string): Promise<boolean | undefined> => {

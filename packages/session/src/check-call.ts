@@ -138,7 +138,7 @@ const calls: Shapes<SessionCall> = {
   'give-up': [{ call: isCount, locks: isListOf(isCount, REVOKED_MAX) }, {}],
   ping: [{ call: isCount, sent: isCount }, {}],
   close: [{ call: isCount }, {}],
-  ticket: [{ call: isCount, ticket: isTicket, outliveMs: isMillis }, {}],
+  ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],
   continue: [
     { call: isCount, session: isName, ticket: isTicket },
     { locks: isListOf(isCount, BACKUPS_MAX) },

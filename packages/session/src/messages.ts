@@ -103,7 +103,8 @@ export type SessionCall =
   | {
       readonly kind: 'ticket'
       readonly call: number
-      readonly ticket: string
+      /** Absent when no session may continue this one. */
+      readonly ticket?: string
       readonly outliveMs: Millis
     }
   /** Keeps the session alive. The answer returns `sent` unchanged. */

@@ -40,7 +40,7 @@ export function createMovedLocks(): Checker {
     onCall(fact) {
       const { call, at } = fact
       const session = sessionOf(fact)
-      if (call.kind === 'ticket') byTicket.set(call.ticket, session)
+      if (call.kind === 'ticket' && call.ticket !== undefined) byTicket.set(call.ticket, session)
       if ('lock' in call) session.locks.of(call.lock).calls += 1
       const former = call.kind === 'continue' ? byTicket.get(call.ticket) : undefined
       if (former !== undefined) session.formers.set(call.call, { former, askedAt: at })

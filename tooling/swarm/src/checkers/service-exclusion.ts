@@ -16,7 +16,7 @@ export function createServiceExclusion(): Checker {
   return {
     name: NAME,
     onCall({ session, call }) {
-      if (call.kind === 'ticket') sessions.set(call.ticket, session)
+      if (call.kind === 'ticket' && call.ticket !== undefined) sessions.set(call.ticket, session)
       if (call.kind === 'continue' && call.locks === undefined)
         continued.add(sessions.get(call.ticket))
     },

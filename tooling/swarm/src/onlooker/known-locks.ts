@@ -62,7 +62,8 @@ export class KnownLocks {
 
   onCall({ at, process, session, call }: CallFact): void {
     const { incarnation } = process
-    if (call.kind === 'ticket') this.#byTicket.set(call.ticket, { incarnation, session })
+    if (call.kind === 'ticket' && call.ticket !== undefined)
+      this.#byTicket.set(call.ticket, { incarnation, session })
     // A thief has no ticket of the session that it names.
     const former = call.kind === 'continue' ? this.#byTicket.get(call.ticket) : undefined
     if (former !== undefined) {

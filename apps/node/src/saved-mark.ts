@@ -4,6 +4,7 @@
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
+import { timeOfDay } from '@holdfast/transport/timers'
 import { loopbackMarkAgeMs, loopbackPort, markLoopbackPort } from '@holdfast/transport-ws'
 
 /** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
@@ -15,9 +16,10 @@ export async function markSaved(address: string, hasSaved: boolean): Promise<voi
   if (port !== undefined) await markLoopbackPort(port, hasSaved)
 }
 
-/** True while programs may trust the locks that the last node on this port has saved. */
-export async function isMarkedSaved(address: string): Promise<boolean> {
+/** The time of day at which the last node on this port saved locks. `undefined` when no program can trust them any more. */
+export async function timeOfMark(address: string): Promise<number | undefined> {
   const port = loopbackPort(address)
   const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)
-  return ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + SLACK_MS
+  const isFresh = ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + SLACK_MS
+  return isFresh ? timeOfDay() - ageMs : undefined
 }

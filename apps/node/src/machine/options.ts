@@ -33,8 +33,8 @@ export interface NodeLimits {
 export interface NodeMachineOptions {
   readonly membership: MembershipOptions
   readonly limits?: Partial<NodeLimits>
-  /** True when the last node at this address has just saved locks, perhaps in another record. */
-  readonly followsSaved?: boolean
+  /** When the last node at this address saved locks that programs may still trust, perhaps in another record. In ms since 1970. */
+  readonly markedAt?: number | undefined
   /** In ms since 1970. Tells the age of saved locks. */
   readonly timeOfDay?: number
   readonly engineLimits?: Partial<EngineLimits>

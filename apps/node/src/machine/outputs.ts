@@ -60,7 +60,7 @@ export type NodeFact =
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
 
 /** How many locks survive a restart, and for how long the node keeps them. */
-export interface SavedCounts {
+interface SavedCounts {
   readonly programs: number
   readonly locks: number
   readonly keptMs: Millis

@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K5 are those of `restart.ts`. */
+/** A node that is alone saves locks for its next start. The names K1 to K5 are those of `restart/saved-record.ts`. */
 import { expect, test } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
 
@@ -104,15 +104,16 @@ test('K2: the node stays for the part of its last promise that the next start do
 })
 
 test.each([
-  ['of another release', { saved: 'unreadable' }, false],
-  ['in another record', { saved: undefined }, true],
-])('K3: after saved locks %s, all calls wait for the longest promise', (_, field, followsSaved) => {
+  ['of another release', { saved: 'unreadable' }, undefined],
+  ['in another record', { saved: undefined }, 0],
+  ['that are newer than those of this record', {}, 60_000],
+])('K3: after saved locks %s, all calls wait for the longest promise', (_, field, markedAt) => {
   const { cluster } = held()
   stop(cluster)
   const startedAt = cluster.now
   startAgain(cluster, {
     record: { ...(cluster.records.get('n1') as object), ...field },
-    followsSaved,
+    markedAt,
   })
   read(cluster)
   expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)

@@ -15,7 +15,7 @@
  *   C4  A placeholder is never offered as a lock, also when the master grants it. So no program uses it, and
  *       it leaves neither an orphan nor a value that is not valid.
  */
-import type { NodeId } from '@holdfast/primitives'
+import { isSameSecret, type NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import { type HeldLock, newUnlock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
@@ -75,7 +75,7 @@ export class FormerSessions {
 
   onAsk(from: NodeId, { former, heir, call, ticket, locks }: Ask): void {
     const entry = this.#registry.sessions.get(former)
-    const isKnown = entry?.ticket !== undefined && isSame(entry.ticket, ticket)
+    const isKnown = entry?.ticket !== undefined && isSameSecret(entry.ticket, ticket)
     if (locks !== undefined) {
       if (isKnown) this.#nameForBackup({ to: from, former, heir, call }, entry, locks)
       this.#orders.send(from, { kind: 'session-told', former, heir, call, isKnown })
@@ -211,14 +211,4 @@ export class FormerSessions {
 function canHaveBackup({ granted, traits, pending, cancel, unlock }: HeldLock): boolean {
   const isAtRest = pending === undefined && cancel === undefined && unlock === undefined
   return granted !== undefined && isAtRest && !has(traits, flag.persistent)
-}
-
-/** Takes the same time for every wrong ticket, so that an attacker cannot guess a ticket piece by piece. */
-function isSame(ticket: string, given: string): boolean {
-  if (ticket.length !== given.length) return false
-  let difference = 0
-  for (let at = 0; at < ticket.length; at += 1) {
-    difference |= ticket.charCodeAt(at) ^ given.charCodeAt(at)
-  }
-  return difference === 0
 }

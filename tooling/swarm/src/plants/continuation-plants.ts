@@ -8,7 +8,7 @@ export const continuationPlants: readonly Bug[] = [
   {
     name: 'ticket-not-checked',
     file: former,
-    find: 'entry?.ticket !== undefined && isSame(entry.ticket, ticket)',
+    find: 'entry?.ticket !== undefined && isSameSecret(entry.ticket, ticket)',
     replace: 'entry !== undefined',
     note: 'a program gets the locks of another one by the name of its session',
     schedule: 'slow-moves',

@@ -1,6 +1,6 @@
 import type { Bug } from './plant.ts'
 
-const restart = 'apps/node/src/machine/restart.ts'
+const restart = 'apps/node/src/machine/restart/restoring.ts'
 const node = 'apps/node/src/machine/node-machine.ts'
 const schedule = 'restarts-alone'
 
@@ -9,12 +9,12 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'calls-before-restore',
     file: node,
-    find: 'this.#locks.takesCalls && !this.#restart.holdsCalls',
+    find: 'this.#locks.takesCalls && !this.#restoring.holdsCalls',
     replace: 'this.#locks.takesCalls',
     also: [
       {
         file: node,
-        find: 'if (!this.#restart.holdsCalls) return this.#desk.giveNext(now)',
+        find: 'if (!this.#restoring.holdsCalls) return this.#desk.giveNext(now)',
         replace: 'if (this.#desk.giveNext(now)) return true',
       },
     ],
@@ -32,7 +32,7 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'grants-while-saving',
     file: node,
-    find: 'this.#acting && !this.#restart.isSaving',
+    find: "this.#acting && this.#saving.phase !== 'writing'",
     replace: 'this.#acting',
     note: 'the locks change while the disk writes them',
     schedule,

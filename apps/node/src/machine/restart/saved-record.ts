@@ -1,0 +1,77 @@
+/**
+ * Lets the locks of programs survive the orderly restart of a node that is alone. No other node could take them over.
+ * A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
+ *
+ *     `saving.ts`     the time to drain ends ──► the lock layer stands still, and the node saves the locks
+ *                     the record is on the disk ──► `closed` with `keptMs`: the programs trust their locks for so long
+ *     `restoring.ts`  the next start has recovered ──► it grants the saved locks again, to sessions that have ended
+ *                     the programs continue these sessions, or `keptMs` ends ──► the record forgets the locks
+ *
+ * Invariants:
+ * - K1: The node promises `keptMs` only when the record on the disk has each lock that the session has heard of.
+ * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
+ * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
+ * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
+ *   So no other node can get a lease meanwhile.
+ * - K5: Stale locks come back with new tokens, and with values that are not valid. They are stale when another start may
+ *   have served since the save: a later start has written the record, or the record is older than `keptMs`.
+ */
+import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { hasShape, isFlag, isListOf, isUint, type Millis } from '@holdfast/primitives'
+import type { Outbox } from '../outbox.ts'
+
+/** The field `saved` of the node's record. */
+export interface Saved {
+  readonly keptMs: Millis
+  readonly sessions: readonly SavedSession[]
+  /** The time of day of the save, in ms since 1970. */
+  readonly at?: number
+  /** True in the records of later starts. */
+  readonly isStale?: boolean
+}
+
+const isSaved = hasShape<Saved>(
+  { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedSession, savedLocksMax) },
+  { at: isUint(), isStale: isFlag },
+)
+
+/** Stands for a promise that this start cannot read. All calls wait for as long as any promise lasts. */
+export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
+
+/** The membership numbers its writes from 1. */
+export const WRITE_TO_SAVE = 0
+export const WRITE_TO_FORGET = -1
+
+/** The record of a node: that of the membership, and the saved locks. */
+export class SavedRecord {
+  readonly #outbox: Outbox
+  membership: unknown
+  /** The node adds these locks to each record that it writes, and exchanges no packets meanwhile (K4). */
+  saved: Saved | undefined
+
+  constructor(record: unknown, outbox: Outbox) {
+    this.#outbox = outbox
+    this.membership = record
+    if (typeof record !== 'object' || record === null || !('saved' in record)) return
+    const { saved, ...membership } = record
+    this.membership = membership
+    if (saved !== undefined) this.saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+  }
+
+  /** Writes the record, for the membership or for the saved locks. */
+  store(write: number, membership: unknown = this.membership): void {
+    const { saved } = this
+    this.membership = membership
+    if (membership === undefined) return
+    const record = saved === undefined ? membership : { ...(membership as object), saved }
+    const mark = write > WRITE_TO_SAVE ? {} : { hasSaved: write === WRITE_TO_SAVE }
+    this.#outbox.put({ kind: 'store', write, record, ...mark })
+  }
+
+  observe(kind: 'locks-saved' | 'locks-restored'): void {
+    const { sessions, keptMs } = this.saved ?? UNKNOWN
+    const locks = sessions.reduce((sum, session) => sum + session.locks.length, 0)
+    this.#outbox.observe({ kind, programs: sessions.length, locks, keptMs })
+  }
+}

@@ -376,6 +376,21 @@ describe('with three sessions, each of which continues the one before', () => {
     expect(kinds(third.event(inherited(request.lock), 60))).toEqual(['send give-up'])
   })
 
+  test('that copy answers a request that still waits, because the node would refuse its number again', () => {
+    const { former: first, next: second } = pair()
+    const request = { ...first.request(3), alone: true } as LockCall
+    first.put(request)
+    first.disconnect(10)
+    second.continue(first, 20)
+    second.event({ kind: 'leaving', forMs: 1_000 }, 30)
+    const survival = { ticket, outliveMs: 1_000 }
+    const third = readyBench(undefined, { survival, numbers: { last: 99 } })
+    const call = callOf(third.continue(second, 40), 'continue')
+    third.continue(first, 40)
+    third.event({ kind: 'continued', call, isKnown: true }, 50)
+    expect(ends(third.event(inherited(request.lock), 60))).toEqual([`granted ${request.lock}`])
+  })
+
   test('the second gives nothing back when it hears of a lock after the third', () => {
     const { second, third, lock, calls } = three()
     third.event(inherited(lock), 50)

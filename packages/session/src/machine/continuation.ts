@@ -232,8 +232,8 @@ export class Continuation implements FormerSession {
   }
 
   take(lock: number): MovedLock | undefined {
-    const isOther = this.#backups.has(lock) || (this.#isAnswered && this.repeated.has(lock))
-    return isOther ? undefined : this.#moving.take(lock)
+    const isOlder = this.#isAnswered && this.repeated.has(lock) && this.#services.held.has(lock)
+    return isOlder || this.#backups.has(lock) ? undefined : this.#moving.take(lock)
   }
 
   noteAnswered(): void {

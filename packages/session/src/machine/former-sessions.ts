@@ -6,7 +6,8 @@
  * the older ones only after the answer for that session. By then the masters have heard all its messages.
  *
  * A former session may also have repeated a request that an older session still has. Then two locks have one number,
- * and only the newer one is the program's. So here, too, the older sessions are asked later, and their lock is refused.
+ * and only the newer one is the program's. So here, too, the older sessions are asked later. Their lock is refused,
+ * unless the program still waits for the grant.
  */
 import type { SentCall } from './outgoing.ts'
 import type { FormerSession, MovedLock } from './session-words.ts'

@@ -34,7 +34,7 @@ export function* discardLocks(
 
 function* discard(port: SpacesPort, session: number, locks: readonly number[] = []): Job {
   for (const lock of locks) {
-    if (port.discard(session, lock)) port.event(session, { kind: 'lost', lock })
+    port.discard(session, lock, () => port.event(session, { kind: 'lost', lock }))
     yield
   }
 }

@@ -19,9 +19,9 @@ export interface SpacesPort {
   doom(session: number, lock: number): void
   /**
    * Frees one of these locks, as the end of its session would. A persistent lock leaves no orphan. Its pending
-   * call ends `lost`. Returns false when the session does not have the lock any more.
+   * call ends `lost`, after `tell` has reported the loss. Does nothing when the session does not have the lock any more.
    */
-  discard(session: number, lock: number): boolean
+  discard(session: number, lock: number, tell: () => void): void
 }
 
 export interface SpaceLock {

@@ -37,12 +37,12 @@ export function spacesPort(
       const lock = registry.lockOf(session, number)
       if (lock !== undefined && holders.isHeard(session)) calls.doom(lock)
     },
-    discard(session, number) {
+    discard(session, number, tell) {
       // The locks of a continued session belong to its heir.
-      if (!holders.isHeard(session)) return false
+      if (!holders.isHeard(session)) return
       const lock = registry.lockOf(session, number)
+      if (lock !== undefined || lone.free(session, number)) tell()
       if (lock !== undefined) calls.discard(lock)
-      return lock !== undefined || lone.free(session, number)
     },
   }
 }

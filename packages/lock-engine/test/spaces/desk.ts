@@ -38,7 +38,10 @@ export class Desk {
         modeOf: (session, number) =>
           this.locks.get(session)?.find(({ lock }) => lock === number)?.granted,
         doom: () => undefined,
-        discard: (_session, lock) => this.discarded.push(lock) > 0,
+        discard: (_session, lock, tell) => {
+          this.discarded.push(lock)
+          tell()
+        },
       },
       limits,
     )

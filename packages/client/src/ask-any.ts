@@ -1,4 +1,3 @@
-import { changedSince } from '@holdfast/lock-engine/rules'
 import type { AnswerTo, PlainCall } from '@holdfast/session'
 import { CallRefusedError, SessionClosedError } from './errors.ts'
 import type { Session } from './session/session.ts'
@@ -27,7 +26,7 @@ export async function inAny<Result>(
     try {
       return await call(session)
     } catch (error) {
-      if (CallRefusedError.is(error) && error.message.endsWith(changedSince)) continue
+      if (CallRefusedError.is(error) && error.refusal === 'changed') continue
       if (!SessionClosedError.is(error) || sessions === SESSIONS_MAX) throw error
       sessions += 1
     }

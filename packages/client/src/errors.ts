@@ -3,6 +3,7 @@ import {
   type LockEnd,
   type LockMode,
   type PlainCall,
+  type RefusalCode,
   type ResourceName,
   type SessionEnd,
   textOfName,
@@ -251,10 +252,13 @@ export class CallRefusedError extends Error {
   override readonly name = 'CallRefusedError'
   readonly code = 'call-refused'
   readonly call: PlainCall['kind']
+  /** The kind of the refusal, when the node has named one. */
+  readonly refusal: RefusalCode | undefined
 
-  constructor(call: PlainCall['kind'], reason: string) {
+  constructor(call: PlainCall['kind'], reason: string, refusal?: RefusalCode) {
     super(`${call} refused: ${reason}`)
     this.call = call
+    this.refusal = refusal
   }
 
   /** True for a `CallRefusedError`, even when two copies of this package are loaded. */

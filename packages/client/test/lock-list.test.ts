@@ -1,4 +1,3 @@
-import { changedSince } from '@holdfast/lock-engine/rules'
 import type { LockReport } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
 import { type Setting, setting } from './setting.ts'
@@ -97,7 +96,12 @@ test('the locks of one node come at once, however many pages they are', async ()
 test('a question that meets a change of the cluster is asked again', async () => {
   const { node, cluster } = await setting()
   const holder = cluster.lockspace('s').whoHas('a')
-  node.emit({ kind: 'refused', call: (await node.next('query')).call, reason: changedSince })
+  node.emit({
+    kind: 'refused',
+    call: (await node.next('query')).call,
+    reason: 'any words',
+    code: 'changed',
+  })
   node.emit({ kind: 'report', call: (await node.next('query')).call, locks: [] })
   expect(await holder).toBe(undefined)
 })

@@ -34,6 +34,8 @@ export type RefusalCode =
   | 'children'
   /** The node leaves the cluster: the call was right, and belongs to another node. */
   | 'leaving'
+  /** The view has changed since the query began. The same query may succeed now. */
+  | 'changed'
 
 type Refusal = Extract<EngineEvent, { readonly kind: 'completion' | 'refused' }>
 
@@ -43,9 +45,9 @@ export function refusalOf(
   reason: string,
   code?: RefusalCode,
 ): Refusal {
-  if (!('lock' in call)) return { kind: 'refused', call: call.call, reason }
-  const named = { kind: 'completion', call: call.call, lock: call.lock } as const
-  return { ...named, outcome: 'refused', reason, ...(code === undefined ? {} : { code }) }
+  const why = { call: call.call, reason, ...(code === undefined ? {} : { code }) }
+  if (!('lock' in call)) return { kind: 'refused', ...why }
+  return { kind: 'completion', lock: call.lock, outcome: 'refused', ...why }
 }
 
 /** The value block of a resource. */
@@ -122,7 +124,12 @@ export type EngineEvent =
       readonly attributes?: SpaceAttributes
     }
   /** A call that names no lock was wrong, or is not possible now. Nothing has changed. */
-  | { readonly kind: 'refused'; readonly call: number; readonly reason: string }
+  | {
+      readonly kind: 'refused'
+      readonly call: number
+      readonly reason: string
+      readonly code?: RefusalCode
+    }
   /**
    * A change of the cluster, for sessions that opened a lockspace with `lifecycle`. `stopped`: a view is
    * installed, and resources of lost nodes grant nothing. `lost`: the lost nodes have stopped for certain.

@@ -3,6 +3,5 @@ export { type Claim, forgetsWhatItBlocks, isDown, waitingTerms } from './convers
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
 export { isPlainCall } from './lone/plain-calls.ts'
-export { changedSince } from './queries/changed-since.ts'
 export { isSame as isSameRange, overlaps } from './ranges/range.ts'
 export { whileConverting } from './while-converting.ts'

@@ -187,6 +187,8 @@ const isOutcome = isWord<Outcome>({
   refused: true,
 })
 
+const isCode = isWord<RefusalCode>({ quota: true, children: true, leaving: true, changed: true })
+
 const isEnding = isWord<Ending>({
   'session-expired': true,
   'authority-lost': true,
@@ -215,7 +217,7 @@ const check = isUnion<SessionEvent>({
       alternate: isFlag,
       also: isListOf(isUint(), 1_024),
       reason: isReason,
-      code: isWord<RefusalCode>({ quota: true, children: true, leaving: true }),
+      code: isCode,
     },
   ],
   blocking: [{ lock: isUint(), mode: isMode }, {}],
@@ -234,7 +236,7 @@ const check = isUnion<SessionEvent>({
     { call: isUint(), space: isName, outcome: isWord<SpaceOutcome>({ opened: true, left: true }) },
     { attributes: isShape<SpaceAttributes>(spaceAttributes, {}) },
   ],
-  refused: [{ call: isUint(), reason: isReason }, {}],
+  refused: [{ call: isUint(), reason: isReason }, { code: isCode }],
   recovery: [
     {
       space: isName,

@@ -4,10 +4,16 @@ import type { NodeId } from '@holdfast/primitives'
 import { type LockReport, refusalOf } from '../messages.ts'
 import { rootOf } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
-import { changedSince } from './changed-since.ts'
 import { reportOf } from './lock-report.ts'
 import type { NodeNames } from './node-names.ts'
-import { type Place, type QueryCall, readQuery, type Wanted, writePlace } from './query-call.ts'
+import {
+  changedSince,
+  type Place,
+  type QueryCall,
+  readQuery,
+  type Wanted,
+  writePlace,
+} from './query-call.ts'
 import type { QueryMessage, ToldLock } from './query-messages.ts'
 import { sizeOf } from './told-lock.ts'
 
@@ -95,7 +101,10 @@ export class Asking {
   }
 
   #refuse({ session, call }: Pick<Pending, 'session' | 'call'>, reason: string): void {
-    this.#engine.event(session, refusalOf(call, reason))
+    this.#engine.event(
+      session,
+      refusalOf(call, reason, reason === changedSince ? 'changed' : undefined),
+    )
   }
 
   /** The first member with that id or a higher one. */

@@ -4,7 +4,6 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import type { EngineCall, LockFilter } from '../messages.ts'
 import { isKey, keyOfPath } from '../resource-key.ts'
-import { changedSince } from './changed-since.ts'
 import type { NodeNames } from './node-names.ts'
 import { type AskedFilter, pageLocksMax } from './query-messages.ts'
 
@@ -47,6 +46,8 @@ export function readQuery(call: QueryCall, epoch: Epoch, names: NodeNames): Want
   const place = readPlace(after, epoch)
   return typeof place === 'string' ? place : { isHere, filter: asked, after: place, limit }
 }
+
+export const changedSince = 'the cluster has changed since this query began: begin again'
 
 function readPlace(after: string, epoch: Epoch): Place | string {
   const [, began, member, scan] = /^(\d{1,15})-(\d{1,15})-(\d{1,15})$/.exec(after) ?? []

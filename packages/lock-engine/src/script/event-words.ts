@@ -105,7 +105,12 @@ const completion: EventFields<FieldsOf<'completion'>> = {
   reason: reasonWord,
   code: named(
     'code',
-    oneOf('quota|children|leaving', { quota: true, children: true, leaving: true }),
+    oneOf('quota|children|leaving|changed', {
+      quota: true,
+      children: true,
+      leaving: true,
+      changed: true,
+    }),
     'the kind of the refusal',
   ),
 }
@@ -156,7 +161,11 @@ export const eventTable: Readonly<Record<EventKind, EventWords>> = {
     fields: { count: numberWord('count', 'the number of orphans') },
   },
   space: { of: 'session', outcomes: ['opened', 'left'], fields: space },
-  refused: { of: 'session', outcomes: ['refused'], fields: { reason: reasonWord } },
+  refused: {
+    of: 'session',
+    outcomes: ['refused'],
+    fields: { reason: reasonWord, code: completion.code },
+  },
   recovery: { of: 'session', outcomes: ['recovery'], fields: recovery, isCallback: true },
 }
 

@@ -274,7 +274,7 @@ describe('a change of view', () => {
     world.halt(3)
     const view = world.propose()
     world.installAll(view)
-    const changed = { kind: 'refused', reason: expect.stringContaining('has changed since') }
+    const changed = { kind: 'refused', code: 'changed' }
     expect(session.answers.get(underWay)).toMatchObject(changed)
     world.activateAll(view)
     expect(answerOf(world, session, world.query(session, { after }))).toMatchObject(changed)

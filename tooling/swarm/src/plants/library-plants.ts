@@ -28,7 +28,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'question-meets-a-view',
     file: 'packages/client/src/ask-any.ts',
-    find: 'error.message.endsWith(changedSince)',
+    find: "error.refusal === 'changed'",
     replace: 'false',
     note: 'a question of a program fails because a node joins or leaves',
   },

@@ -1,17 +1,37 @@
 /**
  * Tells a dialer whether its socket ends at the listener itself. A tunnel or a proxy has a second socket towards the
- * listener, and so the two sides see other ports.
+ * listener. That socket has other addresses or ports, or it belongs to another machine or container.
  */
+import { createHash } from 'node:crypto'
+import { readFileSync, readlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { hostname } from 'node:os'
 
-/** The header of the upgrade's response in which the listener names the ports that it sees. */
-export const PORTS_HEADER = 'Holdfast-Ports'
+/** The header of the upgrade's response that has a digest of the socket as the listener sees it. */
+export const ENDS_HEADER = 'Holdfast-Ends'
 
-export function portsAtListener({ remotePort, localPort }: Socket): string {
-  return `${remotePort} ${localPort}`
+export function endsAtListener(socket: Socket, network: string = ownNetwork()): string {
+  const { remoteAddress, remotePort, localAddress, localPort } = socket
+  return digestOf(network, remoteAddress, remotePort, localAddress, localPort)
 }
 
 /** False without the header, because a proxy may have removed it. */
-export function isDirect({ localPort, remotePort }: Socket, header: unknown): boolean {
-  return header === `${localPort} ${remotePort}`
+export function isDirect(socket: Socket, header: unknown): boolean {
+  const { localAddress, localPort, remoteAddress, remotePort } = socket
+  return header === digestOf(ownNetwork(), localAddress, localPort, remoteAddress, remotePort)
+}
+
+function digestOf(...parts: readonly unknown[]): string {
+  // A listener for IPv6 sees an IPv4 address with this prefix.
+  return createHash('sha256').update(parts.join(' ').replaceAll('::ffff:', '')).digest('hex')
+}
+
+/** Names the network stack of this process. Only Linux has a name that is certain to be unique. */
+function ownNetwork(): string {
+  try {
+    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
+    return `${boot} ${readlinkSync('/proc/self/ns/net')}`
+  } catch {
+    return hostname()
+  }
 }

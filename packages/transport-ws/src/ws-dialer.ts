@@ -11,7 +11,7 @@ import {
   type TransportLimits,
 } from '@holdfast/transport'
 import { type ClientOptions, WebSocket } from 'ws'
-import { isDirect, PORTS_HEADER } from './direct.ts'
+import { ENDS_HEADER, isDirect } from './direct.ts'
 import { isLoopback } from './loopback.ts'
 import { SUBPROTOCOLS, type WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -100,7 +100,7 @@ function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handsha
     opening.fail(new TransportError(code, address, detail, options))
 
   webSocket.once('upgrade', ({ socket, headers }: IncomingMessage) => {
-    upgraded = { socket, isDirect: isDirect(socket, headers[PORTS_HEADER.toLowerCase()]) }
+    upgraded = { socket, isDirect: isDirect(socket, headers[ENDS_HEADER.toLowerCase()]) }
     if (own?.isRight(headers[PROOF_HEADER.toLowerCase()]) === false) {
       fail('refused', 'the other side does not know the token')
     }

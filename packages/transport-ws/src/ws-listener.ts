@@ -12,7 +12,7 @@ import {
 } from '@holdfast/transport'
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { AdmissionLimits } from './admission.ts'
-import { PORTS_HEADER, portsAtListener } from './direct.ts'
+import { ENDS_HEADER, endsAtListener } from './direct.ts'
 import { isLoopback } from './loopback.ts'
 import type { TlsSettings, WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -92,7 +92,7 @@ export class Listener {
       response.end()
     })
     this.#upgrader.on('headers', (headers, request) => {
-      headers.push(`${PORTS_HEADER}: ${portsAtListener(request.socket)}`)
+      headers.push(`${ENDS_HEADER}: ${endsAtListener(request.socket)}`)
       const proof = this.#proofs.get(request)
       if (proof !== undefined) headers.push(`${PROOF_HEADER}: ${proof}`)
     })

@@ -6,20 +6,19 @@
  * program never names a place itself, and it does not matter whether the request or the place comes first.
  */
 import { flag, has } from '../flags.ts'
+import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
-import { sendPending } from '../holder/requests.ts'
 import type { FormerLock } from '../lock-messages.ts'
-import type { Services } from '../services.ts'
 
 export class AwaitedPlaces {
-  readonly #engine: Services
-  readonly #lockOf: (sessionLock: number) => HeldLock | undefined
+  readonly #holders: HolderTable
+  readonly #session: number
   /** The placeholders that are still needed, by the session's numbers. */
   readonly #places = new Map<number, FormerLock>()
 
-  constructor(engine: Services, lockOf: (sessionLock: number) => HeldLock | undefined) {
-    this.#engine = engine
-    this.#lockOf = lockOf
+  constructor(holders: HolderTable, session: number) {
+    this.#holders = holders
+    this.#session = session
   }
 
   get isEmpty(): boolean {
@@ -28,7 +27,7 @@ export class AwaitedPlaces {
 
   add(sessionLock: number, placeholder: FormerLock): void {
     this.#places.set(sessionLock, placeholder)
-    const lock = this.#lockOf(sessionLock)
+    const lock = this.#holders.registry.lockOf(this.#session, sessionLock)
     if (lock !== undefined) this.advance(lock)
   }
 
@@ -39,18 +38,13 @@ export class AwaitedPlaces {
     const pending = isWaiting(lock) ? lock.pending : undefined
     if (pending !== undefined && pending.order === undefined) return
     if (pending === undefined || pending.former === former) this.#places.delete(lock.sessionLock)
-    else {
-      lock.pending = { ...pending, former }
-      // The request counts as unanswered again, so a new master gets it, too.
-      delete lock.pending.order
-      sendPending(this.#engine, lock)
-    }
+    else this.#holders.askForPlace(lock, former)
   }
 
   /** Forgets the places for which the program has made no request. */
   dropUnused(): void {
     for (const number of this.#places.keys()) {
-      if (this.#lockOf(number) === undefined) this.#places.delete(number)
+      if (!this.#holders.registry.lockOf(this.#session, number)) this.#places.delete(number)
     }
   }
 

@@ -21,15 +21,9 @@ export class Continuations {
   readonly #formers: FormerSessions
   readonly #heirs: HeirSessions
 
-  constructor(
-    engine: Services & ClusterView,
-    holders: HolderTable,
-    orders: Omit<FormerOrders, 'advance' | 'letGo'>,
-  ) {
-    this.#formers = new FormerSessions(engine, holders.registry, {
+  constructor(engine: Services & ClusterView, holders: HolderTable, orders: FormerOrders) {
+    this.#formers = new FormerSessions(engine, holders, {
       ...orders,
-      advance: (lock) => holders.advance(lock),
-      letGo: (lock) => holders.letGo(lock),
       tell: (what, session) => {
         // A session that is continued inherits no more locks: its heir asks for them. If it said that it had
         // them, their former node would free them.
@@ -37,17 +31,7 @@ export class Continuations {
         orders.tell(what, session)
       },
     })
-    this.#heirs = new HeirSessions(engine, {
-      send: orders.send,
-      adopt: (...what) => holders.calls.inherit(...what),
-      useBackups: (session) => engine.begin(holders.useBackups(session)),
-      lockOf: (session, number) => holders.registry.lockOf(session, number),
-      hasParent(session, { parent }) {
-        if (parent === undefined) return true
-        const above = holders.registry.sessions.get(session)?.locks.get(parent)
-        return above?.granted !== undefined && above.unlock === undefined
-      },
-    })
+    this.#heirs = new HeirSessions(engine, holders, orders.send)
   }
 
   call(session: number, call: ContinueCall): void {

@@ -17,7 +17,8 @@
  */
 import { isSameSecret, type NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
-import { type HeldLock, newUnlock } from '../holder/lock.ts'
+import type { HolderTable } from '../holder/holder-table.ts'
+import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { isWaiting } from './awaited-places.ts'
@@ -27,10 +28,6 @@ type Ask = Extract<ContinuationMessage, { readonly kind: 'session-ask' }>
 
 export interface FormerOrders {
   send(to: NodeId, message: ContinuationMessage): void
-  /** Does for a lock what is possible now. */
-  advance(lock: HeldLock): void
-  /** Frees a lock that has a new holder. */
-  letGo(lock: HeldLock): void
   /** Makes the usual records for a lone lock of the session. */
   unfold(session: number, sessionLock: number): void
   /**
@@ -57,6 +54,7 @@ interface Continuation extends Heir {
 
 export class FormerSessions {
   readonly #engine: Services & ClusterView
+  readonly #holders: HolderTable
   readonly #registry: LockRegistry
   readonly #orders: FormerOrders
   /**
@@ -67,9 +65,10 @@ export class FormerSessions {
   /** The placeholders of each former session. */
   readonly #placeholders = new Map<number, Set<HeldLock>>()
 
-  constructor(engine: Services & ClusterView, registry: LockRegistry, orders: FormerOrders) {
+  constructor(engine: Services & ClusterView, holders: HolderTable, orders: FormerOrders) {
     this.#engine = engine
-    this.#registry = registry
+    this.#holders = holders
+    this.#registry = holders.registry
     this.#orders = orders
   }
 
@@ -111,7 +110,7 @@ export class FormerSessions {
     const locks = [...entry.locks.values()].sort((a, b) => a.key.length - b.key.length)
     for (const lock of locks) {
       if (this.#underWay.get(continuation.former)?.has(continuation) !== true) return
-      if (this.#registry.adoptedEarly.has(lock)) this.#orders.letGo(lock)
+      if (this.#registry.adoptedEarly.has(lock)) this.#holders.letGo(lock)
       else if (this.#registry.locks.get(lock.number) === lock && lock.unlock === undefined) {
         continuation.unsure.add(lock)
         this.#makeSure(lock)
@@ -125,10 +124,7 @@ export class FormerSessions {
   /** A request needs no cancel, because the master answers the request itself. */
   #makeSure(lock: HeldLock): void {
     if (isWaiting(lock) && lock.asked) this.onAnswered(lock)
-    else {
-      lock.cancel ??= { outcome: 'cancelled', ask: lock.asks, sent: false }
-      this.#orders.advance(lock)
-    }
+    else this.#holders.confirm(lock)
   }
 
   /** The master of a lock has answered, or the lock is gone. */
@@ -188,7 +184,7 @@ export class FormerSessions {
    * that took them.
    */
   sessionEnded(session: number): void {
-    for (const lock of this.#placeholders.get(session) ?? []) lock.unlock ??= newUnlock(lock) // C4
+    for (const lock of this.#placeholders.get(session) ?? []) this.#holders.dropPlaceholder(lock) // C4
     const hadPlaces = this.#placeholders.delete(session)
     const all = this.#underWay.get(session) ?? []
     this.#underWay.delete(session)

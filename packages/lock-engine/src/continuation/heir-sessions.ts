@@ -14,6 +14,7 @@
  * the last message. The master then knows two locks that do not conflict.
  */
 import type { NodeId } from '@holdfast/primitives'
+import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { EngineCall } from '../messages.ts'
 import { ownRange } from '../ranges/range.ts'
@@ -25,16 +26,7 @@ import type { ContinuationMessage, OfferedLock, OfferedPlace } from './continuat
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
 type Told = Extract<ContinuationMessage, { readonly kind: 'session-told' }>
 
-export interface HeirOrders {
-  send(to: NodeId, message: ContinuationMessage): void
-  /** Asks the master for the lock. Does nothing when the session already uses that number. */
-  adopt(session: number, from: NodeId, lock: OfferedLock): HeldLock | undefined
-  /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
-  hasParent(session: number, lock: OfferedLock): boolean
-  lockOf(session: number, sessionLock: number): HeldLock | undefined
-  /** Makes ordinary locks of the backups that the session has. */
-  useBackups(session: number): void
-}
+type Send = (to: NodeId, message: ContinuationMessage) => void
 
 interface Continuation {
   readonly session: number
@@ -63,16 +55,18 @@ interface Continuation {
 
 export class HeirSessions {
   readonly #engine: Services & ClusterView
-  readonly #orders: HeirOrders
+  readonly #holders: HolderTable
+  readonly #send: Send
   /**
    * The continuations, by the heir. A session may continue several others, after several broken
    * connections.
    */
   readonly #underWay = new Map<number, Set<Continuation>>()
 
-  constructor(engine: Services & ClusterView, orders: HeirOrders) {
+  constructor(engine: Services & ClusterView, holders: HolderTable, send: Send) {
     this.#engine = engine
-    this.#orders = orders
+    this.#holders = holders
+    this.#send = send
   }
 
   call(session: number, { call, session: name, ticket, locks }: ContinueCall): void {
@@ -93,19 +87,19 @@ export class HeirSessions {
       adopting: new Map(),
       postponed: new Map(),
       isKnown: node === undefined ? false : undefined,
-      places: new AwaitedPlaces(this.#engine, (number) => this.#orders.lockOf(session, number)),
+      places: new AwaitedPlaces(this.#holders, session),
     })
     if (node === undefined) {
       this.#goOn(session)
       return
     }
     const named = locks === undefined ? {} : { locks }
-    this.#orders.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
+    this.#send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
   }
 
   /** A backup that came after this would stay one for ever. The session inherits those locks instead. */
   #useBackups(session: number): void {
-    this.#orders.useBackups(session)
+    this.#engine.begin(this.#holders.useBackups(session))
     for (const one of this.#underWay.get(session) ?? []) one.isObsolete = one.backups
   }
 
@@ -192,22 +186,29 @@ export class HeirSessions {
     const { sessionLock, parent = sessionLock } = offer
     const all = [...(this.#underWay.get(session) ?? [])]
     const isAdopting = all.some((one) => one.adopting.has(sessionLock))
-    const own = isAdopting ? undefined : this.#orders.lockOf(session, sessionLock)
+    const own = isAdopting ? undefined : this.#holders.registry.lockOf(session, sessionLock)
     // The program has asked again, because it has not heard of this grant. So its request is the next one.
     if (own !== undefined && node !== undefined && isWaiting(own)) this.onWait(node, offer)
     // A lock that is being unlocked is a backup which the program gives back.
     const backup = own?.unlock === undefined ? undefined : own
     if (backup !== undefined) adopting.set(sessionLock, backup)
     const isUnderWay = isAdopting || backup !== undefined
-    if (isUnderWay || !this.#orders.hasParent(session, offer)) {
+    if (isUnderWay || !this.#hasParent(session, offer)) {
       const awaited = isUnderWay ? sessionLock : parent
       const waiting = postponed.get(awaited) ?? []
       waiting.push(offer)
       postponed.set(awaited, waiting)
       return
     }
-    const lock = node === undefined ? undefined : this.#orders.adopt(session, node, offer)
+    const lock = node === undefined ? undefined : this.#holders.calls.inherit(session, node, offer)
     if (lock !== undefined) adopting.set(sessionLock, lock)
+  }
+
+  /** True when the session holds the lock above this one and is not unlocking it, or there is none above it. */
+  #hasParent(session: number, { parent }: OfferedLock): boolean {
+    if (parent === undefined) return true
+    const above = this.#holders.registry.lockOf(session, parent)
+    return above?.granted !== undefined && above.unlock === undefined
   }
 
   #retryOffers(continuation: Continuation, awaited: number): void {
@@ -244,7 +245,7 @@ export class HeirSessions {
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
     if (!isKnown || node === undefined || backups) return
-    this.#orders.send(node, { kind: 'session-taken', former, heir: session, call })
+    this.#send(node, { kind: 'session-taken', former, heir: session, call })
   }
 
   sessionEnded(session: number): void {

@@ -12,7 +12,8 @@
 
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
-import type { MasterMessage } from '../lock-messages.ts'
+import type { FormerLock, MasterMessage } from '../lock-messages.ts'
+import type { ValueBlock } from '../messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
 import type { Mastery } from '../view.ts'
@@ -271,13 +272,6 @@ export class HolderTable {
     else this.letGo(lock)
   }
 
-  /** Frees a lock that has a new holder. */
-  letGo(lock: HeldLock): void {
-    if (lock.unlock !== undefined) return
-    lock.unlock = newUnlock(lock)
-    this.advance(lock)
-  }
-
   /** The master has given the name up. Looks for the new master, if a call still needs one. */
   #onNotMaster(lock: HeldLock): void {
     const { tree, sentTo } = lock
@@ -287,6 +281,47 @@ export class HolderTable {
     if (lock.cancel !== undefined) lock.cancel.sent = false
     if (lock.unlock !== undefined) lock.unlock.sent = false
     this.advance(lock)
+  }
+
+  // --- what `continuation/` and `saved/` ask ------------------------------------------------------
+
+  /** Frees a lock that has a new holder. */
+  letGo(lock: HeldLock): void {
+    if (lock.unlock !== undefined) return
+    lock.unlock = newUnlock(lock)
+    this.advance(lock)
+  }
+
+  /** Sends a cancel, also for a lock without a pending call. The master's answer makes the lock's state certain. */
+  confirm(lock: HeldLock): void {
+    lock.cancel ??= { outcome: 'cancelled', ask: lock.asks, sent: false }
+    this.advance(lock)
+  }
+
+  /** Repeats a queued request with the name of its placeholder. */
+  askForPlace(lock: HeldLock, former: FormerLock): void {
+    if (lock.pending === undefined) return
+    // The request counts as unanswered again, so a new master gets it, too.
+    const { order: _, ...unanswered } = lock.pending
+    lock.pending = { ...unanswered, former }
+    sendPending(this.#engine, lock)
+  }
+
+  /** Call this before the session closes. Then the placeholder leaves no orphan, and the value stays valid. */
+  dropPlaceholder(lock: HeldLock): void {
+    lock.unlock ??= newUnlock(lock)
+  }
+
+  /** Gives a granted lock the token and the value that it had before a restart. */
+  restoreGrant(
+    lock: HeldLock,
+    token: bigint | undefined,
+    value: ValueBlock,
+    useValue: boolean,
+  ): void {
+    const block = useValue ? value : undefined
+    lock.token = token
+    lock.value = { block, sequence: value.sequence, valid: value.valid, isUnconfirmed: false }
   }
 
   // --- time -------------------------------------------------------------------------------------

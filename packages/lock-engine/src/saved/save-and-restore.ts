@@ -59,7 +59,7 @@ function grantedTo(tables: Tables, session: number): readonly Granted[] | undefi
     if (has(held.traits, flag.persistent | flag.backup)) return undefined
     if (held.granted === undefined || held.unlock !== undefined) continue
     const copy = tables.masters.copies.get(tables.view.self, held.number)
-    // Two copies of one lock would conflict when they come back.
+    // A lock and its partner or adopter would conflict when both come back.
     const hasTwo = registry.adoptedEarly.has(held) || (copy && partnerOf(copy)) !== undefined
     if (copy === undefined || hasTwo) return undefined
     granted.push({ held, copy })
@@ -111,10 +111,8 @@ export function restoreLock(tables: Tables, session: number, saved: SavedLock): 
   const copy = held && tables.masters.copies.get(tables.view.self, held.number)
   if (held?.granted === undefined || copy === undefined) return false
   // The program goes on with its token. Each later grant has a higher one, because the epoch has risen.
-  held.token = token ?? held.token
-  copy.token = held.token
-  copy.resource.value = value
-  const { sequence, valid } = value
-  held.value = { block: saved.useValue ? value : undefined, sequence, valid, isUnconfirmed: false }
+  const kept = token ?? held.token
+  tables.holders.restoreGrant(held, kept, value, saved.useValue)
+  tables.masters.restoreGrant(copy, kept, value)
   return true
 }

@@ -12,6 +12,7 @@ import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import type { LockMode } from '../lock-mode.ts'
 import { keepsOrder } from '../master/blockers.ts'
+import { orderOf } from '../master/pending-call.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Blocker, Looked } from './graph.ts'
 import { blockerOf, isBlockSeen, isWaitSeen } from './seen.ts'
@@ -36,7 +37,7 @@ export class Line {
   }
 
   #note(copy: MasterCopy): void {
-    const { queue, order, wanted, traits, granted } = copy
+    const { wanted, traits, granted } = copy
     if (!isBlockSeen(copy) || wanted === undefined) return
     if (granted === undefined && has(traits, flag.alone)) {
       if (!isWaitSeen(copy)) return
@@ -45,7 +46,7 @@ export class Line {
         return
       }
     }
-    this.#places.push({ copy, queue, order })
+    this.#places.push(placeOf(copy))
   }
 
   /** The earlier calls that block this one by the order alone. */
@@ -71,8 +72,7 @@ export class Line {
     let [low, high] = [0, this.#places.length]
     while (low < high) {
       const middle = (low + high) >> 1
-      const place = this.#places[middle] as Place
-      if (isPlaceBefore(place, place.copy, waiter)) low = middle + 1
+      if (isPlaceBefore(this.#places[middle] as Place, waiter)) low = middle + 1
       else high = middle
     }
     return low
@@ -84,16 +84,16 @@ function told(copy: MasterCopy, waiter: MasterCopy): Blocker | undefined {
 }
 
 function isBefore(copy: MasterCopy, waiter: MasterCopy): boolean {
-  return copy.placed && copy !== waiter && isPlaceBefore(copy, copy, waiter)
+  return copy.placed && copy !== waiter && isPlaceBefore(placeOf(copy), waiter)
 }
 
-function isPlaceBefore(
-  { queue, order }: Pick<MasterCopy, 'queue' | 'order'>,
-  copy: MasterCopy,
-  waiter: MasterCopy,
-): boolean {
+function placeOf(copy: MasterCopy): Place {
+  return { copy, queue: copy.queue, order: orderOf(copy) }
+}
+
+function isPlaceBefore({ copy, queue, order }: Place, waiter: MasterCopy): boolean {
   if (queue === 'granted') return false
   if (queue !== waiter.queue) return queue === 'converting'
-  if (order !== waiter.order) return order < waiter.order
+  if (order !== orderOf(waiter)) return order < orderOf(waiter)
   return copy.holder === waiter.holder ? copy.lock < waiter.lock : copy.holder < waiter.holder
 }

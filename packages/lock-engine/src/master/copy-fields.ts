@@ -1,6 +1,6 @@
 /**
  * The fields of a lock at its master. A node may have millions of these locks, so an ordinary one is one flat
- * object. Facts with a shorter life are in three parts that are usually absent: `notified`, `corrections` and
+ * object. Facts with a shorter life are in three objects that are usually absent: `notified`, `pending` and
  * `survival`. Code that needs a granted mode or a call asks for a lock that is `Holding` or `Wanting`. Each
  * queue of a resource has locks of such a type.
  */
@@ -45,13 +45,13 @@ export interface Notified {
 /** From a request or a conversion to its answer. */
 interface Call {
   wanted: Terms | undefined
-  /** The place of the call in its queue. */
-  order: number
-  corrections: Corrections | undefined
+  pending: PendingCall | undefined
 }
 
-/** From a change that the holder does not expect until the end of its conversion: see `corrections.ts`. */
-interface Corrections {
+/** Only for a call that the master does not answer at once, until its final answer: see `pending-call.ts`. */
+export interface PendingCall {
+  /** The place of the call in its queue. */
+  readonly order: number
   /** The conversion has made the lock go down to NL. */
   readonly demoted: boolean
   /** Present when a former master may have carried the conversion out. */

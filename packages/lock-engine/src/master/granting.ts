@@ -10,8 +10,8 @@ import type { LockRange } from '../messages.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { notifyHolders } from './blocking.ts'
-import { correctionsOf, forgetCorrections } from './corrections.ts'
 import { grantableMode } from './grant-test.ts'
+import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
@@ -33,10 +33,10 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
-  const withValue = useValue && (move === 'read' || copy.corrections?.inDoubt !== undefined)
+  const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
   if (!isInTurn) watchHolder(master, copy)
   master.send(copy.holder, grantedMessage(copy, withValue, mode !== wanted.mode))
-  forgetCorrections(copy)
+  forgetPending(copy)
 }
 
 /** Counts how long a lock had its mode, which ends now. A queued conversion has no time of its own. */
@@ -62,8 +62,8 @@ export function write(resource: Resource, { flags, value }: Terms): void {
 }
 
 /** A former master may have written the value already, and granted other writers since. */
-function writeOnce({ resource, corrections }: MasterCopy, wanted: Terms): void {
-  const state = corrections?.inDoubt ?? 'due'
+function writeOnce({ resource, pending }: MasterCopy, wanted: Terms): void {
+  const state = pending?.inDoubt ?? 'due'
   if (state === 'due') write(resource, wanted)
   if (state !== 'maybe') return
   const { value: bytes } = wanted
@@ -127,7 +127,7 @@ export function grantedMessage(
   withValue: boolean,
   alternate: boolean,
 ): MasterMessage {
-  const { lock, ask, granted: mode = 'NL', range, token, corrections, survival, resource } = copy
+  const { lock, ask, granted: mode = 'NL', range, token, pending, survival, resource } = copy
   const { bytes, valid, sequence } = resource.value
   const { takenOver } = resource.tree
   const message: Draft<MasterMessage> = {
@@ -142,7 +142,7 @@ export function grantedMessage(
   if (token !== undefined) message.token = token
   if (range !== undefined) message.range = range
   if (withValue) message.value = bytes
-  if (corrections?.demoted === true) message.demoted = true
+  if (pending?.demoted === true) message.demoted = true
   if (alternate) message.alternate = true
   if (survival?.adopted !== undefined) message.adopted = survival.adopted
   return message
@@ -159,7 +159,7 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
   keepGranted(master, copy)
   const { takenOver } = resource.tree
   master.send(holder, { kind: 'denied', lock, ask, ...denial, ...correctionsOf(copy), takenOver })
-  forgetCorrections(copy)
+  forgetPending(copy)
 }
 
 /**
@@ -246,7 +246,7 @@ function grantLoose(
   master.looked(found.size)
   const most = queue === 'converting' ? 1 : grantsMax
   let grants = 0
-  for (const copy of [...found].sort((a, b) => a.order - b.order)) {
+  for (const copy of [...found].sort((a, b) => orderOf(a) - orderOf(b))) {
     if (grantIfPossible(master, copy, freed)) grants += 1
     if (grants === most) break
   }

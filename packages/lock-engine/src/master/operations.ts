@@ -9,7 +9,6 @@ import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
 import { beginCall } from './copy-fields.ts'
-import { correctionsOf, forgetCorrections, noteDemoted } from './corrections.ts'
 import {
   grantableMode,
   isBlocking,
@@ -35,6 +34,7 @@ import {
 } from './granting.ts'
 import { newCopy } from './new-copy.ts'
 import { anybody } from './orphans.ts'
+import { correctionsOf, forgetPending, noteDemoted, noteOrder, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
 import { isStranded, noteAdopted, noteSurvival } from './survival.ts'
@@ -209,7 +209,7 @@ function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' 
   takeTerms(copy, wanted)
   copy.queue = queue
   copy.since = master.now
-  copy.order = resource.takePlace(place)
+  noteOrder(copy, resource.takePlace(place))
   resource.insert(copy, place)
   sendQueued(master, copy)
   master.watch(copy)
@@ -250,8 +250,9 @@ function demoteQueued(master: MasterServices, copy: MasterCopy): Freed {
 }
 
 export function sendQueued(master: MasterServices, copy: MasterCopy): void {
-  const { holder, lock, ask, order, resource } = copy
+  const { holder, lock, ask, resource } = copy
   const { takenOver } = resource.tree
+  const order = orderOf(copy)
   master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...correctionsOf(copy) })
 }
 
@@ -286,7 +287,7 @@ export function cancel(master: MasterServices, copy: MasterCopy, ask: number): b
   const cancelled = copy.wanted !== undefined
   const told = cancelled ? correctionsOf(copy) : {}
   master.send(holder, { kind: 'cancel-done', lock, ask, cancelled, ...told })
-  if (cancelled) forgetCorrections(copy)
+  if (cancelled) forgetPending(copy)
   return cancelled && withdraw(master, copy)
 }
 

@@ -7,6 +7,7 @@
 import { alternateOf } from '../conversion.ts'
 import type { Terms } from '../lock-messages.ts'
 import { isSame } from '../ranges/range.ts'
+import { noteOrder, orderOf } from './pending-call.ts'
 import type { MasterCopy } from './resource.ts'
 
 export class Places {
@@ -17,15 +18,15 @@ export class Places {
   moveUp(copy: MasterCopy, former: MasterCopy): boolean {
     const { resource } = copy
     if (this.#given.has(former) || !isSameRequest(copy, former)) return false
-    if (former.queue === 'waiting' && former.order >= copy.order) return false
+    if (former.queue === 'waiting' && orderOf(former) >= orderOf(copy)) return false
     this.#given.add(former)
     resource.remove(copy)
     if (former.queue === 'waiting') {
-      copy.order = former.order
+      noteOrder(copy, orderOf(former))
       resource.insert(copy, firstBehind(copy, former) ?? 'tail')
     } else {
       // The turn of the former request has come already.
-      copy.order = resource.takePlace('head')
+      noteOrder(copy, resource.takePlace('head'))
       resource.insert(copy, 'head')
     }
     return true
@@ -42,7 +43,7 @@ function isSameRequest({ resource, queue, wanted }: MasterCopy, former: MasterCo
 /** The call before which `copy` belongs. Calls of one place stand next to each other. */
 function firstBehind(copy: MasterCopy, former: MasterCopy): MasterCopy | undefined {
   let first = former
-  while (first.before?.order === copy.order) first = first.before
+  while (first.before !== undefined && orderOf(first.before) === orderOf(copy)) first = first.before
   let next: MasterCopy | undefined = first
   while (next !== undefined && byPlace(next, copy) < 0) next = next.behind
   return next
@@ -50,5 +51,5 @@ function firstBehind(copy: MasterCopy, former: MasterCopy): MasterCopy | undefin
 
 /** The order of a queue. */
 export function byPlace(a: MasterCopy, b: MasterCopy): number {
-  return a.order - b.order || a.holder - b.holder || a.lock - b.lock
+  return orderOf(a) - orderOf(b) || a.holder - b.holder || a.lock - b.lock
 }

@@ -10,8 +10,8 @@
  */
 import { lockKey } from '../lock-id.ts'
 import { canWrite, canWriteValue } from '../lock-mode.ts'
-import { noteDemoted, noteInDoubt } from '../master/corrections.ts'
 import { lacksToken, nextToken } from '../master/granting.ts'
+import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { MasterServices } from '../services.ts'
@@ -97,8 +97,8 @@ export function restoreOrder(resource: Resource): void {
     for (const copy of inOrder) {
       resource.remove(copy)
       resource.insert(copy)
-      resource.nextPlace = Math.max(resource.nextPlace, copy.order + 1)
-      resource.headPlace = Math.min(resource.headPlace, copy.order - 1)
+      resource.nextPlace = Math.max(resource.nextPlace, orderOf(copy) + 1)
+      resource.headPlace = Math.min(resource.headPlace, orderOf(copy) - 1)
     }
   }
 }

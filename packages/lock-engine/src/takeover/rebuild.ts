@@ -3,10 +3,10 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { alternateOf } from '../conversion.ts'
 import { isSameLock, type LockId, lockKey } from '../lock-id.ts'
 import { canWriteValue } from '../lock-mode.ts'
-import { noteDemoted } from '../master/corrections.ts'
 import { grant, pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { newCopy } from '../master/new-copy.ts'
+import { noteDemoted, noteOrder } from '../master/pending-call.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import type { ResourceKey } from '../resource-key.ts'
@@ -43,7 +43,7 @@ export function acceptLock(
   copy.range = record.range
   copy.wanted = unlock === undefined ? queued : undefined
   copy.token = record.token
-  copy.order = queued?.order ?? 0
+  if (queued !== undefined) noteOrder(copy, queued.order)
   if (record.demoted === true) noteDemoted(copy)
   if (record.orphan === true) noteSurvival(copy, { orphan: true })
   if (record.adopted !== undefined) noteSurvival(copy, { adopted: { from: record.adopted } })

@@ -117,7 +117,7 @@ class ToolSession extends SessionDriver implements RawSession {
 
   #execute(output: HandedOn): void {
     switch (output.kind) {
-      case 'settled':
+      case 'completed':
         this.#onEvent(output.completion)
         break
       case 'answered':

@@ -63,7 +63,7 @@ export type EngineCall =
       readonly lock: number
       readonly resource: ResourceName
       readonly mode: LockMode
-      /** Takes part in value block transfer (dlm VALBLK), so the value comes with the grant. */
+      /** Uses the value block (dlm VALBLK), so the value comes with the grant. */
       readonly useValue: boolean
       /** Notifies the session when the lock blocks others. */
       readonly notify: boolean

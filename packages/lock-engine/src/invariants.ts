@@ -42,7 +42,10 @@ function checkBelow(masters: MasterTable): void {
 
 function checkQueues(resource: Resource): void {
   for (const copy of [...resource.granted, ...resource.parts]) {
-    invariant(copy.granted !== undefined && copy.wanted === undefined, 'a granted lock is settled')
+    invariant(
+      copy.granted !== undefined && copy.wanted === undefined,
+      'a granted lock has a mode and no call',
+    )
   }
   for (const copy of resource.converting) {
     invariant(copy.granted !== undefined && copy.wanted !== undefined, 'a converting lock has both')

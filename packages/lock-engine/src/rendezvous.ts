@@ -2,7 +2,7 @@ import { fnv1a, type NodeId } from '@holdfast/primitives'
 import type { ResourceKey } from './resource-key.ts'
 import type { EngineMember, EngineView } from './view.ts'
 
-/** A node that may have a part of the directory. Its weight says how large that part is. */
+/** A node that may have a share of the directory. Its weight says how large that share is. */
 export interface Candidate {
   readonly id: NodeId
   /** 1 to 10. */

@@ -12,24 +12,24 @@ export type ResourceKey = string
 export const keyLengthMax: number = pathBytesMax + levelsMax + 1
 
 export function keyOf({ space, name }: ResourceName): ResourceKey {
-  return part(space) + part(name)
+  return encoded(space) + encoded(name)
 }
 
 export function keyBelow(parent: ResourceKey, name: string): ResourceKey {
-  return parent + part(name)
+  return parent + encoded(name)
 }
 
 /** The key of a resource as a report names it. */
 export function keyOfPath({ space, path = [], name }: ResourceName): ResourceKey {
-  return part(space) + [...path, name].map(part).join('')
+  return encoded(space) + [...path, name].map(encoded).join('')
 }
 
-function part(name: string): string {
+function encoded(name: string): string {
   return String.fromCharCode(name.length) + name
 }
 
 export function nameOf(key: ResourceKey): ResourceName {
-  const [space = '', ...names] = partsOf(key)
+  const [space = '', ...names] = namesIn(key)
   const name = names.at(-1) ?? ''
   return names.length < 2 ? { space, name } : { space, name, path: names.slice(0, -1) }
 }
@@ -44,40 +44,40 @@ export function rootOf(key: ResourceKey): ResourceKey {
 /** The resource one level above; `undefined` for a root. */
 export function keyAbove(key: ResourceKey): ResourceKey | undefined {
   let last = 0
-  let parts = 0
-  for (let at = 0; at < key.length; parts += 1) {
+  let names = 0
+  for (let at = 0; at < key.length; names += 1) {
     last = at
     at += 1 + key.charCodeAt(at)
   }
-  return parts > 2 ? key.slice(0, last) : undefined
+  return names > 2 ? key.slice(0, last) : undefined
 }
 
 export function spaceOf(key: ResourceKey): string {
   return key.slice(1, 1 + key.charCodeAt(0))
 }
 
-function partsOf(key: ResourceKey): string[] {
-  const parts: string[] = []
+function namesIn(key: ResourceKey): string[] {
+  const names: string[] = []
   for (let at = 0; at < key.length; ) {
     const end = at + 1 + key.charCodeAt(at)
-    parts.push(key.slice(at + 1, end))
+    names.push(key.slice(at + 1, end))
     at = end
   }
-  return parts
+  return names
 }
 
 /** True for the keys that `keyOf` and `keyBelow` make. Only the engine's own lockspace has an empty name. */
 export function isKey(value: unknown): value is ResourceKey {
   if (typeof value !== 'string' || value.length > keyLengthMax) return false
   if (!isByteText(value)) return false
-  let parts = 0
+  let names = 0
   let at = 0
-  for (; at < value.length; parts += 1) {
+  for (; at < value.length; names += 1) {
     const length = value.charCodeAt(at)
-    if (length === 0 && parts > 0) return false
+    if (length === 0 && names > 0) return false
     at += 1 + length
   }
-  return at === value.length && parts >= 2 && parts <= levelsMax + 1
+  return at === value.length && names >= 2 && names <= levelsMax + 1
 }
 
 /** Why a call's `resource` is no name at all, or `undefined`. The name may still be a bad one. */
@@ -89,22 +89,22 @@ export function resourceFault(resource: unknown): string | undefined {
 
 /** The fault of a name, in words, or `undefined`. */
 export function nameFault(resource: ResourceName): string | undefined {
-  return partFault('lockspace name', resource.space) ?? partFault('resource name', resource.name)
+  return bytesFault('lockspace name', resource.space) ?? bytesFault('resource name', resource.name)
 }
 
 /** The fault of a name below that resource, in words, or `undefined`. */
 export function nameBelowFault(parent: ResourceKey, name: string): string | undefined {
-  const fault = partFault('resource name', name)
+  const fault = bytesFault('resource name', name)
   if (fault !== undefined) return fault
-  const parts = partsOf(parent)
-  if (parts.length > levelsMax) return `a resource tree has at most ${levelsMax} levels`
-  if (parts.join('').length + name.length > pathBytesMax) {
+  const names = namesIn(parent)
+  if (names.length > levelsMax) return `a resource tree has at most ${levelsMax} levels`
+  if (names.join('').length + name.length > pathBytesMax) {
     return `a lockspace and all names of a path have at most ${pathBytesMax} bytes together`
   }
   return undefined
 }
 
-function partFault(what: string, name: string): string | undefined {
+function bytesFault(what: string, name: string): string | undefined {
   if (name.length === 0) return `a ${what} is empty: it needs 1 to ${nameBytesMax} bytes`
   if (name.length > nameBytesMax) {
     return `a ${what} has at most ${nameBytesMax} bytes, this one ${name.length}`
@@ -120,11 +120,11 @@ function isByteText(text: string): boolean {
 
 /** A key for people: `orders/a`, and `orders/a > b` below it. Bytes that do not print are escaped. */
 export function showKey(key: ResourceKey): string {
-  const [space = '', root = '', ...below] = partsOf(key).map(showPart)
+  const [space = '', root = '', ...below] = namesIn(key).map(showName)
   return [`${space}/${root}`, ...below].join(' > ')
 }
 
-function showPart(name: string): string {
+function showName(name: string): string {
   return name.replaceAll(/[^\x20-\x7e]/g, (byte) => {
     return `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`
   })

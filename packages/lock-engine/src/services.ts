@@ -39,7 +39,7 @@ export interface ClusterView {
   /** True when this node has opened all that it took over. No transfer of the installed view is in flight. */
   readonly isOpen: boolean
   directoryOf(root: ResourceKey): NodeId
-  /** True when the node may become a master and has a part of the directory. That needs weight, too. */
+  /** True when the node may become a master and has a share of the directory. That needs weight, too. */
   isCandidate(node: NodeId): boolean
   /** True when a newer view was installed before the view of that takeover was active. */
   isSuperseded(takenOver: Epoch): boolean

@@ -49,7 +49,7 @@ interface TableOptions {
 }
 
 /** The state of takeovers. Some of that state outlasts `open`, until a later view or message ends it. */
-interface TakeoverParts {
+interface Takeovers {
   readonly current: CurrentTakeovers
   readonly master: MasterTakeover
   readonly holder: HolderTakeover
@@ -74,7 +74,7 @@ export class Tables implements MasterServices, LockTables {
   readonly locks: LocksHere
   readonly queries: Queries
   readonly continuations: Continuations
-  readonly takeover: TakeoverParts
+  readonly takeover: Takeovers
   readonly proposals: Proposals = new Proposals((notes) =>
     this.#outputs.push({ kind: 'propose', notes }),
   )

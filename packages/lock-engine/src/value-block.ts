@@ -3,9 +3,9 @@ import type { ValueBlock } from './messages.ts'
 
 /** The effect on the value block when a lock goes from one mode to another. */
 export type ValueMove =
-  /** The resource's value is copied to the caller. */
+  /** The caller gets the resource's value. */
   | 'read'
-  /** The caller's value is copied to the resource. */
+  /** The resource gets the caller's value. */
   | 'write'
   | 'nothing'
 
@@ -35,7 +35,7 @@ export function valueMove(before: LockMode | undefined, after: LockMode): ValueM
 /** Before the first write. */
 export const emptyValue: ValueBlock = { bytes: new Uint8Array(0), sequence: 0, valid: true }
 
-/** A copy of bytes that come from a session or go to one, because the session may change its own. */
+/** A new array for bytes that come from a session or go to one, because the session may change its own. */
 export function ownBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }

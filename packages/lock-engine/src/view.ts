@@ -29,7 +29,7 @@ export interface EngineMember {
   readonly id: NodeId
   /** The epoch of the view that admitted this process. After a restart the node has another one. */
   readonly joined: Epoch
-  /** True when the node may master resources and have a part of the directory. False while it hands over. */
+  /** True when the node may master resources and have a share of the directory. False while it hands over. */
   readonly eligible: boolean
   /**
    * How many names the node indexes, compared with others, and how strongly trees move to it; 0 to 10. A node

@@ -249,7 +249,7 @@ function everybodyRebuilt(round: Round): boolean {
 
 /**
  * Reports that this node may leave when every member that stays has opened. Until then the tables of this
- * node are the only certain copy of the value blocks that it handed over.
+ * node are the only certain source of the value blocks that it handed over.
  */
 function checkHandedOver(round: Round, context: Context): void {
   const { view, opened } = round

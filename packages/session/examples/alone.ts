@@ -16,31 +16,31 @@ export function loseOneLock(): readonly string[] {
   const heard: string[] = []
   let now = 0
 
-  const settle = (): void => {
+  const carryOut = (): void => {
     for (const output of session.drain()) {
       if (output.kind !== 'send') heard.push(`${now} ms: ${output.kind}`)
       const event = output.kind === 'send' && now < 100 ? answerTo(output.call) : undefined
       if (event === undefined) continue
       session.handle({ kind: 'event', event }, now)
-      settle()
+      carryOut()
     }
   }
 
   const opened = { kind: 'opened', session: 'n1/1', leaseMs: LEASE_MS, node: 'n1' } as const
   session.handle({ kind: 'event', event: opened }, now)
-  settle()
+  carryOut()
 
   const resource = { space: 'orders', name: 'order/42' }
   const terms = { mode: 'EX', noQueue: false, useValue: false, notify: true } as const
   const numbers = { call: session.nextNumber(), lock: session.nextNumber() }
   session.handle({ kind: 'call', call: { kind: 'request', ...numbers, resource, ...terms } }, now)
-  settle()
+  carryOut()
 
   // Nothing more arrives. The session pings in vain, and gives the lock up by its own clock.
   for (let next = session.deadline(); next !== undefined; next = session.deadline()) {
     now = Math.ceil(next)
     session.handle({ kind: 'tick' }, now)
-    settle()
+    carryOut()
   }
   return heard
 }

@@ -287,7 +287,7 @@ test('an unlock that waits for the end of the backup ends, when the lock is revo
   outputs.push(...give(first, { kind: 'no-backups', locks: [held.lock] }, 812))
   const isOver = outputs.some(
     (output) =>
-      output.kind === 'settled' || (output.kind === 'send' && output.call.kind === 'unlock'),
+      output.kind === 'completed' || (output.kind === 'send' && output.call.kind === 'unlock'),
   )
   expect(isOver).toBe(true)
 })

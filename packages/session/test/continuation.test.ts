@@ -28,7 +28,7 @@ function inherited(lock: number, more: Partial<SessionEvent> = {}): SessionEvent
 /** The completions among the outputs, as `outcome lock`. */
 function ends(outputs: readonly SessionOutput[]): readonly string[] {
   return outputs.flatMap((output) =>
-    output.kind === 'settled' ? [`${output.completion.outcome} ${output.completion.lock}`] : [],
+    output.kind === 'completed' ? [`${output.completion.outcome} ${output.completion.lock}`] : [],
   )
 }
 
@@ -212,7 +212,7 @@ describe('a call whose answer was lost', () => {
     ['CW', true],
   ])('a conversion from PW that got %s is not carried out a second time', (mode, alternate) => {
     const outputs = play((former, lock) => convert(former, lock, mayWrite), { mode } as never, 'PW')
-    const completions = outputs.flatMap((one) => (one.kind === 'settled' ? [one.completion] : []))
+    const completions = outputs.flatMap((one) => (one.kind === 'completed' ? [one.completion] : []))
     expect(completions.map((one) => [one.outcome, one.mode, one.alternate])).toEqual([
       ['granted', mode, alternate],
     ])

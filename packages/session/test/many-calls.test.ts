@@ -53,7 +53,7 @@ describe('many calls at once', () => {
     const session = readyBench()
     for (let at = 0; at < AHEAD_MAX + 5; at += 1) session.put(request(1_000 + at))
     const outputs = session.event({ kind: 'closed', reason: 'node-stopped' }, 4)
-    expect(outputs.filter(({ kind }) => kind === 'settled')).toHaveLength(AHEAD_MAX + 5)
+    expect(outputs.filter(({ kind }) => kind === 'completed')).toHaveLength(AHEAD_MAX + 5)
   })
 
   test('go out before the program closes its session: what it gave up is not to stay an orphan', () => {

@@ -27,7 +27,7 @@ test('a waiting request ends at once, so that its late grant finds nobody', () =
   const [session] = sessions()
   const request = session.request(1)
   expect(session.event(revoking(request.lock), 2)).toMatchObject([
-    { kind: 'settled', completion: { outcome: 'lost' } },
+    { kind: 'completed', completion: { outcome: 'lost' } },
     { kind: 'send', call: { kind: 'give-up' } },
   ])
   expect(session.grant(request, 3)).toEqual([])

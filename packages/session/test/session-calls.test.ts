@@ -34,7 +34,7 @@ describe('calls that name no lock', () => {
     },
   ]
 
-  test.each(plain)('$call.kind is settled by its answer, once', ({ call, answer }) => {
+  test.each(plain)('$call.kind ends with its answer, once', ({ call, answer }) => {
     const session = readyBench()
     expect(kinds(session.put(call))).toEqual([`send ${call.kind}`])
     expect(session.event(answer, 1)).toEqual([
@@ -43,7 +43,7 @@ describe('calls that name no lock', () => {
     expect(session.event(answer, 1)).toEqual([])
   })
 
-  test.each(plain)('$call.kind is settled by a refusal', ({ call }) => {
+  test.each(plain)('$call.kind ends with a refusal', ({ call }) => {
     const session = readyBench()
     session.put(call)
     const answer: SessionEvent = { kind: 'refused', call: call.call, reason: 'no' }
@@ -116,7 +116,7 @@ describe('a lock that ends without its own unlock', () => {
     const held = session.request(1)
     session.grant(held, 2)
     const outputs = session.through(convert(held.lock), { outcome: 'lost' })
-    expect(kinds(outputs)).toEqual(['lost', 'settled'])
+    expect(kinds(outputs)).toEqual(['lost', 'completed'])
   })
 
   test('is unlocked with the lock above it, before that is told', () => {
@@ -128,7 +128,7 @@ describe('a lock that ends without its own unlock', () => {
     expect(outputs.slice(0, -1)).toEqual(
       [parent, ...also].map((lock) => ({ kind: 'unlocked', lock })),
     )
-    expect(kinds(outputs).at(-1)).toBe('settled')
+    expect(kinds(outputs).at(-1)).toBe('completed')
     expect(kinds(session.event({ kind: 'closed', reason: 'asked' }, 4))).toEqual(['ended'])
   })
 
@@ -138,7 +138,7 @@ describe('a lock that ends without its own unlock', () => {
     session.grant(parent, 2)
     session.grant(child, 2)
     const outputs = session.through(unlock(parent.lock, 'below'), { also: [child.lock] })
-    expect(outputs).toMatchObject([{ kind: 'unlocked', lock: child.lock }, { kind: 'settled' }])
+    expect(outputs).toMatchObject([{ kind: 'unlocked', lock: child.lock }, { kind: 'completed' }])
     expect(session.event({ kind: 'closed', reason: 'asked' }, 4)).toMatchObject([
       { kind: 'lost', lock: parent.lock },
       { kind: 'ended' },
@@ -152,14 +152,14 @@ describe('a lock that ends without its own unlock', () => {
     session.grant(child, 2)
     const cancel: LockCall = { kind: 'cancel', call: 77, lock: parent.lock, subtree: true }
     const outputs = session.through(cancel, { outcome: 'cancelled', also: [child.lock] })
-    expect(kinds(outputs)).toEqual(['settled'])
+    expect(kinds(outputs)).toEqual(['completed'])
   })
 
   test('is gone as soon as its conversion ends `unlocked`', () => {
     const session = readyBench()
     const held = session.request(1)
     session.grant(held, 2)
-    expect(kinds(session.through(convert(held.lock), {}))).toEqual(['unlocked', 'settled'])
+    expect(kinds(session.through(convert(held.lock), {}))).toEqual(['unlocked', 'completed'])
   })
 
   test('waits in turn behind a grant that waits for trust', () => {
@@ -170,6 +170,6 @@ describe('a lock that ends without its own unlock', () => {
     session.grant(call, 2)
     session.event({ kind: 'lost', lock: call.lock }, 3)
     session.tick(200)
-    expect(kinds(session.pong(201))).toEqual(['authority', 'settled', 'lost'])
+    expect(kinds(session.pong(201))).toEqual(['authority', 'completed', 'lost'])
   })
 })

@@ -49,12 +49,12 @@ describe('session machine', () => {
   test('declares its locks lost at its own deadline, before anything else is told', () => {
     const session = readyBench()
     const held = session.request(1)
-    expect(kinds(session.grant(held, 2))).toEqual(['settled'])
+    expect(kinds(session.grant(held, 2))).toEqual(['completed'])
     session.request(3)
     session.tick(170)
     session.tick(340)
     const outputs = session.tick(worth)
-    expect(kinds(outputs)).toEqual(['send close', 'lost', 'settled', 'ended'])
+    expect(kinds(outputs)).toEqual(['send close', 'lost', 'completed', 'ended'])
     expect(outputs.at(-1)).toMatchObject({ end: { reason: 'stalled' } })
   })
 
@@ -94,7 +94,7 @@ describe('session machine', () => {
     expect(kinds(blocked)).toEqual([])
     expect(kinds(session.pong(4, 0))).toEqual([])
     session.tick(200)
-    expect(kinds(session.pong(201))).toEqual(['authority', 'settled', 'blocking'])
+    expect(kinds(session.pong(201))).toEqual(['authority', 'completed', 'blocking'])
   })
 
   test('ends after a lease without a word of the node even when nothing is held', () => {
@@ -104,7 +104,7 @@ describe('session machine', () => {
   })
 
   test.each(['disconnected', 'closed'] as const)(
-    'settles each call exactly once and loses each lock when %s',
+    'completes each call exactly once and loses each lock when %s',
     (how) => {
       const session = readyBench()
       const held = [session.request(1), session.request(1)]
@@ -118,24 +118,24 @@ describe('session machine', () => {
       )
       const outputs = session.machine.drain()
       const lost = outputs.flatMap((output) => (output.kind === 'lost' ? [output.lock] : []))
-      const settled = outputs.flatMap((output) =>
-        output.kind === 'settled' ? [output.completion.call] : [],
+      const completed = outputs.flatMap((output) =>
+        output.kind === 'completed' ? [output.completion.call] : [],
       )
       expect(lost).toEqual(held.map(({ lock }) => lock))
-      expect(settled).toEqual(waiting.map(({ call }) => call))
+      expect(completed).toEqual(waiting.map(({ call }) => call))
       expect(kinds(outputs).at(-1)).toBe('ended')
       const [late] = waiting
       expect(late && session.grant(late, 5)).toEqual([])
     },
   )
 
-  test('a call after the end is settled as lost', () => {
+  test('a call after the end completes as lost', () => {
     const session = readyBench()
     session.event({ kind: 'closed', reason: 'node-stopped' }, 1)
     const call: LockCall = { kind: 'unlock', call: 77, lock: 1 }
     session.machine.handle({ kind: 'call', call }, 2)
     expect(session.machine.drain()).toMatchObject([
-      { kind: 'settled', completion: { call: 77, outcome: 'lost' } },
+      { kind: 'completed', completion: { call: 77, outcome: 'lost' } },
     ])
   })
 
@@ -173,7 +173,7 @@ describe('session machine', () => {
     const call: LockCall = { kind: 'cancel', call: 99, lock: 1 }
     session.machine.handle({ kind: 'call', call }, 1)
     expect(session.machine.drain()).toMatchObject([
-      { kind: 'settled', completion: { call: 99, outcome: 'refused' } },
+      { kind: 'completed', completion: { call: 99, outcome: 'refused' } },
     ])
   })
 

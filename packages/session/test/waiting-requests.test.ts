@@ -53,7 +53,7 @@ describe('when the node leaves', () => {
     expect(former.grant(waiting, 4)).toEqual([])
     const outputs = move(former, next, [waiting.lock])
     expect(sent(outputs)).not.toContain('request')
-    expect(outputs).toContainEqual(expect.objectContaining({ kind: 'settled' }))
+    expect(outputs).toContainEqual(expect.objectContaining({ kind: 'completed' }))
   })
 
   test('without a next session the request is freed soon, and made again later', () => {
@@ -71,7 +71,7 @@ describe('when the node leaves', () => {
     const waiting = former.request(3)
     former.put({ kind: 'unlock', call: former.machine.nextNumber(), lock: waiting.lock })
     former.event(LEAVING, 3)
-    expect(kinds(former.event(end(waiting, 'unlocked'), 4))).toEqual(['settled'])
+    expect(kinds(former.event(end(waiting, 'unlocked'), 4))).toEqual(['completed'])
   })
 
   test('a request with a conversion behind it is granted here, and is not made again', () => {
@@ -84,14 +84,14 @@ describe('when the node leaves', () => {
     former.event(LEAVING, 3)
     const heard = [...former.grant(first, 4), ...former.grant(second, 4)]
     expect(sent(move(former, next, [lock]))).not.toContain('request')
-    expect(kinds(heard)).toEqual(['settled', 'settled'])
+    expect(kinds(heard)).toEqual(['completed', 'completed'])
   })
 
   test('the owner hears the grant of a persistent request, which would else stay as an unknown orphan', () => {
     const { former } = pair()
     const [early, late] = [ask(former, { persistent: true }), ask(former, { persistent: true })]
     former.event(LEAVING, 3)
-    expect(kinds(former.grant(early, 4))).toEqual(['settled'])
+    expect(kinds(former.grant(early, 4))).toEqual(['completed'])
     expect(sent([...former.tick(500), ...former.pong(500)])).toEqual(['unlock'])
     expect(former.grant(late, 501)).toEqual([])
   })
@@ -100,7 +100,7 @@ describe('when the node leaves', () => {
     const { former } = pair()
     const tried = ask(former, { noQueue: true })
     expect(sent(former.event(LEAVING, 3))).toEqual(['cancel'])
-    expect(kinds(former.grant(tried, 4))).toEqual(['settled'])
+    expect(kinds(former.grant(tried, 4))).toEqual(['completed'])
   })
 })
 

@@ -39,7 +39,7 @@ const lockNumberKind: Kind<number> = {
 
 const anyResource: Group<ResourceName> = {
   isOptional: true,
-  parts: {
+  fields: {
     space: spaceWord,
     name: {
       word: 'name',
@@ -70,7 +70,7 @@ const query: Fields<FieldsOf<'query'>> = {
   ),
   filter: {
     isOptional: true,
-    parts: {
+    fields: {
       resource: anyResource,
       below: flag('below', 'with a `name`: also the locks on all names below it'),
       session: named(

@@ -34,7 +34,7 @@ export interface Deadlock {
 
 /**
  * Finds cycles of parties that wait for each other's granted modes. Only when there are none, it finds cycles
- * in which the order of a queue has a part. The reason: a party that only stands in a queue before a deadlock
+ * with an edge from the order of a queue. The reason: a party that only stands in a queue before a deadlock
  * is on a cycle of the second kind. To end its call would free no other party.
  *
  * For each set of parties that wait for each other, the result has one cycle. It is a shortest one through the

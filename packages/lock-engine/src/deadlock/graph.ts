@@ -81,7 +81,7 @@ export interface WaitFound {
   readonly isCut: () => boolean
 }
 
-/** The part of the graph that the tables of one node know. Only `waits` and `deny` change the tables. */
+/** The graph, as far as the tables of one node know it. Only `waits` and `deny` change the tables. */
 export interface WaitGraph {
   /**
    * The parties that got an edge `deadlockMs` ago, and still have it. The edge begins or ends at a call that is

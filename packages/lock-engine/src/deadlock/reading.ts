@@ -32,7 +32,7 @@ interface KnownWait extends ReadWait {
   readonly clock: MasterClock
 }
 
-/** The part of the graph that a batch has read, and the questions that are left. */
+/** The edges that a batch has read, and the questions that are left. */
 export class Reading {
   readonly #limits: SearchLimits
   readonly #members: readonly NodeId[]
@@ -147,7 +147,7 @@ export class Reading {
     this.#waits.delete(lockKey(call))
   }
 
-  /** Removes all calls that these changed locks are part of, and asks for them again. */
+  /** Removes all calls with an edge at these changed locks, and asks for them again. */
   *readAgain(changed: ReadonlySet<string>): Generator<undefined, void> {
     const isChanged = ({ blockers }: ReadWait): boolean =>
       blockers.some((lock) => changed.has(lockKey(lock)))

@@ -28,7 +28,7 @@ import {
 import { Line } from './line.ts'
 import { isWaitSeen, partyOf } from './seen.ts'
 
-/** A lock that is part of a new edge. */
+/** A lock at one end of a new edge. */
 interface Watched extends Suspect {
   readonly copy: MasterCopy
   readonly wanted: MasterCopy['wanted']

@@ -77,7 +77,7 @@ export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): v
   const { call, group } = cancel
   const told = cancel.outcome === 'timed-out' ? 'nothing-to-cancel' : outcome
   if (call !== undefined) complete(engine, lock, { call, outcome: told })
-  if (group !== undefined) endPart(engine, group, lock, outcome === 'cancelled')
+  if (group !== undefined) endOne(engine, group, lock, outcome === 'cancelled')
 }
 
 /**
@@ -98,18 +98,18 @@ export function endUnlock(engine: Services, lock: HeldLock): void {
   const { call, joined, groups } = unlock
   if (call !== undefined) complete(engine, lock, { call, outcome: 'unlocked' })
   for (const each of joined) complete(engine, lock, { call: each, outcome: 'unlocked' })
-  for (const group of groups) endPart(engine, group, lock, true)
+  for (const group of groups) endOne(engine, group, lock, true)
 }
 
-/** A part of a subtree call has ended. `happened`: it unlocked or cancelled something. */
-function endPart(engine: Services, group: Group, lock: HeldLock, happened: boolean): void {
+/** A subtree call is done with one lock. `happened`: the call unlocked or cancelled something. */
+function endOne(engine: Services, group: Group, lock: HeldLock, happened: boolean): void {
   group.waitsFor -= 1
   if (happened) group.cancelled = true
   if (happened && lock !== group.lock) group.also.push(lock.sessionLock)
   endGroup(engine, group)
 }
 
-/** Ends a subtree call when all its parts have ended. */
+/** Ends a subtree call when it is done with all its locks. */
 export function endGroup(
   engine: Services,
   { call, lock, kind, waitsFor, also, cancelled }: Group,

@@ -60,7 +60,7 @@ export interface Unlock extends FollowUp {
   readonly ended: boolean
 }
 
-/** One call over a subtree. It completes when all its parts have ended. */
+/** One call over a subtree. It completes when it is done with all its locks. */
 export interface Group {
   readonly call: number
   readonly lock: HeldLock
@@ -120,7 +120,7 @@ interface Grant {
   partner: LockId | undefined
 }
 
-/** The part of a lock that exists only after its session has ended, or while it replaces an adopted lock. */
+/** The fields that a lock has only after its session has ended, or while it replaces an adopted lock. */
 interface Survival {
   /** The session has ended and the lock stays; `sent`: the master knows. */
   orphan: 'unsent' | 'sent' | undefined
@@ -172,7 +172,7 @@ export interface KnownTree {
   lookups: number
 }
 
-/** The value block for the session. The bytes are a copy, because the session may change them. */
+/** The value block for the session. The session gets bytes of its own, because it may change them. */
 export function seenValue({ value }: HeldLock): ValueBlock {
   const { block = emptyValue, valid, sequence } = value
   return { bytes: ownBytes(block.bytes), valid, sequence }

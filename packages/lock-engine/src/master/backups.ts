@@ -38,7 +38,7 @@ export function pairAgain(former: MasterCopy, adopter: MasterCopy): void {
   noteSurvival(partner, { partner: adopter })
 }
 
-/** Parts a lock that has ended from its partner, or a backup that is used from its lock. Returns the partner. */
+/** Separates a lock that has ended from its partner, or a backup that is used from its lock. Returns the partner. */
 export function unpair(copy: MasterCopy): MasterCopy | undefined {
   const partner = partnerOf(copy)
   if (partner === undefined) return undefined

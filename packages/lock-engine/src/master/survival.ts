@@ -1,4 +1,4 @@
-/** The part of a copy that exists only for a lock that outlives its session or its node, or is prepared for that. */
+/** The fields that a copy has only for a lock that outlives its session or its node, or is prepared for that. */
 import type { LockId } from '../lock-id.ts'
 import type { Adopted } from '../lock-messages.ts'
 

@@ -32,7 +32,7 @@ export class LocksHere {
     }
   }
 
-  /** False for the second copy of a lock that a program has through two sessions. */
+  /** False for a backup and for a lock that was adopted, because their program has another lock for the same use. */
   isListed(copy: MasterCopy): boolean {
     return !isBackup(copy) && !this.masters.adoptions.isAdopted(copy)
   }

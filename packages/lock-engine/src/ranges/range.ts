@@ -61,7 +61,7 @@ const hasUnits = isShape<LockRange>({ start: isUnit, end: isUnit }, {})
 export const isRange: Check<LockRange> = (value) =>
   hasUnits(value) && (value as LockRange).start <= (value as LockRange).end
 
-/** A copy of a range that comes from a session or goes to one, because the session may change its own. */
+/** A new object for a range that comes from a session or goes to one, because the session may change its own. */
 export function ownRange(range: LockRange): LockRange {
   return { start: range.start, end: range.end }
 }

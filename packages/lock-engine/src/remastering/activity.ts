@@ -138,7 +138,7 @@ export class Activity {
   }
 
   #bringUpToDate(tree: Tree): void {
-    // The first period was counted only in part, and perhaps without this node's operations.
+    // The first period was not counted to its full length, and perhaps without this node's operations.
     let factor = tree.period === tree.since ? 0 : 1
     for (let period = tree.period; period < this.#period; period += 1) factor *= decay
     for (const use of tree.uses.values()) {

@@ -42,7 +42,7 @@ export const spaceWord: Word<string> = {
 
 const resource: Group<{ readonly space: string; readonly name: string }> = {
   isOptional: false,
-  parts: {
+  fields: {
     space: spaceWord,
     name: { word: 'name', kind: nameKind('NAME'), about: 'the name of the resource', place: 2 },
   },
@@ -220,7 +220,7 @@ const openSpace: Fields<FieldsOf<'open-space'>> = {
     oneOf('new|existing', { new: true, existing: true }),
     '`new`: refused when a session has it open; `existing`: refused when none has',
   ),
-  attributes: { isOptional: true, parts: attributeFields },
+  attributes: { isOptional: true, fields: attributeFields },
   lifecycle: flag('lifecycle', 'wants `recovery` events'),
 }
 

@@ -37,7 +37,7 @@ export function meaningOf({ word, fields }: Command, given: Given, names: Names)
 
 const callAbouts: Readonly<Record<CallKind, string>> = {
   request: 'requests a new lock',
-  adopt: 'takes over an orphan with this name and mode',
+  adopt: 'adopts an orphan with this name and mode',
   convert: 'changes the mode or the range of a granted lock',
   unlock: 'releases a granted lock, or removes a waiting one',
   cancel: 'cancels a waiting request or conversion',

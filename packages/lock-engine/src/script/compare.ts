@@ -67,7 +67,7 @@ function isLeftOut(word: string, heard: string): boolean {
   return isUsual || ['token', 'sequence', 'reason', 'detail'].includes(word)
 }
 
-/** For these words a part of the text is enough, because they are sentences. */
+/** For these words a piece of the text is enough, because they are sentences. */
 const PARTLY: readonly string[] = ['reason', 'detail']
 
 function isWordMet(word: string, expected: string, heard: string | undefined): boolean {

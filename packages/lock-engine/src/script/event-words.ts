@@ -23,7 +23,7 @@ type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continue
 type Address = 'kind' | 'call' | 'lock' | 'outcome'
 type FieldsOf<Name extends EventKind> = Omit<Extract<EngineEvent, { kind: Name }>, Address>
 
-/** A field of which only some parts are shown. */
+/** A field of which only some sides are shown. */
 export interface Sides<Value> {
   readonly sides: readonly {
     readonly word: Word<unknown>
@@ -39,7 +39,7 @@ export type EventFields<Shape> = {
 
 type AnyEventFields = Readonly<Record<string, Word<unknown> | AnyGroup | Sides<never>>>
 interface AnyGroup {
-  readonly parts: AnyEventFields
+  readonly fields: AnyEventFields
 }
 
 /** The words for one kind of event. */
@@ -93,7 +93,7 @@ const completion: EventFields<FieldsOf<'completion'>> = {
   range: named('range', rangeKind, 'the part of the resource that the lock has'),
   value: {
     isOptional: true,
-    parts: {
+    fields: {
       bytes: named('value', valueKind, 'the value block'),
       valid: switchWord('valid', 'whether the value is valid'),
       sequence: numberWord('sequence', 'how often the value was written or marked as not valid'),
@@ -129,7 +129,7 @@ const recovery: EventFields<FieldsOf<'recovery'>> = {
 
 const space: EventFields<FieldsOf<'space'>> = {
   space: recovery.space,
-  attributes: { isOptional: true, parts: attributeFields },
+  attributes: { isOptional: true, fields: attributeFields },
 }
 
 const outcomes: Readonly<Record<Outcome, true>> = {
@@ -177,7 +177,7 @@ export function wordsOfEvent({ fields }: EventWords): readonly Word<unknown>[] {
   })
 }
 
-/** A part of an event, with the word and the text of its value. */
+/** A field of an event, with the word and the text of its value. */
 export interface Said {
   readonly word: Word<unknown>
   readonly value: unknown
@@ -188,7 +188,7 @@ export function saidIn(fields: AnyEventFields, event: object): readonly Said[] {
   return Object.entries(fields).flatMap(([name, field]) => {
     const value = values[name]
     if (value === undefined) return []
-    if ('parts' in field) return saidIn(field.parts, value as object)
+    if ('fields' in field) return saidIn(field.fields, value as object)
     if (!('sides' in field)) return [{ word: field, value }]
     return field.sides
       .map(({ word, of }) => ({ word, value: of(value as never) }))

@@ -9,7 +9,7 @@ export class Fault extends Error {
     this.word = options.word
   }
 
-  /** True for a `Fault` of this copy of the package. */
+  /** True for a `Fault` of this instance of the package. */
   static is(value: unknown): value is Fault {
     return value instanceof Fault
   }

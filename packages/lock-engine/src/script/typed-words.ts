@@ -6,7 +6,7 @@ export interface TypedWord {
   readonly text: string
   /** The word's place in the line, from 0. */
   readonly at: number
-  /** The place in `text` where the first quoted part begins. A quoted part is never the name of a word. */
+  /** The place in `text` where the first quoted text begins. Quoted text is never the name of a word. */
   readonly quotedFrom?: number
 }
 

@@ -25,7 +25,7 @@ export function named<Value>(word: string, kind: Kind<Value>, about: string): Wo
 
 /** The words of a field that is an object. */
 export interface Group<Value> {
-  readonly parts: Fields<Value>
+  readonly fields: Fields<Value>
   /**
    * True when the field is absent as long as none of its words is given. Otherwise the field is always present.
    */
@@ -48,7 +48,7 @@ export type AnyFields = Readonly<Record<string, Word<unknown> | Group<unknown>>>
 /** All words of the fields. Those with a place come first, in order. */
 export function wordsOf(fields: AnyFields): readonly Word<unknown>[] {
   const words = Object.values(fields).flatMap((field) =>
-    'parts' in field ? wordsOf(field.parts) : [field],
+    'fields' in field ? wordsOf(field.fields) : [field],
   )
   return words.toSorted((a, b) => placeOf(a) - placeOf(b))
 }
@@ -56,7 +56,7 @@ export function wordsOf(fields: AnyFields): readonly Word<unknown>[] {
 /** Each field of the type with its word. */
 export function namedFields(fields: AnyFields): readonly (readonly [string, string])[] {
   return Object.entries(fields).flatMap(([field, wanted]) =>
-    'parts' in wanted ? namedFields(wanted.parts) : [[field, wanted.word] as const],
+    'fields' in wanted ? namedFields(wanted.fields) : [[field, wanted.word] as const],
   )
 }
 
@@ -82,16 +82,16 @@ export function assemble<Shape>(fields: Fields<Shape>, given: Given, names: Name
 function assembleAny(fields: AnyFields, given: Given, names: Names): object {
   const entries = Object.entries(fields).flatMap(([field, wanted]) => {
     const value =
-      'parts' in wanted ? readGroup(wanted, given, names) : readWord(wanted, given, names)
+      'fields' in wanted ? readGroup(wanted, given, names) : readWord(wanted, given, names)
     return value === undefined ? [] : [[field, value]]
   })
   return Object.fromEntries(entries)
 }
 
 function readGroup(group: Group<unknown>, given: Given, names: Names): object | undefined {
-  const isNamed = wordsOf(group.parts).some(({ word }) => given.has(word))
+  const isNamed = wordsOf(group.fields).some(({ word }) => given.has(word))
   if (group.isOptional && !isNamed) return undefined
-  return assembleAny(group.parts, given, names)
+  return assembleAny(group.fields, given, names)
 }
 
 function readWord(wanted: Word<unknown>, given: Given, names: Names): unknown {

@@ -32,7 +32,7 @@ export interface SpaceLock {
   readonly level: number
 }
 
-/** The part of a view that `recovery` events report. */
+/** The fields of a view that `recovery` events report. */
 export interface SpaceView {
   readonly epoch: Epoch
   readonly members: readonly number[]

@@ -35,16 +35,16 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
   })
   for (const { copy, lock } of all) if (!hasWholeResource(copy)) lock.write = 'maybe'
   const writers = handedOver && new Map(handedOver.writers.map((one) => [lockKey(one), one]))
-  let unsettled = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
+  let unresolved = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
   // Completing one conversion can block another lock, so repeat until nothing changes.
   for (;;) {
-    const next = unsettled.find(({ copy }) => {
+    const next = unresolved.find(({ copy }) => {
       const { granted, range } = copy
       return granted !== undefined && resource.isBlocked(copy, granted, range)
     })
     if (next === undefined) break
     complete(master, next)
-    unsettled = unsettled.filter((one) => one !== next)
+    unresolved = unresolved.filter((one) => one !== next)
   }
   // The holders may not know what their locks have, so the answers to these conversions have to tell them.
   for (const { copy, lock } of all) if (lock.conversion !== undefined) noteInDoubt(copy, lock.write)

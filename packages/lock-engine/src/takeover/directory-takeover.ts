@@ -1,5 +1,5 @@
 /**
- * The directory node's part in a change of view. The node closes the names whose entries it may lack (D2), and learns
+ * The directory node's steps in a change of view. The node closes the names whose entries it may lack (D2), and learns
  * those entries. It applies the takeover rule to the entries that it has (D3, D4).
  */
 import type { Epoch } from '@holdfast/primitives'

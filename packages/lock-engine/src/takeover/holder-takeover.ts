@@ -1,5 +1,5 @@
 /**
- * The holder's part in a change of view. It reports its locks to new masters, and repeats requests without an
+ * The holder's steps in a change of view. It reports its locks to new masters, and repeats requests without an
  * answer. The README of this folder has the order of the steps.
  */
 

@@ -22,7 +22,7 @@ type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 /**
  * The entry of a tree that was taken over, for its directory node. The new master cannot send it while
  * the reports of the holders are in flight, because it does not know that it is the master. Without the
- * entry, a part of the directory that moves would open without the name, and appoint a second master.
+ * entry, a share of the directory that moves would open without the name, and appoint a second master.
  */
 export function entryOf(tree: KnownTree, change: ViewChange): readonly Transfer[] {
   const { key, mastery } = tree

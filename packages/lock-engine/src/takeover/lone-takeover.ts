@@ -1,5 +1,5 @@
 /**
- * The part of lone locks in a change of view. The node unfolds the names that it will not master any more (L2), so the
+ * The steps for lone locks in a change of view. The node unfolds the names that it will not master any more (L2), so the
  * other tables hand them over. For the names that stay, the node sends entries to their new directory nodes.
  */
 import { keyOfLone, type LoneLock } from '../lone/lone-lock.ts'

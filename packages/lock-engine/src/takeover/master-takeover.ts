@@ -1,5 +1,5 @@
 /**
- * The master's part in a change of view. It keeps trees, hands them over, and takes others over. The README of
+ * The master's steps in a change of view. It keeps trees, hands them over, and takes others over. The README of
  * this folder has the order of the steps.
  */
 

@@ -13,7 +13,7 @@ import { entryFor, type Transfer, valueWritersMax, type WriterRecord } from './t
  *
  * Before that, this node may be the only one that knows where a tree is. The tree's holders may be dead,
  * and the transfers to the new master may be in flight. So this node repeats the entry for the directory of
- * each further view. Otherwise a part of the directory that moves could open without the name, and appoint
+ * each further view. Otherwise a share of the directory that moves could open without the name, and appoint
  * a second master. An entry from the new master itself replaces the repeated one.
  */
 export class MovedTrees {

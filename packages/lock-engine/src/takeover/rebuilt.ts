@@ -17,7 +17,7 @@ export interface RebuiltResource {
   handedOver: { readonly value: ValueBlock; readonly writers: WriterRecord[] } | undefined
 }
 
-/** The part of a holder's record that the copy does not have. */
+/** The fields of a holder's record that the copy does not have. */
 export interface RebuiltLock {
   /** A conversion that the former master may have carried out. */
   conversion: ConversionInFlight | undefined

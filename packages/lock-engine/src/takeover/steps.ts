@@ -148,6 +148,6 @@ export class TakeoverSteps {
   }
 }
 
-function* chain<Item>(...parts: readonly Iterable<Item>[]): Generator<Item, void> {
-  for (const part of parts) yield* part
+function* chain<Item>(...lists: readonly Iterable<Item>[]): Generator<Item, void> {
+  for (const list of lists) yield* list
 }

@@ -70,7 +70,7 @@ export interface Session {
   /** Of calls that name no lock. */
   readonly answers: Map<number, Answer>
   readonly locks: Map<number, Held>
-  /** The locks that the session has taken over from earlier sessions, by number. */
+  /** The locks that the session has inherited from earlier sessions, by number. */
   readonly inherited: Map<number, Inherited>
   calls: number
   closed: boolean

@@ -70,13 +70,13 @@ export function endedLost(asked: AskedOfLock | AskedOfNode, revoked?: string): S
   const { call, lock } = asked.call
   const why = revoked === undefined ? {} : { reason: revoked }
   const completion = { kind: 'completion', call, lock, outcome: 'lost', ...why } as const
-  return { kind: 'settled', asked, completion }
+  return { kind: 'completed', asked, completion }
 }
 
 export function endedRefused(asked: AskedOfLock | AskedOfNode, reason: string): SessionOutput {
   const event = refusalOf(asked.call, reason)
   return isOfLock(asked)
-    ? { kind: 'settled', asked, completion: event as CompletionEvent }
+    ? { kind: 'completed', asked, completion: event as CompletionEvent }
     : { kind: 'answered', asked, answer: event as Answer }
 }
 

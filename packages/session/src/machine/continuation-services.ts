@@ -6,7 +6,7 @@ import type { SentCall } from './outgoing.ts'
 import type { Asked, CompletionEvent, LockListener, SessionOutput } from './session-words.ts'
 import type { Trust } from './trust.ts'
 
-/** The parts of the session that the continuation uses. */
+/** The services of the session that the continuation uses. */
 export interface ContinuationServices {
   readonly held: NumberMap<LockListener | undefined>
   readonly pending: NumberMap<Asked>
@@ -17,7 +17,7 @@ export interface ContinuationServices {
   send(call: SentCall): void
   /** Makes a call of the program. */
   call(asked: Asked, now: Instant): void
-  settle(completion: CompletionEvent): void
+  complete(completion: CompletionEvent): void
   end(end: SessionEnd): void
 }
 

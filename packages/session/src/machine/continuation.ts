@@ -1,6 +1,6 @@
 /**
  * Lets a session continue another one of the same program, so that locks survive a broken connection and
- * the restart of a node. Each session has this part for both ends: as the *former* session, and as its *heir*.
+ * the restart of a node. Each session has one such object for both ends: as the *former* session, and as its *heir*.
  *
  *   former session    disconnected, or its node leaves ──► adrift: it only pings, and its calls wait
  *   heir              continue ──► inherited, for each lock ──► continued: the former session has ended
@@ -272,7 +272,7 @@ export class Continuation implements FormerSession {
       } else if (isKnown && outcome !== undefined && 'lock' in call) {
         const named = { kind: 'completion', call: call.call, lock: call.lock } as const
         const also = endsTree(call) ? left.filter((lock) => lock !== call.lock) : []
-        this.#services.settle({ ...named, outcome, also })
+        this.#services.complete({ ...named, outcome, also })
       }
     }
     this.#services.end(this.freedBy ?? { reason: isKnown ? 'continued' : 'connection-lost' })
@@ -361,7 +361,7 @@ export class Continuation implements FormerSession {
     this.#services.held.set(lock, listener)
     this.#services.put({ kind: 'moved', lock, listener })
     for (const next of resumed(calls, event)) {
-      if (next.kind === 'settled') this.#services.put(next)
+      if (next.kind === 'completed') this.#services.put(next)
       else this.#services.call(next, now)
     }
   }
@@ -406,5 +406,5 @@ export class Continuation implements FormerSession {
 
 const NOT_CONTINUED: SessionEnd = {
   reason: 'connection-lost',
-  detail: 'no other connection took over in time',
+  detail: 'no other connection continued the session in time',
 }

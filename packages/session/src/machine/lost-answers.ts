@@ -4,23 +4,23 @@ import type { LockCall, LockMode } from '../messages.ts'
 import { isNewLock, type NewLock } from './call-ends.ts'
 import type { AskedOfLock, CompletionEvent, Event, SessionOutput } from './session-words.ts'
 
-type Settled = Extract<SessionOutput, { readonly kind: 'settled' }>
+type Completed = Extract<SessionOutput, { readonly kind: 'completed' }>
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
 /** For each call its end, or the call to make again. */
 export function resumed(
   calls: readonly AskedOfLock[],
   state: Event<'inherited'>,
-): readonly (Settled | AskedOfLock)[] {
+): readonly (Completed | AskedOfLock)[] {
   const first = calls.find(({ call }) => call.kind === 'convert')
   const before = calls.map(({ call }) => call).find(isNewLock) ?? first?.listener?.claim
   return calls.map((asked) => {
     const { call } = asked
-    if (isNewLock(call)) return { kind: 'settled', asked, completion: grantOf(call, state) }
+    if (isNewLock(call)) return { kind: 'completed', asked, completion: grantOf(call, state) }
     // The state tells nothing about a conversion behind another one.
     if (call.kind !== 'convert' || asked !== first) return asked
     return before !== undefined && isDone(call, before, state)
-      ? { kind: 'settled', asked, completion: grantOf(call, state) }
+      ? { kind: 'completed', asked, completion: grantOf(call, state) }
       : { ...asked, call: repeated(call, state) }
   })
 }

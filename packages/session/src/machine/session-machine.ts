@@ -4,10 +4,10 @@
  *     call ──> send                      the node answers each call on a lock with one completion,
  *                                        and each other call with one answer
  *     tick ──> ping ... pong ──> trust   locks may be trusted until `trustedUntil`, no longer
- *     closed | disconnected | own deadline ──> lost, settled `lost`, ended
+ *     closed | disconnected | own deadline ──> lost, completed `lost`, ended
  *
  * Invariants:
- * 1. Each call is settled exactly once.
+ * 1. Each call ends exactly once.
  * 2. When a session ends, its program hears of each lost lock before anything else.
  * 3. The session refuses a call that the node could not read: a bad frame would cost it all locks.
  * 4. One table has each held lock with its listener. A call brings its own listeners along.
@@ -101,7 +101,7 @@ class OwnedSession implements SessionMachine {
       put: (output) => void this.#outputs.push(output),
       send: (call) => this.#send(call),
       call: (asked, now) => this.#onCall(asked, now),
-      settle: (completion) => this.#settle(completion),
+      complete: (completion) => this.#complete(completion),
       end: (end) => this.#end(end),
       lose: (lock, end) => this.#lose(lock, end),
       stop: (end) => this.#stop(end),
@@ -336,7 +336,7 @@ class OwnedSession implements SessionMachine {
   }
 
   #pass(event: Parked, now: Instant): void {
-    if (event.kind === 'completion') this.#settle(event)
+    if (event.kind === 'completion') this.#complete(event)
     else if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
     else if (event.kind === 'continued') this.#continuation.onEvent(event, now)
     else this.#tellHolder(event)
@@ -353,7 +353,7 @@ class OwnedSession implements SessionMachine {
     }
   }
 
-  #settle(completion: CompletionEvent): void {
+  #complete(completion: CompletionEvent): void {
     const asked = this.#pending.get(completion.call)
     if (asked === undefined || !isOfLock(asked)) return
     const { call } = asked
@@ -369,7 +369,7 @@ class OwnedSession implements SessionMachine {
     if (completion.outcome === 'lost' && call.kind !== 'cancel' && this.#held.has(call.lock)) {
       this.#lose(call.lock, { reason: 'lockspace-left' })
     }
-    this.#outputs.push({ kind: 'settled', asked, completion })
+    this.#outputs.push({ kind: 'completed', asked, completion })
   }
 
   #granted({ call: { lock }, listener }: AskedOfLock): void {

@@ -38,7 +38,7 @@ export interface AskedOfLock {
   readonly call: LockCall
   readonly listener?: LockListener
   /** Called once, with the completion of the call. */
-  readonly settle?: (completion: CompletionEvent) => void
+  readonly onEnd?: (completion: CompletionEvent) => void
 }
 
 /** A call that names no lock. */
@@ -46,7 +46,7 @@ export interface AskedOfNode {
   readonly kind: 'call'
   readonly call: PlainCall
   /** Called once, with the answer. `undefined` when the session ended before the answer. */
-  readonly settle?: (answer: Answer | undefined) => void
+  readonly onEnd?: (answer: Answer | undefined) => void
 }
 
 export type Asked = AskedOfLock | AskedOfNode
@@ -176,7 +176,11 @@ export type SessionOutput =
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /** The node has read enough calls, so the program may ask for new locks. */
   | { readonly kind: 'room' }
-  | { readonly kind: 'settled'; readonly asked: AskedOfLock; readonly completion: CompletionEvent }
+  | {
+      readonly kind: 'completed'
+      readonly asked: AskedOfLock
+      readonly completion: CompletionEvent
+    }
   /** The answer to a call that names no lock. `undefined` when the session ended before the answer. */
   | {
       readonly kind: 'answered'

@@ -24,7 +24,7 @@ interface Ping {
  *
  * The node read the ping no earlier than the client sent it. From then on it kept the session for
  * `leaseMs`, and had the right to act for `authorityMs`, both by its own clock. The node's clock may be the
- * fastest allowed and the client's the slowest. The result is the part of the shorter length that even such
+ * fastest allowed and the client's the slowest. The result is the share of the shorter length that even such
  * clocks have in common (the lease inequality).
  */
 export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {

@@ -2,7 +2,7 @@
  * The requests of a session whose node leaves. The heir makes them again, so that the program gets no new
  * lock from a node that is about to stop.
  *
- * A request that waits stays in its queue, because the heir takes over its place. The program does not hear of
+ * A request that waits stays in its queue, because the heir inherits its place. The program does not hear of
  * its grant here. When no heir comes soon, this one frees the request, so that it blocks nobody.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'

@@ -27,7 +27,7 @@ export class HeardOfSession {
 
   hear(output: SessionOutput, { hasEnded, isTrusted }: Standing): void {
     switch (output.kind) {
-      case 'settled': {
+      case 'completed': {
         const { call, lock, outcome } = output.completion
         this.#settle(call)
         if (outcome === 'lost' && hasEnded) this.#hearOfEnd()

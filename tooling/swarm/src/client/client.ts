@@ -268,8 +268,8 @@ class VirtualClient implements Client {
         this.#isOpen = true
         behaviour.onOpened(this)
         break
-      case 'settled':
-        this.#onSettled(output.completion, session)
+      case 'completed':
+        this.#onCompleted(output.completion, session)
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)
@@ -297,7 +297,7 @@ class VirtualClient implements Client {
     }
   }
 
-  #onSettled(completion: Completion, session: VirtualSession): void {
+  #onCompleted(completion: Completion, session: VirtualSession): void {
     const { call, lock, outcome } = completion
     // `ended` reports the calls that end with the session. And a session gives backups back without the client.
     if (this.openCalls.has(call) && !(session.hasEnded && session === this.#session)) {

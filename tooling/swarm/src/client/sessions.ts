@@ -153,7 +153,7 @@ export class Sessions {
   }
 
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
-    if (output.kind === 'settled') this.#loseUnanswered(output.completion)
+    if (output.kind === 'completed') this.#loseUnanswered(output.completion)
     if (output.kind === 'lost') {
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
       this.#lose(output.lock)

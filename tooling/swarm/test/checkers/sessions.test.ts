@@ -102,7 +102,7 @@ describe('client-session', () => {
   const running = { hasEnded: false, isTrusted: true }
   const over = { hasEnded: true, isTrusted: false }
   const settled = (call: number, lock: number, outcome: 'granted' | 'lost'): SessionOutput => ({
-    kind: 'settled',
+    kind: 'completed',
     asked: { kind: 'call', call: { kind: 'cancel', call, lock } },
     completion: { kind: 'completion', call, lock, outcome },
   })

@@ -1,6 +1,7 @@
 /** The lock tables of one node, as a pure machine. */
 
 export type { Census } from './census.ts'
+export type { SearchLimits } from './deadlock/search-limits.ts'
 export type { LockEngineOptions } from './engine.ts'
 export { createLockEngine } from './engine.ts'
 export { counterMax } from './fencing-tokens.ts'

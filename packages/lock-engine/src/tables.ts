@@ -3,6 +3,7 @@ import type { ContinuationMessage } from './continuation/continuation-messages.t
 import { Continuations } from './continuation/continuations.ts'
 import type { DeadlockMessage } from './deadlock/deadlock-messages.ts'
 import { DeadlockSearch, type SearchFact } from './deadlock/deadlock-search.ts'
+import type { SearchLimits } from './deadlock/search-limits.ts'
 import { TablesGraph } from './deadlock/tables-graph.ts'
 import { Directory } from './directory/directory.ts'
 import { dispatch, type LockTables } from './dispatch.ts'
@@ -11,7 +12,6 @@ import { HolderTable } from './holder/holder-table.ts'
 import { internalSession } from './holder/session-calls.ts'
 import type { EngineLimits } from './limits.ts'
 import type { EngineMessage, EngineOutput } from './lock-engine.ts'
-import type { LockMessage } from './lock-messages.ts'
 import { createLockTimes, type LockTimes } from './lock-times.ts'
 import { LoneLocks } from './lone/lone-locks.ts'
 import { LongWork } from './long-work.ts'
@@ -29,7 +29,6 @@ import { Room } from './room.ts'
 import type { EngineFact, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
-import { spacesPort } from './spaces/spaces-port.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
 import { DirectoryTakeover } from './takeover/directory-takeover.ts'
 import { HolderTakeover } from './takeover/holder-takeover.ts'
@@ -44,6 +43,7 @@ export const noView: EngineView = { epoch: 0, settled: 0, self: 0, members: [], 
 const noOutputs: readonly EngineOutput[] = []
 
 interface TableOptions {
+  readonly search?: Partial<SearchLimits>
   readonly mastery?: Partial<MasteryTuning>
   readonly loneLocks?: boolean
 }
@@ -87,7 +87,7 @@ export class Tables implements MasterServices, LockTables {
   /** Events for the engine's own session. Its locks keep lockspaces open. */
   readonly #internal = new Fifo<EngineEvent>()
 
-  constructor(limits: EngineLimits, { mastery, loneLocks = true }: TableOptions) {
+  constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
     this.room = new Room(limits.locksMax)
     this.activity = new Activity(mastery)
@@ -108,18 +108,15 @@ export class Tables implements MasterServices, LockTables {
       lone: new LoneTakeover(this.lone),
     }
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
-    this.search = new DeadlockSearch(this.#graph, {
-      send: (to, message) => this.#push(to, message),
-      observe: (fact) => this.observe(fact),
-    })
-    this.spaces = new Spaces(spacesPort(this, this.holders, this.lone))
+    this.search = new DeadlockSearch(this.#graph, this, search)
+    this.spaces = new Spaces(this)
     this.locks = new LocksHere(this.masters, this.lone.reader)
     this.queries = new Queries(this, this.locks, {
-      send: (to, message) => this.#push(to, message),
+      send: (to, message) => this.send(to, message),
       purge: (space) => this.holders.calls.purge(space),
     })
     this.continuations = new Continuations(this, this.holders, {
-      send: (to, message) => this.#push(to, message),
+      send: (to, message) => this.send(to, message),
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
     })
@@ -199,11 +196,7 @@ export class Tables implements MasterServices, LockTables {
     this.longWork.begin(job)
   }
 
-  send(to: NodeId, message: LockMessage): void {
-    this.#push(to, message)
-  }
-
-  #push(to: NodeId, message: EngineMessage): void {
+  send(to: NodeId, message: EngineMessage): void {
     if (to === this.view.self) this.#own.push(message)
     else this.#outputs.push({ kind: 'send', to, message })
   }

@@ -1,9 +1,8 @@
 /** Lockspaces on several nodes, where more than one result is right. The other cases are scenarios. */
-import type { NodeId } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import type { EngineEvent } from '../src/messages.ts'
 import { lastOutcome, World } from './harness/world.ts'
-import { type Answered, internalLocks, leave, type OpenOptions, open } from './spaces/calls.ts'
+import { internalLocks, leave, masteredBy3, open, openAt, settleUpTo } from './spaces/calls.ts'
 
 const small = { valueBytes: 16, deadlockMs: 0, mastering: 'hash' } as const
 const EXISTING = /^opened$|^nobody has this lockspace open$/
@@ -13,10 +12,6 @@ function testInOrders(title: string, nodes: number, body: (world: World) => void
   test(title, () => {
     for (let seed = 0; seed < 40; seed += 1) body(new World({ nodes, seed }))
   })
-}
-
-function openAt(world: World, node: NodeId, options?: OpenOptions): Answered {
-  return open(world, world.session(node), options)
 }
 
 describe('two nodes create it at once', () => {
@@ -68,22 +63,6 @@ testInOrders('the last node leaves while two others open it', 3, (world) => {
 })
 
 describe('node 1 creates it, and node 3 is the master', () => {
-  function masteredBy3(nodes: number): World {
-    const world = new World({ nodes })
-    const session = world.session(3)
-    open(world, session)
-    world.settle()
-    expect(internalLocks(world)).toEqual(['3: 3 PR'])
-    leave(world, session, 'unused')
-    return world
-  }
-
-  /** Delivers everything but the messages of this kind, and those behind them. */
-  function settleUpTo({ cluster }: World, kind: string): void {
-    const headOf = (from: NodeId, to: NodeId) => cluster.underWay(from, to)[0] as { kind: string }
-    cluster.settle((from, to) => headOf(from.id, to.id).kind !== kind)
-  }
-
   test.each(['granted', 'convert'])('the creator dies with %s in flight', (kind) => {
     const world = masteredBy3(3)
     const created = openAt(world, 1, { attributes: { valueBytes: 77 } })

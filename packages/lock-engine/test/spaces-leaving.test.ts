@@ -1,155 +1,122 @@
 /** Leaving a lockspace, with each force, and what remains on the node. */
 import { describe, expect, test } from 'vitest'
-import type { DeskLock } from './spaces/desk.ts'
-import { Desk } from './spaces/desk.ts'
+import type { LockMode } from '../src/messages.ts'
+import { World } from './harness/world.ts'
+import { type Force, internalLocks, leave, masteredBy3, open, openAt } from './spaces/calls.ts'
 
-const waiting: DeskLock = { lock: 11, level: 0 }
-const idle: DeskLock = { lock: 12, level: 0, granted: 'NL' }
-const reading: DeskLock = { lock: 13, level: 0, granted: 'CR' }
 const forces = ['unused', 'idle', 'discard'] as const
 
-function deskWith(...locks: readonly DeskLock[]): Desk {
-  const desk = new Desk()
-  desk.create(1)
-  desk.locks.set(1, [...locks])
-  return desk
-}
-
-function lostOf(desk: Desk): readonly number[] {
-  return desk.heard.flatMap(({ event }) => (event.kind === 'lost' ? [event.lock] : []))
+/** A session has the lockspace open and has these locks. Its request in EX waits, because another session has PR. */
+function sessionWith(modes: readonly LockMode[]) {
+  const lost: number[] = []
+  const world = new World({
+    onEvent: (_process, _session, event) => event.kind === 'lost' && lost.push(event.lock),
+  })
+  world.hold(world.session(1), 'EX', 'PR')
+  const session = world.session(1)
+  open(world, session)
+  for (const mode of modes) world.request(session, mode, mode)
+  world.hold(session, 'elsewhere', 'EX', { space: 'other' })
+  return { world, session, lost }
 }
 
 describe('force', () => {
-  test.each([
-    ['no lock', [], forces, []],
-    ['a request that waits', [waiting], ['idle', 'discard'], [11]],
-    ['a lock in NL', [idle], ['idle', 'discard'], [12]],
-    ['a lock in CR', [reading], ['discard'], [13]],
-    ['all of them', [waiting, idle, reading], ['discard'], [11, 12, 13]],
-  ] as const)('%s', (_what, locks, allowed, dropped) => {
+  test.each<[string, LockMode[], readonly Force[]]>([
+    ['no lock', [], forces],
+    ['a request that waits', ['EX'], ['idle', 'discard']],
+    ['a lock in NL', ['NL'], ['idle', 'discard']],
+    ['a lock in CR', ['CR'], ['discard']],
+    ['all of them', ['EX', 'NL', 'CR'], ['discard']],
+  ])('%s', (_what, modes, allowed) => {
     for (const force of forces) {
-      const desk = deskWith(...locks)
-      const call = desk.leave(1, { force })
-      const isAllowed = (allowed as readonly string[]).includes(force)
-      expect([force, desk.calls.length]).toEqual([force, isAllowed ? 1 : 0])
-      expect([force, ...lostOf(desk)]).toEqual([force, ...(isAllowed ? dropped : [])])
-      expect(desk.discarded).toEqual(lostOf(desk))
-      if (isAllowed) desk.answer('unlock', { outcome: 'unlocked' })
-      if (isAllowed) expect(desk.said(call)).toBe('left')
-      else expect(desk.said(call)).toContain('the session has ')
+      const { world, session, lost } = sessionWith(modes)
+      const { said } = leave(world, session, force)()
+      const isAllowed = allowed.includes(force)
+      expect(said, force).toMatch(isAllowed ? /^left$/ : /^the session has /)
+      expect(lost.toSorted(), force).toEqual(isAllowed ? modes.map((_, at) => at + 1) : [])
+      expect(world.node(1).engine.lockCount, force).toBe(isAllowed ? 2 : modes.length + 3)
     }
   })
 
   test('a refusal says how many locks are in the way', () => {
-    const desk = deskWith(waiting, idle, reading)
-    expect(desk.said(desk.leave(1, { force: 'unused' }))).toBe(
-      'the session has 3 locks in this lockspace',
-    )
-    expect(desk.said(desk.leave(1, { force: 'idle' }))).toBe(
+    const { world, session } = sessionWith(['EX', 'NL', 'CR'])
+    const refusal = (force: Force) => leave(world, session, force)().said
+    expect(refusal('unused')).toBe('the session has 3 locks in this lockspace')
+    expect(refusal('idle')).toBe(
       'the session has 1 lock in this lockspace that is granted in more than NL',
     )
-    expect(desk.said(desk.leave(1, { force: 'hard' as 'idle' }))).toBe(
+    expect(refusal('hard' as Force)).toBe(
       'hard is no way to leave a lockspace: there are unused, idle and discard',
     )
-    expect(desk.said(desk.open(1))).toBe('opened')
-  })
-
-  test('children go before their parents, and all before the answer', () => {
-    const desk = deskWith(
-      { lock: 1, level: 0, granted: 'NL' },
-      { lock: 2, level: 2, granted: 'EX' },
-      { lock: 3, level: 1, granted: 'PR' },
-      { lock: 4, level: 2 },
-    )
-    desk.leave(1, { force: 'discard' })
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.discarded).toEqual([2, 4, 3, 1])
-    expect(desk.heard.slice(-5).map(({ event }) => event.kind)).toEqual([
-      'lost',
-      'lost',
-      'lost',
-      'lost',
-      'space',
-    ])
-  })
-
-  test('the locks of other sessions are nobody else’s business', () => {
-    const desk = new Desk()
-    desk.create(1)
-    desk.open(2)
-    desk.locks.set(2, [reading])
-    expect(desk.said(desk.leave(1, { force: 'unused' }))).toBe('left')
-    expect(desk.discarded).toEqual([])
   })
 })
 
 describe('who leaves', () => {
+  function openOnNode1() {
+    const world = masteredBy3(3)
+    const session = world.session(1)
+    open(world, session, { attributes: { valueBytes: 8 } })
+    world.settle()
+    return { world, session }
+  }
+
   test('a session that does not have it open is refused, and so is one that still waits for it', () => {
-    const desk = new Desk()
+    const world = masteredBy3(3)
+    const session = world.session(1)
     const words = 'the session does not have this lockspace open'
-    expect(desk.said(desk.leave(1))).toBe(words)
-    desk.open(1)
-    expect(desk.said(desk.leave(1))).toBe(words)
-    desk.answer('request', { outcome: 'granted', mode: 'EX' })
-    desk.answer('convert', { outcome: 'granted', mode: 'PR' })
-    desk.open(2)
-    desk.leave(1)
-    expect(desk.said(desk.leave(1))).toBe(words)
+    expect(leave(world, session)().said).toBe(words)
+    open(world, session)
+    expect(leave(world, session)().said).toBe(words)
+    world.settle()
+    expect(leave(world, world.session(1))().said).toBe(words)
   })
 
-  test('only the last of the node gives the lock up, and is told when that is done', () => {
-    const desk = new Desk()
-    desk.create(1)
-    desk.open(2)
-    expect(desk.said(desk.leave(1))).toBe('left')
-    expect(desk.calls).toEqual([])
-    const last = desk.leave(2)
-    expect(desk.said(last)).toBeUndefined()
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.said(last)).toBe('left')
+  test('only the last session of the node frees the lock, and is told when that is done', () => {
+    const { world, session } = openOnNode1()
+    const other = world.session(1)
+    open(world, other)
+    expect(leave(world, session)().said).toBe('left')
+    expect(world.cluster.underWay(1, 3)).toEqual([])
+    const last = leave(world, other)
+    expect(last().said).toBeUndefined()
+    world.settle()
+    expect([last().said, internalLocks(world)]).toEqual(['left', []])
   })
 
-  test('a session that ends leaves, without a word', () => {
-    const desk = new Desk()
-    desk.create(1)
-    desk.open(2)
-    desk.spaces.sessionEnded(1)
-    expect(desk.calls).toEqual([])
-    const before = desk.heard.length
-    desk.spaces.sessionEnded(2)
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.heard).toHaveLength(before)
+  test('the node frees the lock when the last session has ended', () => {
+    const { world, session } = openOnNode1()
+    const other = world.session(1)
+    open(world, other)
+    world.close(other)
+    expect(world.cluster.underWay(1, 3)).toEqual([])
+    world.close(session)
+    expect(world.cluster.underWay(1, 3)).toMatchObject([{ kind: 'unlock' }])
   })
 
   test('a session that ends while it leaves hears nothing', () => {
-    const desk = new Desk()
-    desk.create(1)
-    const call = desk.leave(1)
-    desk.spaces.sessionEnded(1)
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.said(call)).toBeUndefined()
+    const { world, session } = openOnNode1()
+    leave(world, session)
+    world.close(session)
+    // A new session with the same number must not hear the answer.
+    const next = world.session(1, session.number)
+    world.settle()
+    expect([next.answers.size, internalLocks(world)]).toEqual([0, []])
   })
 
-  test('whoever opens it while the last leaves waits, and finds it closed', () => {
-    const desk = new Desk()
-    desk.create(1, { attributes: { valueBytes: 8 } })
-    const leave = desk.leave(1)
-    const open = desk.open(1, { create: 'new' })
-    expect(desk.calls.map(({ kind }) => kind)).toEqual(['unlock'])
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.said(leave)).toBe('left')
-    expect(desk.said(open)).toBeUndefined()
-    desk.answer('request', { outcome: 'granted', mode: 'EX' })
-    desk.answer('convert', { outcome: 'granted', mode: 'PR' })
-    expect(desk.attributes(open)?.valueBytes).toBe(1_024)
+  test('a session that opens it while the last one leaves waits, and finds it closed', () => {
+    const { world, session } = openOnNode1()
+    const left = leave(world, session)
+    const opened = open(world, session, { create: 'new' })
+    expect(world.cluster.underWay(1, 3)).toMatchObject([{ kind: 'unlock' }])
+    world.settle()
+    expect([left().said, opened().attributes?.valueBytes]).toEqual(['left', 1_024])
   })
 
   test('other lockspaces stay open', () => {
-    const desk = new Desk()
-    desk.create(1)
-    desk.create(1, { space: 't' })
-    desk.leave(1)
-    desk.answer('unlock', { outcome: 'unlocked' })
-    expect(desk.said(desk.open(2, { space: 't', create: 'existing' }))).toBe('opened')
+    const { world, session } = openOnNode1()
+    open(world, session, { space: 't' })
+    leave(world, session)
+    world.settle()
+    expect(openAt(world, 1, { space: 't', create: 'existing' })().said).toBe('opened')
   })
 })

@@ -1,18 +1,39 @@
+import type { HolderTable } from '../holder/holder-table.ts'
+import type { SessionLocks } from '../holder/registry.ts'
+import { modeOf } from '../lone/lone-lock.ts'
+import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { Job } from '../long-work.ts'
-import type { SpacesPort } from './port.ts'
+import { nameOf } from '../resource-key.ts'
+import type { Services } from '../services.ts'
 import type { LeaveCall } from './space.ts'
+
+/** The tables that have the locks of sessions. */
+export interface SessionTables extends Services {
+  readonly holders: HolderTable
+  readonly lone: LoneLocks
+}
+
+interface SpaceLock {
+  readonly lock: number
+  /** True when a request or a conversion of the lock has not ended. */
+  readonly isPending?: boolean
+  /** How many resources are above the lock's own: 0 for a root. */
+  readonly level: number
+}
 
 /** Discards the locks of a session that leaves a lockspace. Returns why it cannot leave, in words, or `undefined`. */
 export function* discardLocks(
-  port: SpacesPort,
+  tables: SessionTables,
   session: number,
   { space, force }: LeaveCall,
 ): Job<string | undefined> {
+  const { holders } = tables
+  const entry = holders.registry.sessions.get(session)
+  if (entry === undefined) return leaveFault(force, 0, 0)
   const byLevel: number[][] = []
   const pending: number[] = []
-  const isUsed = (lock: number): boolean => (port.modeOf(session, lock) ?? 'NL') !== 'NL'
   let [all, used] = [0, 0]
-  for (const found of port.locksOf(session, space)) {
+  for (const found of locksIn(entry, space)) {
     yield
     if (found === undefined) continue
     const locks = byLevel[found.level] ?? []
@@ -20,21 +41,53 @@ export function* discardLocks(
     locks.push(found.lock)
     all += 1
     if (found.isPending === true) pending.push(found.lock)
-    else if (isUsed(found.lock)) used += 1
+    else if (isUsed(entry, found.lock)) used += 1
   }
   // A pending call may be granted at any time. So these locks are judged and doomed in one step.
-  const unused = pending.filter((lock) => !isUsed(lock))
+  const unused = pending.filter((lock) => !isUsed(entry, lock))
   const fault = leaveFault(force, all, used + pending.length - unused.length)
   if (fault !== undefined) return fault
-  for (const lock of unused) port.doom(session, lock)
+  for (const lock of unused.flatMap((number) => entry.locks.get(number) ?? [])) {
+    if (holders.isHeard(session)) holders.calls.doom(lock)
+  }
   // Children go before their parents.
-  for (const locks of byLevel.toReversed()) yield* discard(port, session, locks)
+  for (const locks of byLevel.toReversed()) yield* discard(tables, session, locks)
   return undefined
 }
 
-function* discard(port: SpacesPort, session: number, locks: readonly number[] = []): Job {
-  for (const lock of locks) {
-    port.discard(session, lock, () => port.event(session, { kind: 'lost', lock }))
+/** Leaves out locks that are being unlocked. `undefined` stands for a look at another lock. */
+function* locksIn({ locks, lone }: SessionLocks, space: string): Iterable<SpaceLock | undefined> {
+  // Both lists are of one moment, because a lock may change from one form to the other.
+  const full = [...locks.values()]
+  for (const { common, lock } of lone.each()) {
+    yield common.space === space ? { lock, level: 0 } : undefined
+  }
+  for (const { sessionLock: lock, key, unlock, pending } of full) {
+    const { space: own, path = [] } = nameOf(key)
+    const found = { lock, level: path.length, isPending: pending !== undefined }
+    yield own === space && unlock === undefined ? found : undefined
+  }
+}
+
+/** True when the lock is granted in more than NL. */
+function isUsed({ locks, lone }: SessionLocks, lock: number): boolean {
+  const found = lone.get(lock)
+  const mode = found === undefined ? locks.get(lock)?.granted : modeOf(found)
+  return mode !== undefined && mode !== 'NL'
+}
+
+/** Frees locks as the end of their session would, but a persistent lock leaves no orphan. */
+function* discard(tables: SessionTables, session: number, numbers: readonly number[] = []): Job {
+  const { holders, lone } = tables
+  for (const lock of numbers) {
+    // The locks of a continued session belong to its heir.
+    if (holders.isHeard(session)) {
+      const held = holders.registry.lockOf(session, lock)
+      // The session hears of the loss before the end of a pending call.
+      if (held !== undefined || lone.free(session, lock))
+        tables.event(session, { kind: 'lost', lock })
+      if (held !== undefined) holders.calls.discard(held)
+    }
     yield
   }
 }

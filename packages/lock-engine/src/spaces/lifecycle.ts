@@ -1,9 +1,10 @@
 import type { EngineEvent } from '../messages.ts'
-import type { SpaceView } from './port.ts'
 
 type RecoveryEvent = Extract<EngineEvent, { readonly kind: 'recovery' }>
 /** A `recovery` event without its lockspace. */
 export type LifecycleNews = Pick<RecoveryEvent, 'phase' | 'epoch' | 'members' | 'lost'>
+/** The fields of a view that `recovery` events report. */
+export type SpaceView = Omit<LifecycleNews, 'phase'>
 
 /**
  * The `recovery` events of one node. They tell file systems and similar programs of each change of view, until

@@ -6,31 +6,22 @@
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
 
+import { internalSession } from '../holder/session-calls.ts'
 import { nameBytesMax } from '../limits.ts'
 import type { Job } from '../long-work.ts'
 import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
 import { attributesFault, defaultAttributes } from './attributes.ts'
-import { discardLocks } from './leaving.ts'
-import { Lifecycle, type LifecycleNews } from './lifecycle.ts'
-import type { SpacesPort, SpaceView } from './port.ts'
+import { discardLocks, type SessionTables } from './leaving.ts'
+import { Lifecycle, type LifecycleNews, type SpaceView } from './lifecycle.ts'
 import { type LeaveCall, type OpenCall, Space, type SpaceHost } from './space.ts'
 
-/** Limits of the lockspaces on one node. A call beyond a limit is refused. */
-export interface SpaceLimits {
-  /** Lockspaces that sessions of this node have open, are opening or are leaving. Default 1,024. */
-  readonly spacesMax: number
-  /** Calls that wait for one lockspace to be opened. Default 4,096. */
-  readonly openersMax: number
-}
-
-const defaultSpaceLimits: SpaceLimits = {
-  spacesMax: 1_024,
-  openersMax: 4_096,
-}
+/** Lockspaces that sessions of this node have open, are opening or are leaving. */
+const spacesMax = 1_024
+/** Calls that wait for one lockspace to be opened. */
+const openersMax = 4_096
 
 export class Spaces {
-  readonly #port: SpacesPort
-  readonly #limits: SpaceLimits
+  readonly #tables: SessionTables
   readonly #host: SpaceHost
   readonly #spaces = new Map<string, Space>()
   /** The lockspace of each lock of the engine's own session. */
@@ -38,9 +29,8 @@ export class Spaces {
   readonly #lifecycle = new Lifecycle()
   #numbers = 0
 
-  constructor(port: SpacesPort, limits: Partial<SpaceLimits> = {}) {
-    this.#port = port
-    this.#limits = { ...defaultSpaceLimits, ...limits }
+  constructor(tables: SessionTables) {
+    this.#tables = tables
     this.#host = this.#createHost()
   }
 
@@ -51,7 +41,7 @@ export class Spaces {
         return this.#numbers
       },
       call: (space, call) => this.#callFor(space, call),
-      event: (session, event) => this.#port.event(session, event),
+      event: (session, event) => this.#tables.event(session, event),
       listens: (session, space) => {
         for (const news of this.#lifecycle.soFar()) this.#tell(session, space, news)
       },
@@ -59,9 +49,10 @@ export class Spaces {
     }
   }
 
+  /** The completion comes to `onInternalEvent` after the present step, because it leads to further calls. */
   #callFor(space: Space, call: LockCall): void {
     this.#byLock.set(call.lock, space)
-    this.#port.call(call)
+    this.#tables.holders.calls.call(internalSession, call)
   }
 
   /** Answers with one event, `space` or `refused`, now or later. */
@@ -69,7 +60,7 @@ export class Spaces {
     const space = this.#spaces.get(call.space) ?? new Space(call.space, this.#host)
     const fault = openFault(call) ?? this.#roomFault(space)
     if (fault !== undefined) {
-      this.#port.event(session, refusalOf(call, fault))
+      this.#tables.event(session, refusalOf(call, fault))
       return
     }
     this.#spaces.set(call.space, space)
@@ -77,7 +68,6 @@ export class Spaces {
   }
 
   #roomFault({ name, openerCount }: Space): string | undefined {
-    const { spacesMax, openersMax } = this.#limits
     if (!this.#spaces.has(name) && this.#spaces.size >= spacesMax) {
       return `the sessions of this node have ${spacesMax} lockspaces open, and that is the limit`
     }
@@ -92,12 +82,12 @@ export class Spaces {
     const space = this.#spaces.get(call.space)
     if (space?.has(session) !== true) {
       const reason = 'the session does not have this lockspace open'
-      this.#port.event(session, refusalOf(call, reason))
+      this.#tables.event(session, refusalOf(call, reason))
       return
     }
-    const fault = yield* discardLocks(this.#port, session, call)
+    const fault = yield* discardLocks(this.#tables, session, call)
     if (fault === undefined) space.leave(session, call.call)
-    else this.#port.event(session, refusalOf(call, fault))
+    else this.#tables.event(session, refusalOf(call, fault))
   }
 
   /** The session has ended. The holder table frees its locks. */
@@ -146,7 +136,7 @@ export class Spaces {
   }
 
   #tell(session: number, { name }: Space, news: LifecycleNews): void {
-    this.#port.event(session, { kind: 'recovery', space: name, ...news })
+    this.#tables.event(session, { kind: 'recovery', space: name, ...news })
   }
 }
 

@@ -1,44 +1,41 @@
 /** Many calls on one name. Each answer is bounded, and still no cycle stays hidden. */
 import { describe, expect, test } from 'vitest'
 import { outcomes, World } from '../harness/world.ts'
-import { callsOnCycles } from './board.ts'
-import { SearchWorld } from './search-world.ts'
+import { Parties } from './parties.ts'
 
 // The numbers make each round of questions end at another place.
-test.each([128, 192, 256])('a cycle through one of %s parties in the way is found', (parties) => {
-  const world = new SearchWorld({ nodes: 6 })
-  const { board } = world
-  for (let session = 1; session <= parties; session += 1) {
-    board.request(`2/${session}`, '2/x', 'PR')
+test.each([128, 192, 256])('a cycle through one of %s parties in the way is found', (count) => {
+  const parties = new Parties({ nodes: 6 })
+  for (let session = 1; session <= count; session += 1) {
+    parties.request(`2/${session}`, '2/x', 'PR')
   }
-  board.request('1/1', '1/y', 'EX')
-  board.request('1/1', '2/x', 'EX')
-  world.runFor(300)
-  board.request('2/1', '1/y', 'EX')
-  world.runFor(120_000)
-  expect(world.victims.length).toBe(1)
-  expect(callsOnCycles(board).size).toBe(0)
+  parties.request('1/1', '1/y', 'EX')
+  parties.request('1/1', '2/x', 'EX')
+  parties.world.pass(300)
+  parties.request('2/1', '1/y', 'EX')
+  parties.world.pass(120_000)
+  expect(parties.victims.length).toBe(1)
+  expect(parties.onCycles().size).toBe(0)
 })
 
 /** A cycle of two calls that are due half a second apart, among others that wait on no cycle and in no order. */
 function victimsBesideCrowd(waitsPerBatchMax: number): number {
-  const world = new SearchWorld({ nodes: 2, limits: { waitsPerBatchMax, pauseMs: 100 } })
-  const { board } = world
+  const parties = new Parties({ nodes: 2, search: { waitsPerBatchMax, pauseMs: 100 } })
   const crowd = (node: number): void => {
     for (let session = 1; session <= 7; session += 1) {
-      board.request(`${node}/${session}`, `${node}/busy`, 'EX', { anyOrder: true })
+      parties.request(`${node}/${session}`, `${node}/busy`, 'EX', { anyOrder: true })
     }
   }
-  for (const node of [1, 2]) board.request(`${node}/900`, `${node}/busy`, 'EX')
-  board.request('1/100', '1/a', 'EX')
-  board.request('2/100', '2/b', 'EX')
+  for (const node of [1, 2]) parties.request(`${node}/900`, `${node}/busy`, 'EX')
+  parties.request('1/100', '1/a', 'EX')
+  parties.request('2/100', '2/b', 'EX')
   crowd(1)
-  board.request('1/100', '2/b', 'EX')
-  world.runFor(500)
+  parties.request('1/100', '2/b', 'EX')
+  parties.world.pass(500)
   crowd(2)
-  board.request('2/100', '1/a', 'EX')
-  world.runFor(60_000)
-  return world.victims.length
+  parties.request('2/100', '1/a', 'EX')
+  parties.world.pass(60_000)
+  return parties.victims.length
 }
 
 test.each([40, 16, 8])(

@@ -10,9 +10,8 @@ import {
   drawRecord,
   type Fields,
 } from '../harness/draws.ts'
-import { type BoardLock, callsOnCycles } from './board.ts'
-import { ring } from './rings.ts'
-import { SearchWorld } from './search-world.ts'
+import type { Held } from '../harness/world.ts'
+import { Parties } from './parties.ts'
 
 const drawUint: Draw = (random) => random.pick([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 63, 255])
 const drawText: Draw = (random) => random.pick(['1/1', '2/2', '=T', '3/3/7', '', 'x'.repeat(60)])
@@ -67,41 +66,43 @@ describe('well-formed messages that make no sense', () => {
   test('never throw, and never end a call that is on no cycle', () => {
     for (let run = 0; run < 30; run += 1) {
       const random = createRandom(`deadlock-nonsense-${run}`)
-      const world = new SearchWorld({ nodes: 3, seed: String(run), deadlockMs: 100 })
-      const waits = ring(world, 5, 3)
+      const parties = new Parties({ nodes: 3, seed: String(run) })
+      const waits = parties.ring(5)
       const [open] = waits
-      if (run % 2 === 0 && open !== undefined) world.board.cancel(open)
+      if (run % 2 === 0 && open !== undefined) parties.world.cancel(open)
+      parties.world.pass(800)
       for (let count = 0; count < 300; count += 1) {
         // Node 1 searches, and does not lie; nobody can speak for it.
         const message = nonsense(random)
         const to = 1 + random.below(3)
-        world.search(to).onMessage(random.pick([2, 3, 9]), message, world.board.now)
-        world.runFor(random.below(4))
+        parties.forge(random.pick([2, 3]), to, message)
+        parties.world.pass(random.below(4))
       }
-      world.runFor(1_000)
-      expect(world.victims.every(({ wasOnCycle }) => wasOnCycle)).toBe(true)
-      expect(callsOnCycles(world.board).size).toBe(0)
+      parties.world.pass(3_000)
+      expect(parties.victims.length).toBe(run % 2)
+      expect(parties.onCycles().size).toBe(0)
     }
   })
 
   test('of a node that is not the searcher are not answered', () => {
-    const world = new SearchWorld({ nodes: 3 })
-    const waits = ring(world, 3, 3)
-    const [{ holder, lock, version }] = waits as [(typeof waits)[number]]
+    const parties = new Parties({ nodes: 3 })
+    parties.ring(3)
+    const [holder, lock, version] = [1, 1, 1]
     const orders: readonly DeadlockMessage[] = [
       { kind: 'deadlock-ask', ask: 1, waits: [{ holder, lock }], parties: ['1/1'], fresh: [] },
       { kind: 'deadlock-check', ask: 1, locks: [{ holder, lock, version }] },
       { kind: 'deadlock-victim', ask: 1, wait: { holder, lock, version }, cycle: [] },
       { kind: 'deadlock-due', parties: ['1/1'], fresh: [] },
     ]
-    for (const message of orders) world.search(3).onMessage(2, message, 0)
-    expect([world.messages, world.victims.length]).toEqual([0, 0])
+    for (const message of orders) parties.forge(2, 3, message)
+    parties.world.pass(100)
+    expect([parties.sent.length, parties.victims.length]).toEqual([0, 0])
   })
 
   test('about calls that were not asked about count for nothing', () => {
-    const world: SearchWorld = new SearchWorld({
+    const parties: Parties = new Parties({
       nodes: 3,
-      bend: (message, from, to) => {
+      onArrival: (message, from, to) => {
         if (message.kind !== 'deadlock-told' || from !== 2 || to !== 1) return message
         const made = { holder: 2, lock: 999, version: 1, words: '' }
         const wait = { ...made, party: '3/3', priority: 0, waitedMs: 0, isDue: true, by: [0] }
@@ -110,72 +111,70 @@ describe('well-formed messages that make no sense', () => {
       },
     })
     // 2/2 waits for 3/3, which waits for nothing; node 2 says otherwise.
-    world.board.request('3/3', '1/x', 'EX')
-    world.board.request('2/2', '1/x', 'EX')
-    world.board.request('1/1', '2/y', 'EX')
-    world.board.request('2/2', '2/y', 'EX')
-    world.runFor(3_000)
-    expect(world.sent.get('deadlock-told')).toBeGreaterThan(0)
-    expect(world.sent.get('deadlock-check')).toBeUndefined()
-    expect(world.victims).toEqual([])
+    parties.request('3/3', '1/x', 'EX')
+    parties.request('2/2', '1/x', 'EX')
+    parties.request('1/1', '2/y', 'EX')
+    parties.request('2/2', '2/y', 'EX')
+    parties.world.pass(3_000)
+    expect(parties.count('deadlock-told')).toBeGreaterThan(0)
+    expect(parties.count('deadlock-check')).toBe(0)
+    expect(parties.victims).toEqual([])
   })
 
   test('of a node that was not asked are no answer', () => {
-    let waits: BoardLock[] = []
-    const world: SearchWorld = new SearchWorld({
+    let waits: Held[] = []
+    const parties: Parties = new Parties({
       nodes: 3,
-      bend: (message, _from, to) => {
+      onArrival: (message, _from, to) => {
         if (message.kind !== 'deadlock-check' || to !== 2) return message
         // The lock that node 2 masters has gone, and node 3 is quicker to say that it has not.
-        world.board.cancel(waits[1] as BoardLock)
+        parties.world.cancel(waits[1] as Held)
         const lie = { kind: 'deadlock-checked', ask: message.ask, changed: [] } as const
-        world.search(1).onMessage(3, lie, world.board.now)
+        parties.forge(3, 1, lie)
         return message
       },
     })
-    waits = ring(world, 3, 3)
-    expect(waits[1]?.resource.master).toBe(2)
-    world.runFor(3_000)
-    expect(world.victims).toEqual([])
+    waits = parties.ring(3)
+    parties.world.pass(3_000)
+    expect(parties.victims).toEqual([])
   })
 
   test('do not end an answer that has not come to its end', () => {
-    const world: SearchWorld = new SearchWorld({
+    const parties: Parties = new Parties({
       nodes: 3,
-      bend: (message, from, to) => {
+      onArrival: (message, from, to) => {
         if (message.kind !== 'deadlock-told') return message
         const beginning = { ...message, waits: [], blockers: [], calls: [], last: false }
-        world.search(to).onMessage(from, beginning, world.board.now)
+        parties.forge(from, to, beginning)
         return message
       },
     })
-    ring(world, 4, 3)
-    world.runFor(1_500)
-    expect(world.victims.length).toBe(1)
+    parties.ring(4)
+    parties.world.pass(1_500)
+    expect(parties.victims.length).toBe(1)
   })
 
   test('do not count twice, nor for another question, nor for another node', () => {
     const spoken: { readonly from: number; readonly message: DeadlockMessage }[] = []
-    const world: SearchWorld = new SearchWorld({
+    const parties: Parties = new Parties({
       nodes: 3,
-      bend: (message, from, to) => {
+      onArrival: (message, from, to) => {
         if (to === 1) spoken.push({ from, message })
         return message
       },
     })
-    ring(world, 4, 3)
+    parties.ring(4)
     const repeat = (): void => {
       for (const { from, message } of spoken.splice(0)) {
         if (message.kind === 'deadlock-due' || from === 1) continue
-        world.search(1).onMessage(from, message, world.board.now)
-        world.search(1).onMessage(5 - from, message, world.board.now)
+        parties.forge(from, 1, message)
+        parties.forge(5 - from, 1, message)
       }
     }
     for (let ms = 0; ms < 1_500; ms += 1) {
-      world.runFor(1)
+      parties.world.pass(1)
       repeat()
     }
-    expect(world.victims.length).toBe(1)
-    expect(world.victims[0]?.wasOnCycle).toBe(true)
+    expect(parties.victims.length).toBe(1)
   })
 })

@@ -1,99 +1,95 @@
 import { describe, expect, test } from 'vitest'
 import { wordsOfCycle } from '../../src/deadlock/cycle-words.ts'
 import type { Cycle } from '../../src/deadlock/cycles.ts'
-import type { DeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
+import { type DeadlockMessage, isDeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
+import { DeadlockSearch } from '../../src/deadlock/deadlock-search.ts'
 import type { Blocker, WaitGraph } from '../../src/deadlock/graph.ts'
-import { callsOnCycles } from './board.ts'
-import { ring } from './rings.ts'
-import { SearchWorld } from './search-world.ts'
+import { Parties } from './parties.ts'
 
 const enough = 1_500
 
 describe('a limit', () => {
   test('on waits cuts a batch; what does not fit is not judged, and a smaller ring is', () => {
-    const limits = { waitsPerBatchMax: 5 }
-    const large = new SearchWorld({ nodes: 3, limits })
-    ring(large, 6, 3)
-    large.runFor(5 * enough)
+    const search = { waitsPerBatchMax: 5 }
+    const large = new Parties({ nodes: 3, search })
+    large.ring(6)
+    large.world.pass(5 * enough)
     expect(large.victims).toEqual([])
-    expect(large.facts.some(({ cut }) => cut)).toBe(true)
-    const small = new SearchWorld({ nodes: 3, limits })
-    ring(small, 5, 3)
-    small.runFor(enough)
+    expect(large.batches.some(({ cut }) => cut)).toBe(true)
+    const small = new Parties({ nodes: 3, search })
+    small.ring(5)
+    small.world.pass(enough)
     expect(small.victims.length).toBe(1)
-    expect(small.facts.some(({ cut }) => cut)).toBe(false)
+    expect(small.batches.some(({ cut }) => cut)).toBe(false)
   })
 
   test('on parties likewise', () => {
-    const large = new SearchWorld({ nodes: 3, delayMax: 2, limits: { partiesPerBatchMax: 4 } })
+    const large = new Parties({ nodes: 3, delayMax: 2, search: { partiesPerBatchMax: 4 } })
     // Long between the waits: only one of them is due, so the others are found through parties.
-    ring(large, 6, 3, { gapMs: 150 })
-    large.runFor(350)
+    large.ring(6, { gapMs: 150 })
+    large.world.pass(350)
     expect(large.victims).toEqual([])
-    expect(large.facts.at(-1)?.cut).toBe(true)
+    expect(large.batches.at(-1)?.cut).toBe(true)
   })
 
   test('on rounds ends the walk; what was read by then is judged', () => {
-    const options = { nodes: 3, delayMax: 2, limits: { roundsPerBatchMax: 3, pauseMs: 20 } }
+    const options = { nodes: 3, delayMax: 2, search: { roundsPerBatchMax: 3, pauseMs: 20 } }
     // The calls are due one after the other, and each step takes two rounds.
-    const slow = new SearchWorld(options)
-    ring(slow, 6, 3, { gapMs: 150 })
-    slow.runFor(3 * enough)
+    const slow = new Parties(options)
+    slow.ring(6, { gapMs: 150 })
+    slow.world.pass(3 * enough)
     expect(slow.victims).toEqual([])
-    expect(slow.facts.every(({ cut }) => cut)).toBe(true)
+    expect(slow.batches.every(({ cut }) => cut)).toBe(true)
     // All are due at once.
-    const quick = new SearchWorld(options)
-    ring(quick, 6, 3, { gapMs: 0 })
-    quick.runFor(enough)
+    const quick = new Parties(options)
+    quick.ring(6, { gapMs: 0 })
+    quick.world.pass(enough)
     expect(quick.victims.length).toBe(1)
   })
 
   test('on how often holds back batches and what is due, and loses nothing', () => {
-    const world = new SearchWorld({ nodes: 3, limits: { pauseMs: 400 } })
-    const { board } = world
+    const parties = new Parties({ nodes: 3, search: { pauseMs: 400 } })
     for (let session = 1; session <= 50; session += 1) {
-      board.request('2/1', `2/${session}`, 'EX')
-      board.request(`3/${session}`, `2/${session}`, 'EX')
-      world.runFor(20)
+      parties.request('2/1', `2/${session}`, 'EX')
+      parties.request(`3/${session}`, `2/${session}`, 'EX')
+      parties.world.pass(20)
     }
-    ring(world, 3, 3)
-    const [facts, due] = [world.facts.length, world.sent.get('deadlock-due') ?? 0]
-    world.runFor(4_000)
-    expect(world.victims.length).toBe(1)
-    expect(world.facts.length - facts).toBeLessThanOrEqual(11)
+    parties.ring(3)
+    const [facts, due] = [parties.batches.length, parties.count('deadlock-due')]
+    parties.world.pass(4_000)
+    expect(parties.victims.length).toBe(1)
+    expect(parties.batches.length - facts).toBeLessThanOrEqual(11)
     // From nodes 2 and 3.
-    expect((world.sent.get('deadlock-due') ?? 0) - due).toBeLessThanOrEqual(22)
-    const alone = new SearchWorld({ nodes: 3, limits: { pauseMs: 400 } })
-    ring(alone, 2, 3)
-    alone.runFor(1_300)
+    expect(parties.count('deadlock-due') - due).toBeLessThanOrEqual(22)
+    const alone = new Parties({ nodes: 3, search: { pauseMs: 400 } })
+    alone.ring(2)
+    alone.world.pass(1_300)
     expect(alone.victims.length).toBe(0)
-    alone.runFor(200)
+    alone.world.pass(200)
     expect(alone.victims.length).toBe(1)
   })
 
   test('on calls in one message splits them: more are due than fit into one', () => {
-    const world = new SearchWorld({ nodes: 2 })
-    const { board } = world
-    board.request('2/1', '2/x', 'EX')
-    board.request('1/1', '1/y', 'EX')
-    for (let session = 2; session < 262; session += 1) board.request(`1/${session}`, '2/x', 'EX')
-    board.request('1/1', '2/x', 'EX', { anyOrder: true })
-    board.request('2/1', '1/y', 'EX')
-    world.runFor(1_300)
-    expect(world.sent.get('deadlock-due')).toBe(2)
-    expect(world.victims.length).toBe(1)
+    const parties = new Parties({ nodes: 2 })
+    parties.request('2/1', '2/x', 'EX')
+    parties.request('1/1', '1/y', 'EX')
+    for (let session = 2; session < 262; session += 1) parties.request(`1/${session}`, '2/x', 'EX')
+    parties.request('1/1', '2/x', 'EX', { anyOrder: true })
+    parties.request('2/1', '1/y', 'EX')
+    parties.world.pass(1_300)
+    expect(parties.count('deadlock-due')).toBe(2)
+    expect(parties.victims.length).toBe(1)
   })
 
   test('on locks told for one wait hides none for ever', () => {
-    const world = new SearchWorld({ nodes: 2 })
-    const { board } = world
-    for (let session = 1; session <= 200; session += 1) board.request(`2/${session}`, '2/x', 'PR')
-    board.request('1/1', '1/y', 'EX')
-    board.request('1/1', '2/x', 'EX')
-    board.request('2/200', '1/y', 'EX')
-    world.runFor(10_000)
-    expect(world.victims.length).toBe(1)
-    expect(callsOnCycles(board).size).toBe(0)
+    const parties = new Parties({ nodes: 2 })
+    for (let session = 1; session <= 200; session += 1) parties.request(`2/${session}`, '2/x', 'PR')
+    parties.request('1/1', '1/y', 'EX')
+    parties.request('1/1', '2/x', 'EX')
+    parties.request('2/200', '1/y', 'EX')
+    parties.world.pass(10_000)
+    expect(parties.victims.length).toBe(1)
+    expect(parties.onCycles().size).toBe(0)
   })
 })
 
@@ -155,29 +151,20 @@ describe('a message fits into a frame', () => {
 
   test('even with the longest texts', () => {
     const sent: DeadlockMessage[] = []
-    const world = new SearchWorld({
-      nodes: 2,
-      bendGraph: () => graph,
-      bend: (message) => {
-        sent.push(message)
-        return message
-      },
+    const search = new DeadlockSearch(graph, {
+      send: (_to, message) => sent.push(message),
+      observe: () => undefined,
     })
+    const members = [1, 2].map((id) => ({ id, joined: 1, eligible: true, weight: 1 }))
+    search.install({ epoch: 1, settled: 0, self: 2, members, notes: [] })
+    const ask = 2 ** 40
     const waits = Array.from({ length: 200 }, (_, lock) => ({ holder: 1, lock }))
     const parties = Array.from({ length: 200 }, (_, index) => owner(index))
-    world
-      .search(2)
-      .onMessage(1, { kind: 'deadlock-ask', ask: 2 ** 40, waits, parties, fresh: parties }, 0)
-    world.search(2).onMessage(
-      1,
-      {
-        kind: 'deadlock-check',
-        ask: 2 ** 40,
-        locks: Array.from({ length: 512 }, (_, lock) => ({ holder: 1, lock, version: 2 ** 50 })),
-      },
-      0,
-    )
-    world.runFor(100)
+    const locks = Array.from({ length: 512 }, (_, lock) => ({ holder: 1, lock, version }))
+    search.onMessage(1, { kind: 'deadlock-ask', ask, waits, parties, fresh: parties }, 0)
+    search.onMessage(1, { kind: 'deadlock-check', ask, locks }, 0)
+    while (search.deadline() !== undefined) search.tick(0)
+    expect(sent.every(isDeadlockMessage)).toBe(true)
     expect(sent.length).toBeGreaterThan(100)
     for (const message of sent) {
       // The head of the packet and of the link takes less than 200 bytes.

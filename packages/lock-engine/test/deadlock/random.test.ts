@@ -1,60 +1,107 @@
-/**
- * Random waits that change while searches run, against an onlooker who sees all tables at once.
- */
+/** Random waits that change while searches run, against an onlooker who sees all tables at once. */
 import { createRandom, type Random } from '@holdfast/primitives'
-import { describe, expect, test } from 'vitest'
-import type { LockVersion } from '../../src/deadlock/graph.ts'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { Line } from '../../src/deadlock/line.ts'
+import { TablesGraph } from '../../src/deadlock/tables-graph.ts'
+import { deadlockMsDefault as deadlockMs } from '../../src/limits.ts'
+import { MasterTable } from '../../src/master/master-table.ts'
+import type { MasterCopy } from '../../src/master/resource.ts'
 import type { LockMode } from '../../src/messages.ts'
-import { type BoardLock, callsOnCycles, isQueued, nameOfCall } from './board.ts'
-import { SearchWorld, type WorldOptions } from './search-world.ts'
+import type { Held } from '../harness/world.ts'
+import { nameOfCall, Parties } from './parties.ts'
 
-const deadlockMs = 300
-/** The longest time for a question and its answer. */
-const roundMs = 20
+const delayMax = 30
+const seeds = Array.from({ length: 60 }, (_, index) => `random-${index}`)
+const { denyDeadlock } = MasterTable.prototype
+const { due } = TablesGraph.prototype
+
+afterEach(() => vi.restoreAllMocks())
 
 interface Run {
-  readonly world: SearchWorld
-  /** Victims before the last random change and after it. */
-  readonly early: number
-  readonly late: number
+  readonly faults: string[]
+  /** All victims of the search, and those after the last random change. */
+  victims: number
+  late: number
 }
 
-/** Changes things at random for a while; then leaves them alone. */
-function run(seed: string, options: Partial<WorldOptions> = {}): Run {
-  const world = new SearchWorld({ nodes: 4, seed, deadlockMs, ...options })
-  const random = world.random.fork('changes')
-  for (let step = 0; step < 150; step += 1) {
-    change(world, random)
-    world.runFor(1 + random.below(random.chance(1, 10) ? 300 : 20))
+/** Changes things at random for a while; then leaves them alone. With `isWasteful`, each victim takes another along. */
+function run(seed: string, isWasteful = false): Run {
+  const result: Run = { faults: [], victims: 0, late: 0 }
+  let checked: ReadonlySet<string> = new Set()
+  let isCalm = false
+  const parties: Parties = new Parties({
+    nodes: 4,
+    seed,
+    delayMax,
+    onSend: ({ kind }) => {
+      if (kind === 'deadlock-check') checked = parties.onCycles()
+    },
+  })
+  function deny(masters: MasterTable, copy: MasterCopy, words: string): void {
+    if (!parties.onCycles().has(callOf(copy))) {
+      if (!checked.has(callOf(copy))) result.faults.push(`${words}: was on no cycle at the check`)
+      else if (isCalm) result.faults.push(`${words}: was not needed`)
+    }
+    result.victims += 1
+    if (isCalm) result.late += 1
+    denyDeadlock.call(masters, copy, words)
   }
-  const early = world.victims.length
-  settle(world)
-  return { world, early, late: world.victims.length - early }
+  vi.spyOn(MasterTable.prototype, 'denyDeadlock').mockImplementation(function (
+    this: MasterTable,
+    copy,
+    words,
+  ) {
+    deny(this, copy, words)
+    if (!isWasteful) return
+    const queued = [...this.trees.resources].flatMap(({ waiting }) => [...waiting])
+    const other = queued.find((one) => checked.has(callOf(one)))
+    if (other !== undefined) deny(this, other, words)
+  })
+  const random = createRandom(`${seed}-changes`)
+  const locks = new Set<Held>()
+  for (let step = 0; step < 150; step += 1) {
+    change(parties, random, locks)
+    parties.world.pass(1 + random.below(random.chance(1, 10) ? deadlockMs : 2 * delayMax))
+  }
+  parties.world.pass(4 * delayMax)
+  isCalm = true
+  result.faults.push(...lastingCycles(parties))
+  return result
 }
 
-function change(world: SearchWorld, random: Random): void {
-  const { board } = world
-  const alive = board.locks.filter(({ queue }) => queue !== 'gone')
-  const granted = alive.filter(({ queue }) => queue === 'granted')
+function callOf({ holder, session, sessionLock, since }: MasterCopy): string {
+  return nameOfCall({ holder, session: String(session), lock: sessionLock, since })
+}
+
+function change(parties: Parties, random: Random, locks: Set<Held>): void {
+  for (const held of locks) {
+    const last = held.completions.at(-1)
+    if (last !== undefined && last.mode === undefined) locks.delete(held)
+  }
+  const isPending = ({ session, number }: Held): boolean =>
+    session.process.engine
+      .held()
+      .some((one) => one.session === session.number && one.lock === number && one.wanted)
   const draw = random.below(20)
-  if (draw < 9 && alive.length < 40) request(world, random)
-  else if (draw < 13 && granted.length > 0) board.convert(random.pick(granted), mode(random))
-  else if (draw < 18 && granted.length > 0) board.release(random.pick(granted))
-  else if (alive.some(isQueued)) board.cancel(random.pick(alive.filter(isQueued)))
+  if (locks.size === 0 || (draw < 9 && locks.size < 40)) {
+    locks.add(request(parties, random))
+    return
+  }
+  const held = random.pick([...locks])
+  if (isPending(held)) {
+    if (draw >= 15) parties.world.cancel(held)
+  } else if (draw < 14) parties.convert(held, mode(random))
+  else parties.world.unlock(held)
 }
 
-function request({ board }: SearchWorld, random: Random): void {
+function request(parties: Parties, random: Random): Held {
   const session = `${1 + random.below(4)}/${1 + random.below(2)}`
   const name = `${1 + random.below(4)}/r${random.below(2)}`
-  const owner = random.chance(1, 6) ? { owner: random.pick(['T', 'U']) } : {}
-  const alone = !('owner' in owner) && random.chance(1, 8)
+  const whose = random.chance(1, 6) ? { owner: random.pick(['T', 'U']) } : {}
+  const alone = !('owner' in whose) && random.chance(1, 8)
   const priority = random.pick([1, 128, 128, 200])
-  board.request(session, name, mode(random), {
-    ...owner,
-    alone,
-    priority,
-    anyOrder: random.chance(1, 6),
-  })
+  const anyOrder = random.chance(1, 6)
+  return parties.request(session, name, mode(random), { ...whose, alone, priority, anyOrder })
 }
 
 function mode(random: Random): LockMode {
@@ -62,69 +109,48 @@ function mode(random: Random): LockMode {
 }
 
 /**
- * Nothing changes any more but by victims. A call that is on cycles all the time is found within the
- * bound: it is due after deadlockMs, a batch of a few rounds is perhaps under way, then its own comes.
+ * Only victims change the queues now. The search must find a call that is on cycles all the time within the bound.
+ * The call is due after `deadlockMs`, a batch of a few rounds may be under way, and then its own batch comes.
  */
-function settle(world: SearchWorld): void {
-  const boundMs = deadlockMs + 40 * roundMs
-  for (let before = callsOnCycles(world.board); before.size > 0; ) {
-    world.runFor(boundMs)
-    const after = callsOnCycles(world.board)
+function lastingCycles(parties: Parties): readonly string[] {
+  const boundMs = deadlockMs + 80 * delayMax
+  for (let before = parties.onCycles(); before.size > 0; ) {
+    parties.world.pass(boundMs)
+    const after = parties.onCycles()
     const lasting = [...before].filter((call) => after.has(call))
-    if (lasting.length > 0) expect.fail(`a cycle lasted for ${boundMs} ms: ${lasting.join(', ')}`)
+    if (lasting.length > 0) return [`a cycle lasted for ${boundMs} ms: ${lasting.join(', ')}`]
     before = after
   }
+  return []
 }
 
-/** Finds victims that break a rule. */
-function faultsOf({ world, early }: Run): readonly string[] {
-  return world.victims.flatMap(({ lock, wasOnCycle, isOnCycle }, index) => {
-    const who = `victim ${index}, ${lock.lost.at(-1)?.join('; ')}`
-    if (!wasOnCycle) return [`${who}: was on no cycle when the check was sent`]
-    if (index >= early && !isOnCycle) return [`${who}: was not needed`]
-    return []
-  })
-}
-
-const seeds = Array.from({ length: 60 }, (_, index) => `random-${index}`)
-
-test('every victim was on a whole cycle, none lasts, and none loses in vain', () => {
-  let victims = 0
-  let late = 0
-  for (const seed of seeds) {
-    const result = run(seed)
-    expect(faultsOf(result), seed).toEqual([])
-    victims += result.world.victims.length
-    late += result.late
-  }
-  expect(victims).toBeGreaterThan(250)
-  expect(late).toBeGreaterThan(20)
+test('every victim was on a whole cycle, no cycle lasts, and no call loses in vain', () => {
+  const runs = seeds.map((seed) => run(seed))
+  for (const [at, { faults }] of runs.entries()) expect(faults, seeds[at]).toEqual([])
+  expect(runs.reduce((sum, { victims }) => sum + victims, 0)).toBeGreaterThan(250)
+  expect(runs.reduce((sum, { late }) => sum + late, 0)).toBeGreaterThan(20)
 })
 
-/**
- * Makes random requests, and then lets only the search run. In full: the search begins with every
- * party that waits.
- */
+/** Makes random requests, and then lets only the search run. With `isFull`, it begins with every party that waits. */
 function victimsOf(seed: string, isFull: boolean): readonly string[] {
-  const everybody: WorldOptions['bendGraph'] = (graph, board) => ({
-    ...graph,
-    due: (now, limit) => {
-      const due = graph.due(now, limit)
-      const all = board.locks
-        .filter(isQueued)
-        .map((lock) => ({ party: lock.party, isNew: false, lock }))
-      return due.length === 0 ? due : [...due, ...all]
-    },
-  })
   // All messages take the same time, so that the ages of calls of two masters can be compared.
-  const calm = { nodes: 4, deadlockMs, delayMax: 1, limits: { pauseMs: 50 } }
-  const bend = isFull ? { bendGraph: everybody } : {}
-  const world = new SearchWorld({ ...calm, seed, ...bend })
+  const parties = new Parties({ nodes: 4, seed, delayMax: 1, search: { pauseMs: 50 } })
+  vi.spyOn(TablesGraph.prototype, 'due').mockImplementation(function (this: TablesGraph, ...asked) {
+    const named = due.apply(this, asked)
+    if (!isFull || named.length === 0) return named
+    const all = parties.world.running.flatMap(({ engine }) => engine.locks(1_000))
+    const waiting = all.filter(({ wanted }) => wanted !== undefined)
+    return [...named, ...waiting.map((lock) => ({ party: parties.partyOf(lock), isNew: false }))]
+  })
   const random = createRandom(`${seed}-requests`)
-  for (let count = 0; count < 30; count += 1) request(world, random)
-  world.runFor(20 * deadlockMs)
-  expect(callsOnCycles(world.board).size).toBe(0)
-  return world.victims.map(({ lock }) => nameOfCall({ ...lock, version: 0 })).sort()
+  const locks = Array.from({ length: 30 }, () => request(parties, random))
+  const atOnce = parties.victims.length
+  parties.world.pass(20 * deadlockMs)
+  expect(parties.onCycles().size).toBe(0)
+  return parties.victims
+    .slice(atOnce)
+    .map((held) => `request ${locks.indexOf(held)}`)
+    .sort()
 }
 
 test('the victims are those of a search that begins with everybody who waits', () => {
@@ -138,57 +164,20 @@ test('the victims are those of a search that begins with everybody who waits', (
 })
 
 describe('a planted bug is found:', () => {
-  const faultsWith = (options: Partial<WorldOptions>): readonly string[] =>
-    seeds.flatMap((seed) => {
-      try {
-        return faultsOf(run(seed, options))
-      } catch (error) {
-        return [String(error)]
-      }
-    })
+  const isFound = (words: string, isWasteful = false): boolean =>
+    seeds.some((seed) => run(seed, isWasteful).faults.some((fault) => fault.includes(words)))
 
   test('no second reading', () => {
-    const faults = faultsWith({
-      bend: (message) =>
-        message.kind === 'deadlock-checked' ? { ...message, changed: [] } : message,
-    })
-    expect(faults.filter((fault) => fault.includes('was on no cycle')).length).toBeGreaterThan(0)
+    vi.spyOn(TablesGraph.prototype, 'isUnchanged').mockReturnValue(true)
+    expect(isFound('was on no cycle')).toBe(true)
   })
 
   test('edges of the order in a queue left out', () => {
-    const faults = faultsWith({
-      bendGraph: (graph) => ({
-        ...graph,
-        *waits(locks) {
-          for (const found of graph.waits(locks)) {
-            const blockers = [...(found?.blockers ?? [])].filter((blocker) => blocker?.held)
-            yield found && { ...found, blockers }
-          }
-        },
-      }),
-    })
-    expect(faults.filter((fault) => fault.includes('a cycle lasted')).length).toBeGreaterThan(0)
+    vi.spyOn(Line.prototype, 'before').mockReturnValue([])
+    expect(isFound('a cycle lasted')).toBe(true)
   })
 
   test('two victims for one cycle', () => {
-    const faults = faultsWith({
-      bendGraph: (graph, board) => ({
-        ...graph,
-        deny: (lock, cycle) => {
-          const onCycles = callsOnCycles(board)
-          const other = board.locks.find(
-            (known) => onCycles.has(nameOfCall(known)) && known.lock !== lock.lock,
-          )
-          const denied = graph.deny(lock, cycle)
-          if (denied && other !== undefined) graph.deny(versionOf(other), cycle)
-          return denied
-        },
-      }),
-    })
-    expect(faults.filter((fault) => fault.includes('was not needed')).length).toBeGreaterThan(0)
+    expect(isFound('was not needed', true)).toBe(true)
   })
 })
-
-function versionOf({ holder, lock, version }: BoardLock): LockVersion {
-  return { holder, lock, version }
-}

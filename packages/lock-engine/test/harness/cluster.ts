@@ -16,8 +16,10 @@ import {
   type EngineInput,
   type EngineLimits,
   type EngineMember,
+  type EngineMessage,
   type EngineOutput,
   type LockEngine,
+  type SearchLimits,
 } from '../../src/index.ts'
 import type { EngineEvent } from '../../src/messages.ts'
 import type { Member, View } from './view-chain.ts'
@@ -41,7 +43,10 @@ interface Parcel {
   readonly isForRecovery: boolean
   /** The view that the sender had installed. */
   readonly epoch: number
-  readonly message: unknown
+  /** `onDeliver` may replace the message. */
+  message: unknown
+  /** The parcel does not arrive before this instant. */
+  readonly dueAt?: Instant
 }
 
 interface Channel {
@@ -53,6 +58,9 @@ interface Channel {
 export interface ClusterOptions {
   readonly seed?: number | string
   readonly limits?: Partial<EngineLimits>
+  readonly search?: Partial<SearchLimits>
+  /** How long a message of an engine takes, ms. Only `pass` waits for it. Default 0. */
+  readonly delayOf?: (message: EngineMessage) => number
   /** The option `loneLocks` of the engine. */
   readonly loneLocks?: boolean
   /** Gives each transfer record twice. */
@@ -60,7 +68,7 @@ export interface ClusterOptions {
   readonly onEvent?: (process: Process, session: number, event: EngineEvent) => void
   readonly onContinued?: (process: Process, session: number) => void
   readonly onSend?: (from: Process, to: Process, message: unknown) => void
-  readonly onDeliver?: (from: Process, to: Process, parcel: unknown) => void
+  readonly onDeliver?: (from: Process, to: Process, parcel: Parcel) => void
   readonly onPropose?: (process: Process, notes: readonly string[]) => void
   readonly onFact?: (process: Process, fact: unknown) => void
   /** After each step of an engine. */
@@ -84,8 +92,8 @@ export class Cluster {
 
   /** A new start of node `id`; it is no member before it installs a view that names it. */
   boot(id: NodeId): Process {
-    const { limits = {}, loneLocks = true } = this.#options
-    const engine = createLockEngine({ limits, loneLocks })
+    const { limits = {}, search = {}, loneLocks = true } = this.#options
+    const engine = createLockEngine({ limits, search, loneLocks })
     const process: Process = {
       serial: this.processes.length + 1,
       id,
@@ -160,7 +168,7 @@ export class Cluster {
   /** Delivers one parcel of some pair; false when nothing can be delivered. */
   deliverOne(accepts: (from: Process, to: Process) => boolean = () => true): boolean {
     const ready = [...this.#channels.values()].filter(
-      (channel) => isReady(channel) && accepts(channel.from, channel.to),
+      (channel) => isReady(channel, this.now) && accepts(channel.from, channel.to),
     )
     if (ready.length === 0) return false
     this.#deliver(this.random.pick(ready))
@@ -191,6 +199,11 @@ export class Cluster {
     for (;;) {
       this.settle()
       const due = this.#nextDeadline()
+      const arrival = this.#nextArrival()
+      if (arrival <= Math.min(end, due?.at ?? end)) {
+        this.now = arrival
+        continue
+      }
       if (due === undefined || due.at > end) break
       turns += 1
       if (turns > 10_000) throw new Error('an engine never stops asking for ticks')
@@ -206,6 +219,11 @@ export class Cluster {
       .filter((channel) => channel.from.id === from && channel.to.id === to)
       .flatMap((channel) => channel.parcels)
       .map(({ message }) => message)
+  }
+
+  #nextArrival(): Instant {
+    const heads = [...this.#channels.values()].map(({ parcels }) => parcels[0]?.dueAt ?? 0)
+    return Math.min(...heads.filter((at) => at > this.now))
   }
 
   #nextDeadline(): { process: Process; at: Instant } | undefined {
@@ -261,7 +279,8 @@ export class Cluster {
         const { to: id, message } = output
         const epoch = process.view?.epoch ?? 0
         this.sent += 1
-        const to = this.#post(process, id, { isForRecovery: false, epoch, message })
+        const dueAt = this.now + (this.#options.delayOf?.(message) ?? 0)
+        const to = this.#post(process, id, { isForRecovery: false, epoch, message, dueAt })
         this.#options.onSend?.(process, to, message)
         break
       }
@@ -304,10 +323,10 @@ export function allBut(...slow: readonly Link[]): (from: Process, to: Process) =
   return (from, to) => !slow.includes(`${from.id}>${to.id}`)
 }
 
-function isReady({ from, to, parcels }: Channel): boolean {
+function isReady({ from, to, parcels }: Channel, now: Instant): boolean {
   const head = parcels[0]
   if (head === undefined || to.state !== 'up' || from.state === 'cut') return false
-  return to.view !== undefined && head.epoch <= to.view.epoch
+  return to.view !== undefined && head.epoch <= to.view.epoch && (head.dueAt ?? now) <= now
 }
 
 function isMember(view: View, process: Process): boolean {

@@ -10,7 +10,6 @@ export type { EngineLimits } from './limits.ts'
 export { defaultLimits, nameBytesMax, valueBytesMax } from './limits.ts'
 export type {
   EngineInput,
-  EngineMessage,
   EngineOutput,
   LockEngine,
   Portion,
@@ -28,7 +27,7 @@ export type { EngineLockReport, HeldReport } from './reports.ts'
 export { isKey, keyLengthMax, showKey } from './resource-key.ts'
 export type { SavedLock, SavedSession } from './saved/saved-lock.ts'
 export { asStale, isSavedSession, savedLocksMax } from './saved/saved-lock.ts'
-export type { EngineFact } from './services.ts'
+export type { EngineFact, EngineMessage } from './services.ts'
 export type { Transfer, TransferRecord } from './takeover/transfer.ts'
 export { isTransferRecord } from './takeover/transfer.ts'
 export type { ValueMove } from './value-block.ts'

@@ -1,13 +1,19 @@
 /** The services that the tables of one engine share, and their view of the cluster. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import type { ContinuationMessage } from './continuation/continuation-messages.ts'
+import type { DeadlockMessage } from './deadlock/deadlock-messages.ts'
 import type { EngineLimits } from './limits.ts'
 import type { LockMessage } from './lock-messages.ts'
 import type { LockTimes } from './lock-times.ts'
 import type { Freed, MasterCopy, Resource } from './master/resource.ts'
 import type { EngineEvent, SpaceAttributes } from './messages.ts'
+import type { QueryMessage } from './queries/query-messages.ts'
 import type { ResourceKey } from './resource-key.ts'
 import type { Room } from './room.ts'
 import type { EngineView } from './view.ts'
+
+/** A message from the engine of one node to that of another. */
+export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | ContinuationMessage
 
 /** Facts for logs, metrics and traces. */
 export type EngineFact =
@@ -28,7 +34,7 @@ export interface Services {
   /** Does long work in portions. The first pieces are done at once. */
   begin(job: Iterator<unknown>): void
   /** Sends to a node. A message to this node itself is handled after the present one. */
-  send(to: NodeId, message: LockMessage): void
+  send(to: NodeId, message: EngineMessage): void
   event(session: number, event: EngineEvent): void
   observe(fact: EngineFact): void
 }

@@ -11,7 +11,7 @@ import { erasAfter, erasToWarnOf } from './fencing-tokens.ts'
 import { HolderTable } from './holder/holder-table.ts'
 import { internalSession } from './holder/session-calls.ts'
 import type { EngineLimits } from './limits.ts'
-import type { EngineMessage, EngineOutput } from './lock-engine.ts'
+import type { EngineOutput } from './lock-engine.ts'
 import { createLockTimes, type LockTimes } from './lock-times.ts'
 import { LoneLocks } from './lone/lone-locks.ts'
 import { LongWork } from './long-work.ts'
@@ -26,7 +26,7 @@ import { Activity, type MasteryTuning } from './remastering/activity.ts'
 import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
 import { type ResourceKey, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
-import type { EngineFact, MasterServices } from './services.ts'
+import type { EngineFact, EngineMessage, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
@@ -111,12 +111,8 @@ export class Tables implements MasterServices, LockTables {
     this.search = new DeadlockSearch(this.#graph, this, search)
     this.spaces = new Spaces(this)
     this.locks = new LocksHere(this.masters, this.lone.reader)
-    this.queries = new Queries(this, this.locks, {
-      send: (to, message) => this.send(to, message),
-      purge: (space) => this.holders.calls.purge(space),
-    })
+    this.queries = new Queries(this, this.locks, this.holders.calls)
     this.continuations = new Continuations(this, this.holders, {
-      send: (to, message) => this.send(to, message),
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
     })

@@ -31,7 +31,7 @@ export class Continuations {
         orders.tell(what, session)
       },
     })
-    this.#heirs = new HeirSessions(engine, holders, orders.send)
+    this.#heirs = new HeirSessions(engine, holders)
   }
 
   call(session: number, call: ContinueCall): void {

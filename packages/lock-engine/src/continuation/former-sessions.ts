@@ -27,7 +27,6 @@ import type { ContinuationMessage } from './continuation-messages.ts'
 type Ask = Extract<ContinuationMessage, { readonly kind: 'session-ask' }>
 
 export interface FormerOrders {
-  send(to: NodeId, message: ContinuationMessage): void
   /** Makes the usual records for a lone lock of the session. */
   unfold(session: number, sessionLock: number): void
   /**
@@ -77,11 +76,11 @@ export class FormerSessions {
     const isKnown = entry?.ticket !== undefined && isSameSecret(entry.ticket, ticket)
     if (locks !== undefined) {
       if (isKnown) this.#nameForBackup({ to: from, former, heir, call }, entry, locks)
-      this.#orders.send(from, { kind: 'session-told', former, heir, call, isKnown })
+      this.#engine.send(from, { kind: 'session-told', former, heir, call, isKnown })
       return
     }
     if (!isKnown) {
-      this.#orders.send(from, { kind: 'session-told', former, heir, call, isKnown: false })
+      this.#engine.send(from, { kind: 'session-told', former, heir, call, isKnown: false })
       return
     }
     if (this.#registry.noteContinued(entry)) this.#orders.tell('session-continued', former)
@@ -144,14 +143,14 @@ export class FormerSessions {
   #keepPlace({ to, former, heir, call }: Heir, placeholder: HeldLock): void {
     const { number: lock, sessionLock } = placeholder
     this.#placeholders.set(former, (this.#placeholders.get(former) ?? new Set()).add(placeholder))
-    this.#orders.send(to, { kind: 'session-wait', former, heir, call, lock, sessionLock })
+    this.#engine.send(to, { kind: 'session-wait', former, heir, call, lock, sessionLock })
   }
 
   #offer({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
     const { number, sessionLock, key, granted = 'NL', traits, owner, value } = lock
     const parent =
       this.#registry.sessions.get(former)?.parents?.get(sessionLock) ?? lock.parent?.sessionLock
-    this.#orders.send(to, {
+    this.#engine.send(to, {
       kind: 'session-lock',
       former,
       heir,
@@ -169,7 +168,7 @@ export class FormerSessions {
 
   #endIfTold({ to, former, heir, call, unsure, isListed }: Continuation): void {
     if (!isListed || unsure.size > 0) return
-    this.#orders.send(to, { kind: 'session-told', former, heir, call, isKnown: true })
+    this.#engine.send(to, { kind: 'session-told', former, heir, call, isKnown: true })
   }
 
   onTaken(from: NodeId, { former, heir }: { former: number; heir: number }): void {
@@ -191,7 +190,7 @@ export class FormerSessions {
     for (const { to, former, heir, call, unsure, isListed } of all) {
       if (isListed && unsure.size === 0 && !hadPlaces) continue
       const asked = { former, heir, call }
-      this.#orders.send(to, { kind: 'session-told', ...asked, isKnown: true, isOver: true })
+      this.#engine.send(to, { kind: 'session-told', ...asked, isKnown: true, isOver: true })
     }
   }
 

@@ -26,8 +26,6 @@ import type { ContinuationMessage, OfferedLock, OfferedPlace } from './continuat
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
 type Told = Extract<ContinuationMessage, { readonly kind: 'session-told' }>
 
-type Send = (to: NodeId, message: ContinuationMessage) => void
-
 interface Continuation {
   readonly session: number
   /** The former session goes on, and this one gets backups. */
@@ -56,17 +54,15 @@ interface Continuation {
 export class HeirSessions {
   readonly #engine: Services & ClusterView
   readonly #holders: HolderTable
-  readonly #send: Send
   /**
    * The continuations, by the heir. A session may continue several others, after several broken
    * connections.
    */
   readonly #underWay = new Map<number, Set<Continuation>>()
 
-  constructor(engine: Services & ClusterView, holders: HolderTable, send: Send) {
+  constructor(engine: Services & ClusterView, holders: HolderTable) {
     this.#engine = engine
     this.#holders = holders
-    this.#send = send
   }
 
   call(session: number, { call, session: name, ticket, locks }: ContinueCall): void {
@@ -94,7 +90,7 @@ export class HeirSessions {
       return
     }
     const named = locks === undefined ? {} : { locks }
-    this.#send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
+    this.#engine.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
   }
 
   /** A backup that came after this would stay one for ever. The session inherits those locks instead. */
@@ -245,7 +241,7 @@ export class HeirSessions {
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
     if (!isKnown || node === undefined || backups) return
-    this.#send(node, { kind: 'session-taken', former, heir: session, call })
+    this.#engine.send(node, { kind: 'session-taken', former, heir: session, call })
   }
 
   sessionEnded(session: number): void {

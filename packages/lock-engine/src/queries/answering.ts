@@ -24,20 +24,14 @@ const bytesPerLook = 8
 export class Answering {
   readonly #engine: Services & ClusterView
   readonly #locks: LocksHere
-  readonly #send: (to: NodeId, message: QueryMessage) => void
   readonly #scans: Scans
   #asks: { readonly from: NodeId; readonly ask: Ask }[] = []
   #left = 0
 
-  constructor(
-    engine: Services & ClusterView,
-    locks: LocksHere,
-    send: (to: NodeId, message: QueryMessage) => void,
-  ) {
+  constructor(engine: Services & ClusterView, locks: LocksHere) {
     this.#engine = engine
     this.#locks = locks
     this.#left = engine.limits.queryLookMax
-    this.#send = send
     this.#scans = new Scans(engine.limits.scansMax)
   }
 
@@ -74,7 +68,7 @@ export class Answering {
   }
 
   #giveUp(to: NodeId, { ask }: Ask): void {
-    this.#send(to, { kind: 'query-told', ask, locks: [], gone: true })
+    this.#engine.send(to, { kind: 'query-told', ask, locks: [], gone: true })
   }
 
   #answer(to: NodeId, ask: Ask): void {
@@ -87,7 +81,7 @@ export class Answering {
     const { locks, isOver } = this.#tell(scan, ask.limit)
     // Counted only now, so that an answer which has begun is a whole one if it can be.
     for (const told of locks) this.#left -= sizeOf(told) / bytesPerLook
-    this.#send(to, {
+    this.#engine.send(to, {
       kind: 'query-told',
       ask: ask.ask,
       locks,

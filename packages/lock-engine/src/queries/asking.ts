@@ -43,19 +43,13 @@ const scanGone = 'the node has given this scan up, or it was gone on with before
 export class Asking {
   readonly #engine: Services & ClusterView
   readonly #names: NodeNames
-  readonly #send: (to: NodeId, message: QueryMessage) => void
   readonly #pending = new Map<number, Pending>()
   #members: readonly NodeId[] = []
   #asks = 0
 
-  constructor(
-    engine: Services & ClusterView,
-    names: NodeNames,
-    send: (to: NodeId, message: QueryMessage) => void,
-  ) {
+  constructor(engine: Services & ClusterView, names: NodeNames) {
     this.#engine = engine
     this.#names = names
-    this.#send = send
   }
 
   install(): void {
@@ -117,7 +111,7 @@ export class Asking {
     const ask = this.#asks
     const { member, wanted, locks } = pending
     this.#pending.set(ask, pending)
-    this.#send(member, {
+    this.#engine.send(member, {
       kind: 'query-ask',
       ask,
       filter: wanted.filter,

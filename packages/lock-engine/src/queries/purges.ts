@@ -20,13 +20,11 @@ const changedMeanwhile =
 
 export class Purges {
   readonly #engine: Services & ClusterView
-  readonly #send: (to: NodeId, message: QueryMessage) => void
   readonly #pending = new Map<number, Pending>()
   #asks = 0
 
-  constructor(engine: Services & ClusterView, send: (to: NodeId, message: QueryMessage) => void) {
+  constructor(engine: Services & ClusterView) {
     this.#engine = engine
-    this.#send = send
   }
 
   install(): void {
@@ -60,7 +58,7 @@ export class Purges {
       const ask = this.#asks
       this.#pending.set(ask, { session, call, waitsFor: new Set(asked), count: 0 })
       for (const to of asked) {
-        this.#send(to, { kind: 'purge-ask', ask, ...(space === undefined ? {} : { space }) })
+        this.#engine.send(to, { kind: 'purge-ask', ask, ...(space === undefined ? {} : { space }) })
       }
     }
   }

@@ -8,6 +8,7 @@
  * Pending queries and purges end with the view: their sessions get a refusal with a reason.
  */
 import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
+import type { SessionCalls } from '../holder/session-calls.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { Answering } from './answering.ts'
 import { Asking } from './asking.ts'
@@ -17,28 +18,20 @@ import { type PurgeCall, Purges } from './purges.ts'
 import type { QueryCall } from './query-call.ts'
 import type { QueryMessage } from './query-messages.ts'
 
-export interface QueryOrders {
-  /** Sends to a member, or to this node itself. The message is handled after the present input. */
-  send(to: NodeId, message: QueryMessage): void
-  /** Frees the orphans of this node, in one lockspace or in all. Returns their number. */
-  purge(space: string | undefined): number
-}
-
 export class Queries {
-  readonly #orders: QueryOrders
+  readonly #calls: SessionCalls
   readonly #engine: Services & ClusterView
   readonly #names = new NodeNames()
   readonly #answering: Answering
   readonly #asking: Asking
   readonly #purges: Purges
 
-  constructor(engine: Services & ClusterView, locks: LocksHere, orders: QueryOrders) {
-    const send = (to: NodeId, message: QueryMessage): void => orders.send(to, message)
+  constructor(engine: Services & ClusterView, locks: LocksHere, calls: SessionCalls) {
     this.#engine = engine
-    this.#orders = orders
-    this.#answering = new Answering(engine, locks, send)
-    this.#asking = new Asking(engine, this.#names, send)
-    this.#purges = new Purges(engine, send)
+    this.#calls = calls
+    this.#answering = new Answering(engine, locks)
+    this.#asking = new Asking(engine, this.#names)
+    this.#purges = new Purges(engine)
   }
 
   install(): void {
@@ -76,8 +69,8 @@ export class Queries {
         this.#asking.onTold(from, message)
         break
       case 'purge-ask': {
-        const count = this.#orders.purge(message.space)
-        this.#orders.send(from, { kind: 'purge-told', ask: message.ask, count })
+        const count = this.#calls.purge(message.space)
+        this.#engine.send(from, { kind: 'purge-told', ask: message.ask, count })
         break
       }
       case 'purge-told':

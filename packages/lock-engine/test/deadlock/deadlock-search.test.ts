@@ -92,6 +92,8 @@ describe('a ring', () => {
   test('loses, among calls of one priority and age, that of the highest node and lock', () => {
     const parties = on(3)
     for (const name of ['1/a', '1/b']) parties.request(name === '1/a' ? '2/1' : '3/1', name, 'EX')
+    // The request of node 2 gets the higher number, but the node counts first.
+    parties.request('2/2', '1/c', 'NL')
     const highest = parties.request('3/1', '1/a', 'EX')
     parties.request('2/1', '1/b', 'EX')
     parties.world.pass(enough)

@@ -42,6 +42,22 @@ test.each(['SIGKILL', 'SIGTERM'] as const)(
   },
 )
 
+test('a program that computes right after its grant keeps the lock when its node restarts', async () => {
+  const options = { cluster: 'play', token: cluster.access.token, mayBlockMs: 60_000 }
+  await using program = await connect(first, options)
+  const space = program.lockspace('test')
+  // The second session is open after this, however busy the machine is.
+  await space.request('early', (lock) => expect.poll(() => lock.backUp()).toBe(true))
+  const lock = await space.acquire('computes')
+  const ending = end('n1', 'SIGTERM')
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8_000)
+  expect(lock.held).toBe(true)
+  await lock.unlock()
+  await ending
+  cluster.startNode('n1')
+  await cluster.gathered(names)
+})
+
 test('a lock moves on a second time while the first node is still away', async () => {
   await using program = await connect(first, { cluster: 'play', token: cluster.access.token })
   const lock = await program.lockspace('test').acquire('moves')

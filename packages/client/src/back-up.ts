@@ -10,7 +10,7 @@ export interface BackUpOptions {
   readonly timeoutMs?: number
 }
 
-const TIMEOUT_MS: Millis = 1_000
+export const BACK_UP_MS: Millis = 1_000
 
 const isBackUpOptions = isShape<BackUpOptions>({}, { timeoutMs: isTimeLeft })
 
@@ -18,7 +18,7 @@ export async function backUp(lock: EnqueuedLock, options: BackUpOptions): Promis
   assertOptions(isBackUpOptions, options, 'a backup')
   lock.assertHeld()
   const late = Promise.withResolvers<false>()
-  const stop = waitByTimer(options.timeoutMs ?? TIMEOUT_MS, () => late.resolve(false))
+  const stop = waitByTimer(options.timeoutMs ?? BACK_UP_MS, () => late.resolve(false))
   const hasBackup = await Promise.race([lock.home.backUp(lock.number), late.promise]).finally(stop)
   lock.assertHeld()
   return hasBackup

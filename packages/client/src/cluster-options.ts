@@ -26,6 +26,11 @@ export interface ClusterOptions {
    * client pauses between them, for up to 5 s. Default true.
    */
   readonly reconnect?: boolean
+  /**
+   * `acquire` waits for the backup of each lock, for at most a second. Default false; true with `mayBlockMs`, because a
+   * program gets no backups while it blocks.
+   */
+  readonly backUpFirst?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */
   readonly onCallbackError?: (error: unknown) => void
   /** How much a session may ask, and how long it waits. Each limit has its default. */

@@ -46,6 +46,7 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     name: option.text,
     portsMax: option.limit,
     reconnect: option.flag,
+    backUpFirst: option.flag,
     onCallbackError: option.callback,
     limits: isClientLimits,
     clock: worded('a clock', (value) => typeof value === 'object' && value !== null),

@@ -38,7 +38,13 @@ export async function connect(
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
   return await createCluster(
-    { portsMax: list.length, ...following, ...clusterOptions, openPort },
+    {
+      portsMax: list.length,
+      backUpFirst: mayBlockMs > 0,
+      ...following,
+      ...clusterOptions,
+      openPort,
+    },
     signal,
   )
 }

@@ -54,7 +54,7 @@ export const OUTLIVE_MS = 10_000
  */
 export function createPortOpener(
   addresses: readonly string[],
-  options: DialOptions,
+  options: DialOptions = {},
   dial: Dial = dialPatiently,
 ): (signal: AbortSignal | undefined, others?: ReadonlyMap<string, string>) => Promise<SessionPort> {
   const dialing = {

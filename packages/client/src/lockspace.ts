@@ -1,6 +1,7 @@
 import { textOfName } from '@holdfast/session'
 import { acquire, acquireOrphan } from './acquire.ts'
 import { inAny } from './ask-any.ts'
+import { withBackup } from './back-up-first.ts'
 import { assertCallback, assertObject } from './check-options.ts'
 import { LockDeniedError, LockLostError } from './errors.ts'
 import { firstCall, newLock } from './first-call.ts'
@@ -93,7 +94,8 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
-    return acquire(this.#place, name, options)
+    const granting = acquire(this.#place, name, options)
+    return this.#place.keeper.backUpFirst ? withBackup(granting, options) : granting
   }
 
   async tryAcquire(

@@ -1,8 +1,13 @@
+import { defined } from '@holdfast/primitives'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
 import { inAny } from './ask-any.ts'
+import { assertOptions } from './check-options.ts'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from './errors.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
+import { endOverdue } from './overdue.ts'
+import { isWaitOptions, type WaitOptions } from './recipes/deadline.ts'
 import type { Session } from './session/session.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 import { tellCallback } from './tell-callback.ts'
@@ -27,6 +32,13 @@ export interface OpenLockspaceOptions {
    * goes on. Not called while there is no session.
    */
   readonly onRecovery?: (recovery: RecoveryNews) => unknown
+  /**
+   * Ends the wait for a node that can grant: the call rejects with the signal's reason. Once such a node has the call, the
+   * client waits for its answer, or for the end of the session.
+   */
+  readonly signal?: AbortSignal
+  /** Ends that wait after so many ms. The call then rejects with `CallRefusedError`, which has the reason. */
+  readonly timeoutMs?: number
 }
 
 /** A step of the cluster's recovery after a change of its members. */
@@ -64,13 +76,30 @@ export interface OpenLockspace extends Lockspace, AsyncDisposable {
 export async function openLockspace(
   keeper: SessionKeeper,
   space: string,
+  { signal, timeoutMs, ...options }: OpenLockspaceOptions,
+): Promise<OpenLockspace> {
+  assertOptions(isWaitOptions, defined<WaitOptions>({ signal, timeoutMs }), 'a lockspace')
+  signal?.throwIfAborted()
+  const limit = new AbortController()
+  const refuse = (reason: string): void =>
+    limit.abort(new CallRefusedError('open-space', `not opened within ${timeoutMs} ms: ${reason}`))
+  const stop =
+    timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(keeper, refuse))
+  const end = signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal])
+  return await openUntil(keeper, space, options, end).finally(stop)
+}
+
+async function openUntil(
+  keeper: SessionKeeper,
+  space: string,
   options: OpenLockspaceOptions,
+  end: AbortSignal,
 ): Promise<OpenLockspace> {
   if (keeper.tenants.has(space)) {
     throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
   }
   const tenancy = new Tenancy(keeper, space, options)
-  const next = (): Promise<Session> => keeper.next(undefined)
+  const next = (): Promise<Session> => keeper.next(end)
   const open = (session: Session): Promise<Session> =>
     tenancy.openIn(session, options).then(() => session)
   // A second attempt with `new` could meet the lockspace that the first one has created.
@@ -79,7 +108,7 @@ export async function openLockspace(
   // Another session may have replaced that one meanwhile. If it ends, too, the next one gets all tenants.
   if (keeper.current !== session) {
     await keeper
-      .next(undefined)
+      .next(end)
       .then((next) => keeper.tenants.moveInto(next))
       .catch(() => undefined)
   }

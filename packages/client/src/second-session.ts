@@ -27,8 +27,8 @@ export class SecondSession {
   /** The next second session, while its tenants move in. */
   #preparing: Session | undefined
   #opening: Promise<void> | undefined
-  /** The calls of `backUp` that wait for news of the second session. */
-  readonly #waiting: (() => void)[] = []
+  /** The calls of `backUp` that wait for an answer of the second node, oldest first. The node answers in about that order. */
+  readonly #waiting = new Set<{ readonly lock: number; end(hasBackup: boolean): void }>()
   #pauseMs = FIRST_PAUSE_MS
   #openAt: Instant = Number.NEGATIVE_INFINITY
 
@@ -68,17 +68,20 @@ export class SecondSession {
   /** Gets a backup of a lock now. Resolves with false when there is none to be had. */
   async backUp(first: Session, lock: number): Promise<boolean> {
     if (first === this.#first && this.#second === undefined) await this.#open(first)
-    const second = first === this.#first ? this.#second : undefined
-    if (second === undefined) return false
+    if (first !== this.#first || this.#second === undefined) return false
     first.hearBackups({ kind: 'back-up-now', lock })
-    while (second === this.#second && second.backupOf(lock) === 'asked') {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve))
-    }
-    return second === this.#second && second.backupOf(lock) === 'held'
+    const state = this.#second?.backupOf(lock)
+    if (state !== 'asked') return state === 'held'
+    return await new Promise((end) => this.#waiting.add({ lock, end }))
   }
 
   #wake(): void {
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const waiting of this.#waiting) {
+      const state = this.#second?.backupOf(waiting.lock)
+      if (state === 'asked') return
+      this.#waiting.delete(waiting)
+      waiting.end(state === 'held')
+    }
   }
 
   /** Resolves when the attempt to open the second session has ended. Never rejects. */

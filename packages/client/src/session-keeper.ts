@@ -24,6 +24,7 @@ import { Tenants } from './tenants.ts'
  */
 export class SessionKeeper {
   readonly reconnect: boolean
+  readonly backUpFirst: boolean
   readonly onCallbackError: (error: unknown) => void
   readonly tenants: Tenants = new Tenants()
   readonly kept: KeptLocks = new KeptLocks()
@@ -60,6 +61,7 @@ export class SessionKeeper {
     this.#limits = clientLimits(options.limits)
     this.#clock = options.clock ?? systemClock()
     this.reconnect = options.reconnect ?? true
+    this.backUpFirst = options.backUpFirst ?? false
     const tell = options.onCallbackError ?? warn
     // The callback may throw to end the program. It runs later, so that it does not interrupt the news for
     // others.

@@ -75,3 +75,16 @@ test('the call rejects when the first node dies before the backup is there', asy
   play.nodes.cut(play.nodes.line(0))
   await expect(inTime(play.answer)).rejects.toThrow(LockLostError)
 })
+
+test('with backUpFirst an abort ends the wait for the backup, and frees the lock', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.stalls = (_, { kind }) => kind === 'inherited'
+  await using cluster = await connect(nodes, { backUpFirst: true })
+  const impatience = new AbortController()
+  const acquiring = cluster.lockspace('s').acquire('a', { signal: impatience.signal })
+  await until(() => nodes.lockCount > 0)
+  impatience.abort(new Error('enough'))
+  await expect(acquiring).rejects.toThrow('enough')
+  nodes.goOn()
+  await until(() => nodes.lockCount === 0)
+})

@@ -20,7 +20,7 @@ test('npx finds the command', async () => {
 
 test.each([
   ['the types of Node.js', ['--types', 'node', '--lib', 'es2022']],
-  ['no other types', ['--types', '']],
+  ['no other types', ['--types', '', '--lib', 'es2024']],
 ])('the types are complete with %s', async (_, options) => {
   const strict = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--module', 'nodenext']
   expect(await consumer.run('tsc', [...strict, ...options, 'strict.mts'])).toBe('')

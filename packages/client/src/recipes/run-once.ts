@@ -10,10 +10,11 @@
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
-import { assertOptions, assertWork, isSignal } from '../check-options.ts'
+import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import { bytes } from '../values.ts'
+import { deadline } from './deadline.ts'
 
 /** How long other programs stay away from a job. */
 export interface RunOnceOptions {
@@ -27,11 +28,13 @@ export interface RunOnceOptions {
   readonly takeOver?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
+  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. Default: no limit. */
+  readonly timeoutMs?: number
 }
 
 const isRunOnceOptions = isShape<RunOnceOptions>(
   { atLeastMs: option.millis },
-  { takeOver: option.flag, signal: isSignal },
+  { takeOver: option.flag, signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 /**
@@ -56,7 +59,7 @@ export async function runOnce(
   assertWork(job, 'the third argument of `runOnce`')
   assertOptions(isRunOnceOptions, options, 'runOnce')
   const { atLeastMs, takeOver = false, signal } = options
-  const asked = signal && { signal }
+  const asked = deadline(options)()
   await using lock = takeOver
     ? await lockspace.acquire(name, { ...asked, useValue: true })
     : await lockspace.tryAcquire(name, asked)

@@ -12,12 +12,18 @@
  * Requests and queries are sent in the order of the calls. Each waits for its turn, and for nothing else.
  */
 import type { LockReport } from '@holdfast/session'
-import { delay } from '@holdfast/transport/timers'
+import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import type { Cluster } from '../cluster.ts'
-import { CallRefusedError, ConnectError, LockDeniedError, SessionClosedError } from '../errors.ts'
+import {
+  CallRefusedError,
+  ConnectError,
+  LockDeniedError,
+  LockTimeoutError,
+  SessionClosedError,
+} from '../errors.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
-import type { Name } from '../name.ts'
+import { type Name, nameOf } from '../name.ts'
 import { UNREAD } from '../who-has.ts'
 import type { LockRequest } from './arguments.ts'
 import { resourceOf } from './resource-name.ts'
@@ -30,6 +36,8 @@ const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
 /** The pause between two searches for a node, in ms. */
 const SEARCH_PAUSE_MS = 100
+/** How long a call that must not wait bears with a cluster that cannot grant, in ms. */
+const STUCK_MS = 5_000
 
 interface TreeReport {
   readonly reports: readonly LockReport[]
@@ -116,11 +124,26 @@ export class LockTree {
     for (;;) {
       this.#root ??= this.#lockRoot()
       try {
-        return await this.#root
+        return await (isWaiting() ? this.#root : this.#unlessStuck(this.#root))
       } catch (error) {
         if (!(mayPass(error) && isWaiting())) throw error
       }
     }
+  }
+
+  /** A call without a signal must not wait for ever while nodes answer and none can grant. */
+  #unlessStuck(root: Promise<Lock>): Promise<Lock> {
+    const cluster = this.#cluster
+    if (cluster.canGrant) return root
+    return new Promise((resolve, reject) => {
+      const watch = setInterval(() => {
+        if (cluster.canGrant || cluster.node === undefined) return
+        clearInterval(watch)
+        const resource = { space: nameOf(this.#space), name: rootName }
+        reject(new LockTimeoutError({ resource, mode: 'NL' }, 'no node can grant locks'))
+      }, STUCK_MS).unref()
+      root.then(resolve, reject).finally(() => clearInterval(watch))
+    })
   }
 
   /**
@@ -183,7 +206,8 @@ export class LockTree {
   }
 }
 
-/** True when no node is up, and one may come. */
+/** True when no node is up or none can grant, and that may change. */
 function mayPass(error: unknown): boolean {
+  if (LockTimeoutError.is(error)) return true
   return ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
 }

@@ -1,0 +1,21 @@
+/** The option `backUpFirst`: a program that blocks its event loop needs the backup of a lock before it begins. */
+import { performance } from '@holdfast/transport/timers'
+import { abortable } from './abortable.ts'
+import { BACK_UP_MS } from './back-up.ts'
+import type { Lock } from './lock.ts'
+import type { AcquireOptions } from './request-options.ts'
+
+/** Hands a lock to its program when it has its backup, or when the limits of the call leave no more time for that. */
+export async function withBackup(
+  granting: Promise<Lock>,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: AcquireOptions,
+): Promise<Lock> {
+  const endsAt = performance.now() + timeoutMs
+  const lock = await granting
+  const backingUp = lock.backUp({ timeoutMs: Math.min(BACK_UP_MS, endsAt - performance.now()) })
+  // The signal of a lock that was lost meanwhile tells its program, as it would a moment later.
+  await abortable(backingUp, signal).catch(() => undefined)
+  if (signal?.aborted !== true) return lock
+  lock.release()
+  throw signal.reason
+}

@@ -40,6 +40,15 @@ test('`closed` is the last event, whatever comes with it or after it', () => {
   expect(heard).toEqual([{ kind: 'moving' }, closed])
 })
 
+test('after `closed`, the machine gets only the `close` with which the program confirms it', () => {
+  const { desk, inputs } = deskWith()
+  const session = desk.open({ label: 'a' }, () => undefined)
+  desk.deliver(session, [{ kind: 'closed', reason: 'revoked' }])
+  desk.call(session, { kind: 'ping', call: 1, sent: 0 })
+  desk.call(session, { kind: 'close', call: 2 })
+  expect(inputs.slice(1)).toMatchObject([{ call: { kind: 'close' } }])
+})
+
 test('an abandoned session stays open for the machine, and takes no room once it is closed', () => {
   const { desk, inputs } = deskWith()
   const session = desk.open({ label: 'a' }, () => undefined)

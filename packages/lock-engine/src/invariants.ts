@@ -2,7 +2,7 @@ import { invariant } from '@holdfast/primitives'
 import type { HolderTable } from './holder/holder-table.ts'
 import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
-import { isBackup } from './master/backups.ts'
+import type { Adoptions } from './master/adoptions.ts'
 import { isFriend } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
@@ -16,7 +16,7 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
   let copies = 0
   for (const resource of masters.trees.resources) {
     checkQueues(resource)
-    if (resource.tree.state === 'open') checkGrants(resource, masters.passes.has(resource))
+    if (resource.tree.state === 'open') checkGrants(resource, masters)
     copies +=
       [...resource.copies()].filter((copy) => !isStranded(copy)).length +
       (resource.unlocking?.size ?? 0)
@@ -61,16 +61,16 @@ function checkQueues(resource: Resource): void {
 }
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
-function checkGrants(resource: Resource, isChanged: boolean): void {
+function checkGrants(resource: Resource, { adoptions, passes }: MasterTable): void {
   const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
-  const firsts = holders.map((copy) => firstFormer(copy, holders))
+  const locks = numberLocks(holders, adoptions)
   holders.forEach((one, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {
       const other = holders[next]
-      if (other !== undefined && firsts[index] !== firsts[next]) checkPair(one, other)
+      if (other !== undefined && locks[index] !== locks[next]) checkPair(one, other)
     }
   })
-  if (isChanged) return
+  if (passes.has(resource)) return
   for (const queue of [resource.converting, resource.waiting]) {
     for (const copy of queue) {
       const isStuck = grantableMode(resource, copy, 'queued') !== undefined
@@ -80,15 +80,30 @@ function checkGrants(resource: Resource, isChanged: boolean): void {
 }
 
 /**
- * The former lock of an adopter, or the lock that this one had adopted, and so on. All of them are one lock until
- * their former holders have let go. So are a lock and its backup.
+ * Gives each copy the number of its lock. An adopter and its former lock are one lock until the former holder has let
+ * go. So are a lock and its backup. Either of these may have an adopter.
  */
-function firstFormer(copy: MasterCopy, all: readonly MasterCopy[]): MasterCopy {
-  const partner = partnerOf(copy)
-  if (partner !== undefined && isBackup(copy)) return firstFormer(partner, all)
-  const from = copy.survival?.adopted?.from
-  const former = from && all.find((one) => isSameLock(one, from))
-  return former === undefined || isOrphan(former) ? copy : firstFormer(former, all)
+function numberLocks(all: readonly MasterCopy[], adoptions: Adoptions): readonly number[] {
+  let numbers = all.map((_, at) => at)
+  for (const [at, copy] of all.entries()) {
+    const from = copy.survival?.adopted?.from
+    const former = from && all.find((one) => isSameLock(one, from) && !isOrphan(one))
+    // An adopter names only its newest former lock. Only the token still shows an earlier one.
+    const adopter = adoptions.isAdopted(copy)
+      ? all.find((one) => isAdopterOf(one, copy))
+      : undefined
+    for (const same of [partnerOf(copy), former, adopter]) {
+      if (same === undefined) continue
+      const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(same)]]
+      numbers = numbers.map((number) => (number === other ? own : number))
+    }
+  }
+  return numbers
+}
+
+function isAdopterOf(copy: MasterCopy, former: MasterCopy): boolean {
+  const isSame = copy.token === former.token && copy.sessionLock === former.sessionLock
+  return isSame && copy !== former && copy.survival?.adopted !== undefined
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {

@@ -51,6 +51,14 @@ test.each([false, true])(
   },
 )
 
+test('a lock, its backup and the adopter of that backup break no invariant', () => {
+  const { world, second } = backedUp()
+  const third = ticketed(world, 3)
+  world.continue(third, second, TICKET)
+  while (world.cluster.deliverOne()) world.checkInvariants()
+  expect(third.inherited.size).toBe(1)
+})
+
 describe('when the master hears late that a third session has the backup', () => {
   function play() {
     const { world, first, second } = backedUp()

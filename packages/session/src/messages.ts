@@ -109,7 +109,7 @@ export type SessionCall =
     }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
   | { readonly kind: 'ping'; readonly call: number; readonly sent: number }
-  /** Ends the session and frees its locks. */
+  /** Ends the session and frees its locks. After `closed`, it confirms that the program has heard of the end. */
   | { readonly kind: 'close'; readonly call: number }
 
 /** Calls that the session makes by itself. */

@@ -95,17 +95,29 @@ test('when the connection ends, the lock goes on in the second session, and othe
   expect([second.trusts(800 + worth - 1), second.trusts(800 + worth)]).toEqual([true, false])
 })
 
+test('a program that wakes up and reads that its node has lost its authority goes on with the backup', () => {
+  backUp()
+  const late = 800 + worth
+  second.tick(late - 1)
+  second.pong(late - 1)
+  expect(kinds(first.event({ kind: 'closed', reason: 'authority-lost' }, late))).toEqual([
+    'room',
+    'adrift',
+  ])
+  expect(kinds(second.continue(first, late))).toContain('moved')
+})
+
 test.each([
   ['waits for the locks below it', true],
-  ['is sent at once when no other lock is to come', false],
+  ['waits until the first node offers that lock no more', false],
 ])('when the first node leaves, the unlock of a backup %s', (_, hasChild) => {
   backUp()
   if (hasChild) first.grant(first.request(803), 804)
   first.event({ kind: 'leaving', forMs: 1_000 }, 805)
   const continuing = call(second.continue(first, 805), 'continue')
-  expect(kinds(second.put(unlock(second, held))).includes('send unlock')).toBe(!hasChild)
+  expect(kinds(second.put(unlock(second, held)))).not.toContain('send unlock')
   const answered = second.event({ kind: 'continued', call: continuing, isKnown: true }, 806)
-  expect(kinds(answered).includes('send unlock')).toBe(hasChild)
+  expect(kinds(answered)).toContain('send unlock')
 })
 
 test('the unlock of a backup also waits for locks below it that the program has lost', () => {

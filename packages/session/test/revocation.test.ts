@@ -23,6 +23,13 @@ function lostIn(outputs: readonly SessionOutput[]): readonly number[] {
   return outputs.flatMap((output) => (output.kind === 'lost' ? [output.lock] : []))
 }
 
+test('a revoked session confirms its end, because a broken connection proves nothing to the node', () => {
+  const [session] = sessions()
+  hold(session)
+  const outputs = session.event({ kind: 'closed', reason: 'revoked' }, 2)
+  expect(kinds(outputs)).toEqual(['send close', 'lost', 'ended'])
+})
+
 test('a waiting request ends at once, so that its late grant finds nobody', () => {
   const [session] = sessions()
   const request = session.request(1)

@@ -40,6 +40,7 @@ export function createNodeProgram(
           inMemory,
           timing,
         }),
+        timeOfDay: sinceBeginning(options, start),
         limits: limitsOf(options, random),
         engineLimits: { portion: options.portion, tokensPerView: options.tokensPerView },
       })
@@ -75,10 +76,11 @@ function limitsOf(
 
 /** The options that tell a node who and where it is. */
 function placeOf(
-  { node, incarnation, record, random, now }: NodeStart,
+  start: NodeStart,
   options: SwarmOptions,
   addresses: Addresses,
 ): Omit<MembershipOptions, 'genesis'> {
+  const { node, incarnation, record, random } = start
   const own = options.nodes.find(({ name }) => name === node)
   // The list leaves out machines that do not exist yet. The operator of a single node lists nobody.
   const others = options.nodes.filter(
@@ -95,10 +97,15 @@ function placeOf(
     ...(options.tieBreaker === undefined ? {} : { tieBreaker: options.tieBreaker }),
     record,
     random,
-    founded: eraOfWorld(options, now - (own?.clockOffsetMs ?? 0)),
+    founded: eraOfWorld(options, sinceBeginning(options, start)),
     fencing: options.fencing,
     joinAs: own?.witness === true ? 'witness' : 'member',
   }
+}
+
+/** The time since the beginning of the world, by the clock of the node that starts, ms. */
+function sinceBeginning({ nodes }: SwarmOptions, { node, now }: NodeStart): Instant {
+  return now - (nodes.find(({ name }) => name === node)?.clockOffsetMs ?? 0)
 }
 
 function viewIn(record: unknown): View | undefined {

@@ -84,6 +84,8 @@ export interface SwarmOptions {
   readonly clientLatencyMs: Millis
   /** As in `ClientSetup`. */
   readonly connectionMs?: Millis
+  /** With tunnels: how late each side may hear that its connection has ended. */
+  readonly tunnelMs?: Millis
   readonly pingMs: Millis
   readonly workload: WorkloadOptions
   readonly warmUpMs: Millis

@@ -3,11 +3,19 @@
 import type { View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
-import type { SessionCall } from '@holdfast/session'
+import type { LockCall, SessionCall } from '@holdfast/session'
 import type { Observer } from '@holdfast/simulator'
 import type { Checker, Hooks } from './checkers/checker.ts'
 import { createCounter, type WorkCounts } from './counts.ts'
-import type { CopyFact, MemberFact, OrphanFact, PowerFact, Process, Trust } from './facts.ts'
+import type {
+  CallFact,
+  CopyFact,
+  MemberFact,
+  OrphanFact,
+  PowerFact,
+  Process,
+  Trust,
+} from './facts.ts'
 import type { KnownLocks } from './onlooker/known-locks.ts'
 import { Onlooker } from './onlooker/onlooker.ts'
 import { keyAbove, pathKey } from './path-key.ts'
@@ -18,6 +26,8 @@ export interface Watch {
   readonly observer: Observer<NodeInput, NodeOutput, NodeMachine>
   /** Takes what the clients believe. */
   readonly tell: Hooks
+  /** Takes a request or an unlock that a program in the node's process has made within the call. */
+  onShortcut(node: WorldNode, session: number, call: LockCall): void
   /** Reads all tables and sizes. This is too slow to do after each event. */
   inspect(nodes: readonly WorldNode[]): void
   /** Counts all later epochs as higher than all earlier ones. Call this while no node runs. */
@@ -97,6 +107,8 @@ export function createWatch(setup: WatchSetup): Watch {
       },
     },
     tell: { ...tell, onOrphan: (fact) => tell.onOrphan(keptBy(trusts.of(fact.incarnation), fact)) },
+    onShortcut: (node, session, call) =>
+      tellShortcut([onlooker, tell], { at: now(), process: processOf(node), session, call }),
     inspect(nodes) {
       onlooker.read()
       inspect(nodes, tell)
@@ -104,6 +116,21 @@ export function createWatch(setup: WatchSetup): Watch {
     forgetEpochs() {
       forgotten = Math.max(0, ...decided)
     },
+  }
+}
+
+function tellShortcut(
+  hearers: readonly Pick<Hooks, 'onCall' | 'onEvent'>[],
+  { call, ...fact }: CallFact & { readonly call: LockCall },
+): void {
+  const end =
+    call.kind === 'request'
+      ? ({ outcome: 'granted', mode: call.mode } as const)
+      : ({ outcome: 'unlocked' } as const)
+  const event = { kind: 'completion', call: call.call, lock: call.lock, ...end } as const
+  for (const hearer of hearers) {
+    hearer.onCall({ ...fact, call })
+    hearer.onEvent({ ...fact, event })
   }
 }
 

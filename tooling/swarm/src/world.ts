@@ -2,7 +2,7 @@
 import type { MembershipTiming, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
-import { CLIENT_LIMITS } from '@holdfast/session'
+import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
 import { createSimulation, drawExponential, type Simulation } from '@holdfast/simulator'
 import { Addresses } from './addresses.ts'
 import { createCheckers } from './checkers/all.ts'
@@ -56,7 +56,7 @@ export class World {
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
   readonly #watch: Watch
-  readonly #connections = new Map<string, Connection>()
+  readonly #connections = new Map<string, Pick<Connection, 'incarnation' | 'deliver' | 'lose'>>()
   readonly #chance: Random
   readonly #rings = { clients: [] }
   #sessions = 0
@@ -151,6 +151,22 @@ export class World {
     return connection
   }
 
+  /** Numbers a session within the process of a node. `show` tells the checkers of a call that the shortcut has made. */
+  embed(
+    node: WorldNode,
+    deliver: Connection['deliver'],
+  ): { readonly session: number; show(call: LockCall): void } {
+    const incarnation = node.incarnation as Incarnation
+    this.#sessions += 1
+    const session = this.#sessions
+    this.#connections.set(`${incarnation}/${session}`, {
+      incarnation,
+      deliver,
+      lose: () => undefined,
+    })
+    return { session, show: (call) => this.#watch.onShortcut(node, session, call) }
+  }
+
   /** Opens a session as soon as a node accepts the client. */
   redial(client: Client): void {
     this.#dialLater(client, 20)
@@ -228,6 +244,7 @@ export class World {
       },
       outliveMs: this.#drawOutliveMs(options.name),
       connectionMs: this.options.connectionMs,
+      tunnelMs: this.options.tunnelMs,
       // A second session stays for a minute, and would look like a leak when a visitor is still there at the end.
       backups: !this.options.calm && !isVisitor && this.#drawBackups(options.name),
       isClosing: () => this.#closing,

@@ -63,6 +63,11 @@ export class Endings {
     if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
   }
 
+  /** The program has sent `close`. Locks that move stay for their next session. */
+  closed(session: SessionNumber): void {
+    if (!this.#moving.has(session)) this.confirm(session)
+  }
+
   /** The program does not trust the remaining locks of the session any more. */
   confirm(session: SessionNumber): void {
     if (this.#trusted.delete(session)) this.#due.push(session)

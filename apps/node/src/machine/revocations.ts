@@ -1,6 +1,6 @@
 /**
  * Takes a session, or some of its locks, from its program. The program is notified at once. Single locks are free when
- * it answers `give-up`. The locks of a whole session are free when the program cannot trust them any more.
+ * it answers `give-up`. The locks of a whole session are free when it answers `close`, or cannot trust them any more.
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'

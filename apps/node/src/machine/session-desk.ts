@@ -3,7 +3,7 @@
  * the lock engine can take them.
  *
  * Each pong promises a program that its locks stay for a stated time. So the node does not free the locks of a session
- * that it ends at once. It waits until the program has closed the connection, or until the last promise has expired. A
+ * that it ends at once. It waits until the program has confirmed the end, or until the last promise has expired. A
  * program that has not heard of the end stops trusting its locks before that, on any clock.
  */
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
@@ -147,6 +147,7 @@ export class SessionDesk {
 
   call(session: SessionNumber, call: SessionCall, now: Instant): void {
     const isOpen = this.#sessions.heard(session, now)
+    if (!isOpen && call.kind === 'close') this.#endings.closed(session)
     if (!isOpen && call.kind !== 'ping') return
     switch (call.kind) {
       case 'ping':

@@ -92,6 +92,23 @@ describe('an operator who takes', () => {
     expect(cluster.completion('n2', operator, next)?.outcome).toBe('granted')
   })
 
+  test.each([
+    { confirms: true, freeAfterMs: 50 },
+    { confirms: false, freeAfterMs: 4_000 },
+  ])('a session gains nothing from its broken connection: %o', ({ confirms, freeAfterMs }) => {
+    const ticket = 'a-ticket-of-this-test'
+    cluster.call('n1', owner, { kind: 'ticket', ticket, outliveMs: 10_000 })
+    held(7, 'payroll')
+    ping()
+    const next = cluster.request('n2', operator, 1, 'payroll')
+    answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
+    if (confirms) cluster.call('n1', owner, { kind: 'close' })
+    cluster.give('n1', { kind: 'session-gone', session: owner })
+    expect(answer(next) !== undefined).toBe(confirms)
+    cluster.run(freeAfterMs)
+    expect(answer(next)).toMatchObject({ outcome: 'granted' })
+  })
+
   test('a broken connection does not tell that a program on another machine has heard of it', () => {
     cluster.call('n1', owner, { kind: 'ticket', ticket: 'a-ticket-of-this-test', outliveMs: 2_000 })
     held(1, 'payroll')

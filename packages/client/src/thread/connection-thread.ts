@@ -8,10 +8,13 @@
 import { parentPort } from 'node:worker_threads'
 import type { SessionPort } from '@holdfast/session'
 import { type SessionEvent, StandIn, type StandInNews } from '@holdfast/session'
-import { clearInterval, queueMicrotask, setInterval, sharedNow } from '@holdfast/transport/timers'
+import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { dialPatiently } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
 import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-words.ts'
+
+/** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
+const PATIENT_PAUSES = 1.25
 
 async function connect(order: DialOrder): Promise<void> {
   const { addresses, dialing, port } = order
@@ -35,7 +38,12 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   let timer: NodeJS.Timeout | undefined
   let events: SessionEvent[] = []
 
+  const pingAfter = (pauses: number): void => {
+    clearTimeout(timer)
+    timer = setTimeout(ping, pauses * standIn.pauseMs)
+  }
   const ping = (): void => {
+    pingAfter(1)
     const at = sharedNow()
     const call = standIn.ping(at)
     if (call === undefined) return
@@ -47,7 +55,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     events = []
   }
   const end = (): void => {
-    clearInterval(timer)
+    clearTimeout(timer)
     node.close('closed by the program')
     Atomics.store(done, 0, 1)
     Atomics.notify(done, 0)
@@ -55,8 +63,11 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.once('close', end)
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
-    standIn.heardProgram(sharedNow())
     for (const call of message) node.send(call)
+    // Only a ping renews the promise of the node.
+    if (!message.some(({ kind }) => kind === 'ping')) return
+    standIn.heardProgram(sharedNow())
+    pingAfter(PATIENT_PAUSES)
   })
   const hear = (event: SessionEvent): void => {
     const answer = standIn.answer(event)
@@ -64,7 +75,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
       tellNews(answer)
       return
     }
-    if (event.kind === 'opened') timer = setInterval(ping, standIn.pauseMs)
+    if (event.kind === 'opened') pingAfter(1)
     if (event.kind === 'closed') tellNews({ kind: 'ended', end: event })
     if (events.push(event) === 1) queueMicrotask(flush)
   }
@@ -73,7 +84,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
       for (const event of heard) hear(event)
     },
     onClose(reason) {
-      clearInterval(timer)
+      clearTimeout(timer)
       flush()
       tellNews({ kind: 'ended', end: { reason: 'connection-lost', detail: reason } })
       tell({ kind: 'closed', reason })

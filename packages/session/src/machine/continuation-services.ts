@@ -19,6 +19,8 @@ export interface ContinuationServices {
   call(asked: Asked, now: Instant): void
   complete(completion: CompletionEvent): void
   end(end: SessionEnd): void
+  /** Ends the session, and tells the node that it may free the locks. */
+  stop(end: SessionEnd): void
 }
 
 export interface ContinuationOptions {

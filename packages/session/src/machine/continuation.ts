@@ -108,7 +108,8 @@ export class Continuation implements FormerSession {
   }
 
   get pings(): boolean {
-    return !this.isAdrift || (this.#isConnected && this.hasMore)
+    const { held, pending } = this.#services
+    return !this.isAdrift || (this.#isConnected && held.size + pending.size > 0)
   }
 
   /** Call this with each ping. Looks for locks that should have a backup. */
@@ -187,12 +188,15 @@ export class Continuation implements FormerSession {
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
+    // A program that has blocked reads this late. It goes on with its backups, unless an operator forbids that.
+    if (this.freedBy !== undefined && event.reason !== 'revoked') return
     const isContinued = event.reason === 'continued' && this.#survival !== undefined
     const { keptMs } = event
     this.isSaved = keptMs !== undefined && this.#services.trust.outlast(keptMs, now)
     const isKept = event.reason === 'node-stopped' && (this.outlives || this.isSaved)
     if (isContinued || isKept) this.#drift(event.reason)
     else if (event.reason === 'node-stopped') this.#endOrUseBackups(toEnd(event), now)
+    else if (event.reason === 'revoked') this.#services.stop(toEnd(event))
     else this.#services.end(toEnd(event))
   }
 
@@ -204,7 +208,7 @@ export class Continuation implements FormerSession {
   }
 
   #endOrUseBackups(end: SessionEnd, now: Instant): void {
-    if (!this.useBackups(end, now)) this.#services.end(end)
+    if (this.freedBy === undefined && !this.useBackups(end, now)) this.#services.end(end)
   }
 
   /**
@@ -242,11 +246,6 @@ export class Continuation implements FormerSession {
 
   addLocksBelow(gone: Set<number>): void {
     addLocksBelow(gone, this.#services)
-  }
-
-  get hasMore(): boolean {
-    const { held, pending } = this.#services
-    return held.size + pending.size > 0
   }
 
   takeIndependent(): readonly MovedLock[] {
@@ -315,8 +314,8 @@ export class Continuation implements FormerSession {
 
   #takeBackedUp(former: FormerSession, now: Instant): void {
     const backups = this.#backups.use(former)
-    // A lock below one of these may have no backup, and is still to come.
-    if (former.hasMore) for (const { lock } of backups) this.#early.fresh.add(lock)
+    // The former node still offers these locks, and those below them. An unlock must not pass an offer.
+    for (const { lock } of backups) this.#early.fresh.add(lock)
     for (const { lock, listener, blocked } of backups) {
       this.#services.held.set(lock, listener)
       this.#services.put({ kind: 'moved', lock, listener })

@@ -79,8 +79,6 @@ export interface FormerSession {
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */
   readonly freedBy: SessionEnd | undefined
-  /** True while the node of the session may have locks that the heir has not taken. */
-  readonly hasMore: boolean
   /** Stops the session: it sends only pings, and keeps its calls for the heir, which has that trust. */
   release(heir: Trusted): void
   /** Gives a lock to the heir. `undefined` when this session has no lock of that number. */

@@ -2,7 +2,7 @@
  * Keeps a session alive while its program stands still. A pure machine: the client runs it in the thread that
  * has the connection.
  *
- *     program says something       ──> it runs, and pings by itself
+ *     program pings                ──> it runs, and needs no help
  *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up
  *     ... for `mayBlockMs`       ──> it hangs: no more pings, and the node soon ends the session
  */
@@ -35,7 +35,7 @@ export class StandIn {
     this.pauseMs = limits.pingMsMax
   }
 
-  /** The program has sent something, so it runs. */
+  /** The program has sent a ping, so it runs. */
   heardProgram(now: Instant): void {
     this.#heardAt = now
   }

@@ -57,6 +57,8 @@ export interface ClientSetup {
   readonly outliveMs?: Millis | undefined
   /** The average life of a connection that is cut at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
+  /** With tunnels: how late each side may hear that its connection has ended. */
+  readonly tunnelMs?: Millis | undefined
   /** Whether the client has a second session, for backups of its locks. */
   readonly backups?: boolean
   /** True at the end of the world. No connection is cut then, because its session would stay for a while. */

@@ -115,15 +115,26 @@ export class Sessions {
       if (!isUsed || session.hasEnded || this.#setup.isClosing()) return
       // On one machine only a running program can lose its connection: it ends the connection itself.
       if (outliveMs === 0 && (!process.runs || process.isBlocked)) return
-      session.connection?.cut(random.chance(1, 2) ? random.below(50) : undefined)
-      process.whenRunning(() => session.put({ kind: 'disconnected', reason: 'cut' }))
+      this.#cut(session)
     })
+  }
+
+  #cut(session: VirtualSession): void {
+    const { random, now, at, process, outliveMs, tunnelMs } = this.#setup
+    const hear = (): void =>
+      process.whenRunning(() => session.put({ kind: 'disconnected', reason: 'cut' }))
+    const hasTunnel = tunnelMs !== undefined && outliveMs !== 0
+    const lateMs = hasTunnel ? tunnelMs : 50
+    session.connection?.cut(random.chance(1, 2) ? random.below(lateMs) : undefined)
+    if (hasTunnel) at(now() + random.below(lateMs), hear)
+    else hear()
   }
 
   #hear(output: SessionOutput, session: VirtualSession): void {
     if (isOfBackups(output)) this.#second.hearOfBackups(session, output)
     else if (this.#second.is(session)) this.#second.hear(output)
     else if (session === this.#next) this.#hearOfNext(output, session)
+    else if (isRevoked(output) && !session.hasEnded) this.#revoke(output.lock)
     else if (output.kind === 'moved') this.#move(output.lock, session)
     else if (output.kind === 'continued') {
       for (const former of this.#formers) former.put({ kind: 'tick' })
@@ -155,6 +166,8 @@ export class Sessions {
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
     if (output.kind === 'completed') this.#loseUnanswered(output.completion)
     if (output.kind === 'lost') {
+      // The session may have had only a backup of the lock.
+      if (this.#setup.book.locks.get(output.lock)?.home !== session.trust) return
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
       this.#lose(output.lock)
     } else if (output.kind === 'ended') {
@@ -187,6 +200,12 @@ export class Sessions {
     if (lock !== undefined) lock.home = to.trust
     // The former session may have adopted an orphan unheard.
     if (lock?.pending?.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'unheard')
+  }
+
+  /** An operator has taken a lock, which may have been on its way from a former session. */
+  #revoke(number: number): void {
+    for (const former of this.#formers) former.gaveAway(number)
+    this.#lose(number)
   }
 
   #lose(number: number): void {
@@ -279,4 +298,11 @@ export class Sessions {
     for (const session of all) session?.cut(tellAfterMs)
     this.#second.end(tellAfterMs)
   }
+}
+
+function isRevoked(output: SessionOutput): output is SessionOutput & {
+  readonly kind: 'lost'
+  readonly end: { readonly reason: 'revoked' }
+} {
+  return output.kind === 'lost' && output.end.reason === 'revoked'
 }

@@ -115,4 +115,13 @@ export const continuationPlants: readonly Bug[] = [
     ],
     note: 'a program trusts a lock by its next session before that session has the lock',
   },
+  {
+    name: 'revoked-locks-end-with-connection',
+    file: 'apps/node/src/machine/session-desk.ts',
+    find: "this.#endByNode(session, 'revoked', now, detail)",
+    replace:
+      "(this.#sessions.outlive(session, 0), this.#endByNode(session, 'revoked', now, detail))",
+    note: 'the node frees the locks of a revoked session when its connection breaks, and the client has not heard',
+    schedule: 'operator-revokes',
+  },
 ]

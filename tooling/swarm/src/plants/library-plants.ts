@@ -109,6 +109,22 @@ const bugs: readonly Bug[] = [
     note: 'a program is granted a lock that it has given up for an operator',
     schedule: 'operator-revokes',
   },
+  {
+    name: 'old-news-of-the-thread',
+    file: 'packages/client/src/thread/threaded-port.ts',
+    find: 'now - (sharedNow() - news.at)',
+    replace: 'now',
+    note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',
+    schedule: 'one-node-fails',
+  },
+  {
+    name: 'shortcut-lock-unknown',
+    file: 'packages/client/src/session/session-driver.ts',
+    find: 'this.#machine.hold(request.lock, listener)',
+    replace: '',
+    note: 'the session of an embedded program does not know a lock that it got within the call',
+    schedule: 'operator-revokes',
+  },
 ]
 
 /** Bugs of the client library around the session machine. */

@@ -45,4 +45,20 @@ export const restartPlants: readonly Bug[] = [
     note: 'the record forgets saved locks before their programs have come back',
     schedule,
   },
+  {
+    name: 'joined-before-restore',
+    file: 'apps/node/src/machine/restart/saved-record.ts',
+    find: 'get isSecluded(): boolean {',
+    replace: 'get isSecluded(): boolean { return false;',
+    note: 'another node joins while the record has saved locks',
+    schedule: 'joined-while-alone',
+  },
+  {
+    name: 'old-record-believed',
+    file: restart,
+    find: ' || Math.abs(ageMs) > saved.keptMs',
+    replace: '',
+    note: 'the locks of a restored folder come back with their old values',
+    schedule: 'restored-alone',
+  },
 ]

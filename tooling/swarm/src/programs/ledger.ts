@@ -48,13 +48,14 @@ export class Ledger {
     const { process, key, lock } = entry
     this.#entries.add(entry)
     this.granted(entry)
-    const since = this.#world.simulation.now
+    // A program that blocks gets no backups meanwhile.
+    const since = this.#world.simulation.now - process.stoodMs
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
       this.assertExcused(process, `lost ${key}`, lock.signal.reason)
       if (entry.isSteady === true && !process.isClosed)
-        this.#assertYoung(entry, this.#world.simulation.now - since)
+        this.#assertYoung(entry, this.#world.simulation.now - process.stoodMs - since)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
@@ -86,6 +87,8 @@ export class Ledger {
     if (!lock.held) return
     for (const other of this.#entries) {
       if (other === entry || other.process.isKilled || !conflicts(other, entry)) continue
+      // A suspended machine runs no code, and its clock shows the lost time only afterwards.
+      if (other.process.host?.state === 'suspended') continue
       // No signal aborts in a process that stands still. It must notice the loss when it looks at the lock.
       if (other.process.isStill && !other.process.run(() => other.lock.held)) continue
       const theirs = `${other.process.program} had ${other.lock.mode}, and its signal was silent`

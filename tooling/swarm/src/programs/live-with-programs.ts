@@ -3,17 +3,19 @@
  * the world stops after each event that ran code of a program, until all promises have settled.
  */
 import { setImmediate as settle } from 'node:timers/promises'
-import type { Instant } from '@holdfast/primitives'
+import type { Instant, Random } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
 import { Violation } from '../checkers/checker.ts'
 import { leftInTables, missingView } from '../conditions.ts'
 import { runFaults } from '../run-faults.ts'
 import type { World } from '../world.ts'
+import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
 import { type After, Process } from './process.ts'
-import { connectTo, type Fate, Program } from './program.ts'
+import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
+import { loadConnectionThread } from './replace-system.ts'
 import { Sockets } from './sockets.ts'
 import { findKeepingTimer, useSystem } from './virtual-system.ts'
 
@@ -25,6 +27,7 @@ const EXIT_MS = 500
 
 export async function liveWithPrograms(world: World): Promise<void> {
   const { options, simulation } = world
+  await loadConnectionThread()
   await using loop = new Loop(world)
   const sockets = new Sockets(world)
   useSystem({
@@ -51,7 +54,8 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], loop.after).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
-    await cluster.purge()
+    // The cluster refuses a purge that meets a change of view.
+    await cluster.purge().catch(() => cluster.purge())
   })
   await loop.run(simulation.now + EXIT_MS)
   await loop.until('all orphans are purged', options.boundMs, () => leftInTables(world.nodes))
@@ -78,24 +82,47 @@ function createPrograms(world: World, sockets: Sockets, after: After): readonly 
     : ['finishes', 'finishes', 'finishes', 'closes', 'killed']
   // A program that stands still for long loses its locks.
   if (mayLose === undefined) fates.push('stands-still')
+  const habits = world.simulation.random('habits')
+  const habit = habits.pick(['none', 'threads', 'embedded'])
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
     const neighbours = random.chance(1, 4) ? random.pick([[random.pick(members)], members]) : []
-    const fate = random.pick(fates)
-    const start = (): Process => new Process(name, neighbours, after)
-    return new Program({
+    const setup: ProgramSetup = {
       name,
-      addresses,
       jobs: menu,
-      fate,
+      fate: random.pick(fates),
       ledger,
       random,
-      start,
+      start: () => new Process(name, neighbours, after),
+      connect: (options) => connectTo(addresses, options),
       kill: sockets.kill,
+    }
+    if (habit === 'none' || habits.chance(1, 3)) return new Program(setup)
+    if (habit === 'threads') return new Program(withThread(setup, world, habits))
+    // An embedded program loses its locks with its node.
+    if (mayLose !== undefined) return new Program(setup)
+    const node = world.simulation.node(habits.pick(members))
+    return new Program({
+      ...setup,
+      fate: habits.pick(['finishes', 'closes']),
+      start: () => new Process(name, [], after, node),
+      connect: (options) => connectWithin(world, node, options),
     })
   })
+}
+
+/** A program that blocks cannot move its locks, but it has their backups. */
+function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
+  // A program that blocks for longer than it has announced loses its locks.
+  const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
+  const blocks = options.mayLose !== 'nothing' && random.chance(2, 3)
+  return {
+    ...setup,
+    fate: blocks ? 'stands-still' : setup.fate,
+    connect: (given) => setup.connect({ ...given, mayBlockMs }),
+  }
 }
 
 function leftOfPrograms({ nodes }: World): string | undefined {
@@ -107,7 +134,9 @@ function cutConnections(world: World, sockets: Sockets, until: Instant): void {
   const { simulation, options } = world
   const { connectionMs, mayLose, timing } = options
   const random = simulation.random('cuts')
+  const tunnels = simulation.random('tunnels')
   if (connectionMs === undefined) return
+  const hasTunnels = mayLose === undefined && tunnels.chance(1, 2)
   // Several cuts within one promise may take all the time that a program has for its move.
   const gapMs = mayLose === undefined ? 0 : timing.promiseMs
   const cutLater = (): void =>
@@ -118,7 +147,9 @@ function cutConnections(world: World, sockets: Sockets, until: Instant): void {
       if (remote.length === 0) return
       const socket = random.pick(remote)
       simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
-      socket.cut(random.chance(1, 2) ? random.below(50) : undefined)
+      // A tunnel passes nothing on any more, and later ends each side by itself.
+      if (hasTunnels) socket.cut(tunnels.below(1_000), tunnels.below(5_000))
+      else socket.cut(random.chance(1, 2) ? random.below(50) : undefined)
     })
   cutLater()
 }

@@ -1,9 +1,13 @@
 /** One start of a program. It may stand still or be killed, while the rest of the world goes on. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Millis } from '@holdfast/primitives'
+import type { Incarnation, Millis } from '@holdfast/primitives'
+import type { WorldNode } from '../world-node.ts'
 
 /** Runs code of a program later. Its promises settle before the next event of the world. */
 export type After = (delayMs: Millis, action: () => void) => void
+
+/** How often a process checks whether its node runs again, ms. */
+const HOST_POLL_MS = 5
 
 const current = new AsyncLocalStorage<Process>()
 
@@ -16,19 +20,49 @@ export class Process {
   readonly program: string
   /** The nodes on the machine of this process. */
   readonly neighbours: readonly string[]
+  /** The node that runs in this process. The program stands still with it, and ends with its present start. */
+  readonly host: WorldNode | undefined
+  /** Resolves when the process has ended with its node. */
+  readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
   /** For how long the process has stood still in all, ms. */
   stoodMs: Millis = 0
-  isStill = false
-  isKilled = false
+  /** True for the thread of the connections, which goes on while its program blocks. */
+  isThread = false
   /** True when the program has called `close`. */
   isClosed = false
   readonly #after: After
   readonly #due: (() => void)[] = []
+  readonly #start: Incarnation | undefined
+  #thread: Process | undefined
+  #isStill = false
+  #isKilled = false
 
-  constructor(program: string, neighbours: readonly string[], after: After) {
+  constructor(program: string, neighbours: readonly string[], after: After, host?: WorldNode) {
     this.program = program
     this.neighbours = neighbours
+    this.host = host
     this.#after = after
+    this.#start = host?.incarnation
+  }
+
+  get thread(): Process {
+    this.#thread ??= new Process(this.program, this.neighbours, this.#after)
+    this.#thread.isThread = true
+    return this.#thread
+  }
+
+  get isStill(): boolean {
+    return this.#isStill || (this.host !== undefined && this.host.state !== 'running')
+  }
+
+  get isKilled(): boolean {
+    this.#isKilled ||= this.host?.incarnation !== this.#start
+    return this.#isKilled
+  }
+
+  kill(): void {
+    this.#isKilled = true
+    this.#thread?.kill()
   }
 
   run<Result>(action: () => Result): Result {
@@ -37,18 +71,20 @@ export class Process {
 
   after(delayMs: Millis, action: () => void): void {
     this.#after(delayMs, () => {
-      if (this.isStill) this.#due.push(action)
-      else if (!this.isKilled) this.run(action)
+      if (this.isKilled) return this.death.resolve()
+      if (!this.isStill) return this.run(action)
+      if (!this.#isStill) this.standStill(HOST_POLL_MS, true)
+      this.#due.push(action)
     })
   }
 
   /** Timers and sockets wait for so long. Afterwards the oldest or the newest of them comes first. */
   standStill(forMs: Millis, isOldestFirst: boolean): void {
-    this.isStill = true
+    this.#isStill = true
     this.stoodMs += forMs
     this.#after(forMs, () => {
       const due = this.#due.splice(0)
-      this.isStill = false
+      this.#isStill = false
       for (const action of isOldestFirst ? due : due.reverse()) this.after(0, action)
     })
   }

@@ -1,5 +1,5 @@
 /** A program of a user. It connects, runs some tasks side by side, closes its cluster, and begins again. */
-import { type Cluster, connect } from '@holdfast/client'
+import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
@@ -17,12 +17,12 @@ export type Fate = 'stays' | 'finishes' | 'closes' | 'killed' | 'stands-still'
 
 export interface ProgramSetup {
   readonly name: string
-  readonly addresses: readonly string[]
   readonly jobs: readonly Job[]
   readonly fate: Fate
   readonly ledger: Ledger
   readonly random: Random
   start(): Process
+  connect(options: ConnectOptions): Promise<Cluster>
   kill(process: Process): void
 }
 
@@ -43,7 +43,9 @@ export class Program {
   async run(): Promise<void> {
     while (!this.#isEnding) {
       const process = this.#setup.start()
-      await process.run(() => this.#live(process).catch(this.#judge))
+      const life = process.run(() => this.#live(process).catch(this.#judge))
+      await Promise.race([life, process.death.promise])
+      this.running.clear()
     }
   }
 
@@ -52,9 +54,12 @@ export class Program {
   }
 
   async #live(process: Process): Promise<void> {
-    const { addresses, fate, ledger, random } = this.#setup
+    const { fate, ledger, random } = this.#setup
     await delay(random.below(300))
-    const cluster = await connectTo(addresses, this.#judge)
+    const cluster = await this.#setup.connect({
+      name: process.program,
+      onCallbackError: this.#judge,
+    })
     const desk = { process, cluster, ledger, random, judge: this.#judge }
     const isBrief = fate !== 'stays' && random.chance(1, 3)
     const until = performance.now() + (isBrief ? 3_000 : 100_000)
@@ -65,10 +70,7 @@ export class Program {
     const isCutShort = fate === 'closes' || fate === 'killed'
     await (isCutShort ? Promise.race([work, delay(random.below(10_000), 0, { ref: false })]) : work)
     ledger.note(process.program, fate)
-    if (fate === 'killed') {
-      this.running.clear()
-      return this.#setup.kill(process)
-    }
+    if (fate === 'killed') return this.#setup.kill(process)
     process.isClosed = true
     await cluster.close()
     await work
@@ -112,7 +114,7 @@ export class Program {
 /** Connects the process whose code runs. */
 export function connectTo(
   addresses: readonly string[],
-  onCallbackError?: (error: unknown) => void,
+  options: ConnectOptions = {},
 ): Promise<Cluster> {
   const { program: name } = currentProcess()
   const clock = { now: performance.now, jumps: () => 0 }
@@ -121,6 +123,6 @@ export function connectTo(
     token: name.padEnd(16, '.'),
     order: 'random',
     clock,
-    ...(onCallbackError && { onCallbackError }),
+    ...options,
   })
 }

@@ -18,6 +18,8 @@ import { delay } from './virtual-system.ts'
 const FRAME = { frameBytesMax: SHARED_FRAME_BYTES }
 /** The time limit of a handshake, as in the transport. */
 const HANDSHAKE_MS = 5_000
+/** As in the gateway. */
+const CLOSING_MS = 1_000
 
 /** The client library limits the dials to each address, for the whole process. So each world has addresses of its own. */
 let worlds = 0
@@ -39,8 +41,8 @@ export class Sockets {
 
   /** The system closes the connections of a killed process. */
   readonly kill = (process: Process): void => {
-    process.isKilled = true
-    for (const socket of this.open) if (socket.process === process) socket.close()
+    process.kill()
+    for (const socket of this.open) if (socket.process.isKilled) socket.close()
   }
 
   /** The host of a dead node refuses the dial, or is silent. */
@@ -114,10 +116,14 @@ export class Socket implements Channel {
     this.#connection.cut(0)
   }
 
-  /** A device on the way ends the connection. The node hears of it after that time, or never. */
-  cut(tellAfterMs: Millis | undefined): void {
+  /**
+   * A device on the way ends the connection. The node hears of it after `tellAfterMs`, or never. Behind a tunnel the
+   * program hears of it only after `silentMs`.
+   */
+  cut(tellAfterMs: Millis | undefined, silentMs?: Millis): void {
     this.#connection.cut(tellAfterMs)
-    this.#end()
+    if (silentMs === undefined) this.#end()
+    else this.process.after(silentMs, () => this.#end())
   }
 
   #end(): void {
@@ -134,12 +140,13 @@ export class Socket implements Channel {
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
 
-  /** The gateway closes the connection after the last event of a session. */
+  /** The gateway closes the connection some time after the last event of a session. That frees no lock. */
   #read(): void {
     const events = this.#unread.splice(0)
     if (events.length === 0) return
     for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
-    if (events.some(({ kind }) => kind === 'closed')) this.cut(0)
+    if (events.some(({ kind }) => kind === 'closed') && this.#sockets.open.has(this))
+      this.process.after(CLOSING_MS, () => this.cut(undefined))
   }
 
   #withAddresses(event: SessionEvent): SessionEvent {
@@ -151,6 +158,6 @@ export class Socket implements Channel {
 }
 
 /** A run must not depend on the process that plays it. */
-function withoutProcess(call: SessionCall): SessionCall {
+export function withoutProcess(call: SessionCall): SessionCall {
   return call.kind === 'introduce' ? { ...call, host: 'swarm', pid: 1 } : call
 }

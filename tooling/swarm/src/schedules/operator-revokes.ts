@@ -7,12 +7,16 @@ import { inRounds, type Stage } from './stage.ts'
 const REVOKES = 12
 
 /**
- * An operator takes sessions from their clients, and single locks from programs. Connections break often. Sometimes
+ * An operator takes sessions and single locks from their clients. Tunnels break often. Sometimes
  * the node of a lock dies before it has heard the program's answer.
  */
 export const operatorRevokes: Schedule = inRounds({
   name: 'operator-revokes',
-  prepare: (options) => ({ ...withMovingClients(options), connectionMs: options.timing.promiseMs }),
+  prepare: (options) => ({
+    ...withMovingClients(options),
+    connectionMs: options.timing.promiseMs,
+    tunnelMs: Math.ceil(options.timing.promiseMs / 2),
+  }),
   promises: 3,
   round(stage) {
     const { promiseMs, random } = stage
@@ -23,15 +27,14 @@ export const operatorRevokes: Schedule = inRounds({
 })
 
 function revokeOne(stage: Stage, dies: boolean): void {
-  const { random, world } = stage
+  const { random } = stage
   const node = random.pick(stage.others())
   // Session 0 keeps the lockspaces open.
   const held = node.machine?.engine.held().filter(({ session }) => session > 0) ?? []
   if (held.length === 0) return
   const converting = held.filter(({ granted, wanted }) => granted && wanted)
   const { session, lock } = random.pick(converting.length > 0 ? converting : held)
-  const isOfPrograms = world.residents.length === 0
-  const target = `${node.name}/${session}${isOfPrograms && random.chance(4, 5) ? `#${lock}` : ''}`
+  const target = `${node.name}/${session}${random.chance(2, 3) ? `#${lock}` : ''}`
   callAsOperator(random.pick(stage.others()), drawSession(random), {
     kind: 'revoke',
     call: 1,

@@ -3,7 +3,7 @@ import type { Millis } from '@holdfast/primitives'
 import type { SwarmOptions } from '../options.ts'
 import type { WorldNode } from '../world-node.ts'
 import { withMovingClients } from './moves.ts'
-import { type Schedule, staged, voters } from './schedule.ts'
+import { type Schedule, type StagedNode, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
 /** How many promises the next start keeps the locks. */
@@ -15,7 +15,7 @@ const STARTS_MS: Millis = 1_200
 export const upgradedAlone: Schedule = inRounds({
   name: 'upgraded-alone',
   prepare: (options) => ({
-    ...alone(options, 10_000),
+    ...alone(options, [], 10_000),
     mayLose: 'nothing',
     connectionMs: 3_600_000,
   }),
@@ -27,32 +27,80 @@ export const upgradedAlone: Schedule = inRounds({
 export const restartsAlone: Schedule = inRounds({
   name: 'restarts-alone',
   prepare(options) {
-    const world = alone(
-      options,
-      Math.min(10_000, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),
-    )
+    const world = alone(options)
     return { ...world, faultMs: 3 * world.faultMs }
   },
   promises: 3 * KEPT,
+  round: restart,
+})
+
+/** A second node joins before, during or after the restart. It may be gone again when the first one saves. */
+export const joinedWhileAlone: Schedule = inRounds({
+  name: 'joined-while-alone',
+  prepare: (options) => ({
+    ...alone(options, [{ name: 'n2', votes: 1, late: true }]),
+    joinsLater: true,
+  }),
+  promises: 3 * KEPT,
   round(stage, node) {
     const { promiseMs, random, world } = stage
-    const ms = promiseMs * random.pick([0.001, 0.05])
-    node.disk.setBehaviour({ latency: { kind: 'constant', ms }, failurePerMille: 0 })
-    stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
-    stage.abandon(node)
-    node.give({ kind: 'leave' })
-    if (random.chance(1, 5))
-      stage.when(
-        () => hasSaved(node),
-        () => node.crash(),
-      )
+    if (world.counts.rounds > 1) return
+    const second = stage.node('n2')
+    // The time to drain ends half a promise after the order to leave.
+    const savesInMs = 3 * promiseMs
+    const joinsInMs = savesInMs + promiseMs * random.pick([-3, -0.3, -0.1, 0, 0.5])
+    stage.after(savesInMs - promiseMs / 2, () => restart(stage, node))
+    stage.after(joinsInMs + random.below(promiseMs / 4), () => second.start())
+    stage.after(savesInMs - random.below(2 * promiseMs), () => {
+      const way = random.below(3)
+      if (way === 0) stage.isolate(second)
+      else if (way === 1) second.give({ kind: 'leave', permanent: true })
+    })
+  },
+})
+
+/** The operator restores a backup of the folder, with locks that the node saved long ago. */
+export const restoredAlone: Schedule = inRounds({
+  name: 'restored-alone',
+  prepare(options) {
+    const world = alone(options)
+    // The time of day stays ahead of the views only while there are fewer than eight a second.
+    return { ...world, tokensPerView: 2_000, faultMs: 4 * world.nodeLimits.restartMs }
+  },
+  promises: 100,
+  round(stage, node) {
+    const { world } = stage
+    const restore = (backup: unknown): void =>
+      stage.after(2 * world.options.nodeLimits.restartMs, () => {
+        stage.restart(node)
+        node.disk.record = backup
+        world.forgetEpochs()
+      })
+    node.give({ kind: 'leave', timeOfDay: world.simulation.now })
     stage.when(
-      () => node.state === 'down',
-      () =>
-        stage.after(promiseMs * random.pick([0.1, 0.1, 1, KEPT]), () => startAgain(stage, node)),
+      () => hasSaved(node),
+      () => restore(node.disk.record),
     )
   },
 })
+
+function restart(stage: Stage, node: WorldNode): void {
+  const { promiseMs, random, world } = stage
+  const ms = promiseMs * random.pick([0.001, 0.05])
+  node.disk.setBehaviour({ latency: { kind: 'constant', ms }, failurePerMille: 0 })
+  stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
+  stage.abandon(node)
+  node.give({ kind: 'leave' })
+  if (random.chance(1, 5))
+    stage.when(
+      () => hasSaved(node),
+      () => node.crash(),
+    )
+  stage.when(
+    () => node.state === 'down',
+    () => stage.after(promiseMs * random.pick([0.1, 0.1, 1, KEPT]), () => startAgain(stage, node)),
+  )
+}
 
 function startAgain(stage: Stage, node: WorldNode): void {
   const { promiseMs, random, world } = stage
@@ -71,10 +119,14 @@ function hasSaved({ disk }: WorldNode): boolean {
   return typeof disk.record === 'object' && disk.record !== null && 'saved' in disk.record
 }
 
-function alone(options: SwarmOptions, restartMs: Millis): SwarmOptions {
+function alone(
+  options: SwarmOptions,
+  late: readonly StagedNode[] = [],
+  restartMs: Millis = Math.min(10_000, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),
+): SwarmOptions {
   const { promiseMs } = options.timing
   return {
-    ...staged(withMovingClients(options), voters(1)),
+    ...staged(withMovingClients(options), [...voters(1), ...late]),
     nodeLimits: { sessionLeaseMs: restartMs, drainMs: promiseMs / 2, restartMs },
     leasesDiffer: false,
     boundMs: options.boundMs + restartMs,

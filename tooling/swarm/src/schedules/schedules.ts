@@ -37,7 +37,7 @@ import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
 import { rangesLoseMasters } from './ranges-lose-masters.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
-import { restartsAlone, upgradedAlone } from './restarts-alone.ts'
+import { joinedWhileAlone, restartsAlone, restoredAlone, upgradedAlone } from './restarts-alone.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
@@ -103,6 +103,8 @@ export const schedules: readonly Schedule[] = [
   restartsAlone,
   upgradedAlone,
   operatorRevokes,
+  joinedWhileAlone,
+  restoredAlone,
 ]
 
 export function findSchedule(name: string): Schedule {

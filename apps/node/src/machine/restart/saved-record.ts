@@ -47,7 +47,7 @@ export const WRITE_TO_FORGET = -1
 export class SavedRecord {
   readonly #outbox: Outbox
   membership: unknown
-  /** The node adds these locks to each record that it writes, and exchanges no packets meanwhile (K4). */
+  /** The node adds these locks to each record that it writes. */
   saved: Saved | undefined
 
   constructor(record: unknown, outbox: Outbox) {
@@ -57,6 +57,11 @@ export class SavedRecord {
     const { saved, ...membership } = record
     this.membership = membership
     if (saved !== undefined) this.saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+  }
+
+  /** True while the node must not exchange packets (K4). */
+  get isSecluded(): boolean {
+    return this.saved !== undefined
   }
 
   /** Writes the record, for the membership or for the saved locks. */

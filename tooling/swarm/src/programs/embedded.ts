@@ -1,0 +1,79 @@
+/** A program in the process of a node. It has the clock of that node, and takes lone locks within the call. */
+import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
+import type { NodeInput, NodeMachine } from '@holdfast/node/machine'
+import type { Instant } from '@holdfast/primitives'
+import { CLIENT_LIMITS, type SessionEvent, type SessionPort } from '@holdfast/session'
+import type { World } from '../world.ts'
+import type { WorldNode } from '../world-node.ts'
+import { currentProcess } from './process.ts'
+import { withoutProcess } from './sockets.ts'
+
+/** Does what `connect` of a node does. */
+export function connectWithin(
+  world: World,
+  node: WorldNode,
+  options: Omit<ClusterOptions, 'openPort'>,
+): Promise<Cluster> {
+  let [origin, count] = [node.clock.virtual(0), 0]
+  // The origin of a clock moves by the time for which it stood still.
+  const jumps = (): number => {
+    if (node.clock.virtual(0) - origin < CLIENT_LIMITS.guardMs) return count
+    origin = node.clock.virtual(0)
+    count += 1
+    return count
+  }
+  const clock = { now: () => node.localNow(), jumps }
+  return createCluster({ ...options, clock, openPort: async () => openPort(world, node) })
+}
+
+function openPort(world: World, node: WorldNode): SessionPort {
+  const process = currentProcess()
+  const unread: SessionEvent[] = []
+  let unhandled = 0
+  let shortcuts = 0
+  let read: (() => void) | undefined
+  const { session, show } = world.embed(node, (event) => {
+    if (unread.push(event) === 1) process.after(0, () => read?.())
+  })
+  // The program numbers its own calls from 1.
+  const nextCall = (): number => {
+    shortcuts += 1
+    return -shortcuts
+  }
+  const give = (input: NodeInput): void => {
+    unhandled += 1
+    world.simulation.after(0, () => {
+      unhandled -= 1
+      if (!process.isKilled) node.give(input)
+    })
+  }
+  // A real node gives a program its events within the turn, so none waits while the program runs.
+  const engine = (now: Instant): NodeMachine['engine'] | undefined =>
+    unread.length + unhandled === 0 && node.machine?.isFree(now) === true
+      ? node.machine.engine
+      : undefined
+  give({ kind: 'session-opened', session, label: process.program, isEmbedded: true })
+  return {
+    shortcut: {
+      grantNow(request, now) {
+        const token = engine(now)?.grantNow(session, request, now)
+        const terms = { noQueue: false, useValue: false, alone: true }
+        if (token !== undefined) show({ kind: 'request', call: nextCall(), ...request, ...terms })
+        return token
+      },
+      freeNow(lock, now) {
+        const isFreed = engine(now)?.freeNow(session, lock, now) === true
+        if (isFreed) show({ kind: 'unlock', call: nextCall(), lock })
+        return isFreed
+      },
+    },
+    send: (call) => give({ kind: 'session-call', session, call: withoutProcess(call) }),
+    receive(events) {
+      read = () => events.onEvents(unread.splice(0))
+    },
+    close() {
+      read = undefined
+      give({ kind: 'session-gone', session })
+    },
+  }
+}

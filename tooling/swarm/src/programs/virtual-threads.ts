@@ -1,0 +1,78 @@
+/**
+ * The threads of the programs in a world. `replace-system.ts` gives this module to the client library in place of
+ * `node:worker_threads`. The thread of the connections takes each message at once, because the program may wait for it.
+ */
+import { EventEmitter } from 'node:events'
+import { currentProcess, type Process } from './process.ts'
+
+const CLOSE = Symbol('close')
+
+/** The file of the thread listens here, for the threads of all programs. */
+export const parentPort: EventEmitter = new EventEmitter()
+
+export class Worker extends EventEmitter {
+  postMessage(message: unknown, ports: readonly MessagePort[]): void {
+    const { thread } = currentProcess()
+    for (const port of ports) port.owner = thread
+    thread.run(() => parentPort.emit('message', message))
+  }
+
+  readonly unref = (): void => undefined
+}
+
+class MessagePort extends EventEmitter {
+  owner: Process = currentProcess()
+  other: MessagePort | undefined
+  readonly unread: unknown[] = []
+
+  constructor() {
+    super()
+    // A port keeps its messages until it has a listener.
+    this.on('newListener', () => this.#readLater())
+  }
+
+  postMessage(message: unknown): void {
+    if (this.other !== undefined) this.other.#take(structuredClone(message))
+  }
+
+  close(): void {
+    const { other } = this
+    if (other === undefined) return
+    this.other = undefined
+    other.other = undefined
+    this.unread.length = 0
+    for (const port of [this, other]) port.#take(CLOSE)
+  }
+
+  #take(message: unknown): void {
+    this.unread.push(message)
+    if (!this.owner.isThread) this.#readLater()
+    else this.owner.run(() => this.#read())
+  }
+
+  #readLater(): void {
+    this.owner.after(0, () => this.#read())
+  }
+
+  #read(): void {
+    const [next] = this.unread
+    if (next === undefined || (next !== CLOSE && this.listenerCount('message') === 0)) return
+    this.unread.shift()
+    if (this.unread.length > 0) this.#readLater()
+    this.emit(next === CLOSE ? 'close' : 'message', next)
+  }
+}
+
+export class MessageChannel {
+  readonly port1: MessagePort = new MessagePort()
+  readonly port2: MessagePort = new MessagePort()
+
+  constructor() {
+    this.port1.other = this.port2
+    this.port2.other = this.port1
+  }
+}
+
+export function receiveMessageOnPort({ unread }: MessagePort): { message: unknown } | undefined {
+  return unread.length === 0 || unread[0] === CLOSE ? undefined : { message: unread.shift() }
+}

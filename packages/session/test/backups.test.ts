@@ -130,6 +130,21 @@ test('the unlock of a backup also waits for locks below it that the program has 
   expect(kinds(answered)).toContain('send unlock')
 })
 
+test('two lost levels below a backup are given up together before its unlock, because the node frees only whole subtrees', () => {
+  backUp()
+  const [child, grandchild] = [first.request(803), first.request(803)]
+  for (const request of [child, grandchild]) first.grant(request, 804)
+  first.disconnect(805)
+  const continuing = call(second.continue(first, 805), 'continue')
+  second.put(unlock(second, held))
+  for (const { lock } of [child, grandchild]) second.event(inherited(lock), 806)
+  const answered = second.event({ kind: 'continued', call: continuing, isKnown: true }, 807)
+  expect(answered.slice(0, 2)).toMatchObject([
+    { call: { kind: 'give-up', locks: [grandchild.lock, child.lock] } },
+    { call: { kind: 'unlock', lock: held.lock } },
+  ])
+})
+
 test('a third session asks the first one only when the master has heard that the backup is in use', () => {
   backUp()
   first.grant(first.request(803), 804)

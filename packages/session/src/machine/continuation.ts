@@ -35,6 +35,7 @@ import type {
   SessionInput,
   Trusted,
 } from './session-words.ts'
+import { UnwantedLocks } from './unwanted-locks.ts'
 import { Withdrawals } from './withdrawals.ts'
 
 export class Continuation implements FormerSession {
@@ -50,6 +51,7 @@ export class Continuation implements FormerSession {
   readonly #backed: BackedLocks | undefined
   readonly #backups: Backups
   readonly #moving: MovingLocks
+  readonly #unwanted: UnwantedLocks
   readonly #formers = new FormerSessions((call) => {
     // An adrift session must not take locks any more: the next one asks for them.
     if (!this.isAdrift) this.#services.send(call)
@@ -69,6 +71,7 @@ export class Continuation implements FormerSession {
     this.#survival = survival
     if (backUpAfterMs !== undefined) this.#backed = new BackedLocks(services, backUpAfterMs)
     this.#backups = new Backups(services)
+    this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
 
@@ -350,10 +353,8 @@ export class Continuation implements FormerSession {
     if (moved === undefined) {
       // The session that follows this one already has the lock, or will decide about it.
       if (this.isAdrift) return
-      // The program has lost the lock since, or never heard of its grant. The node frees it as at the end of a session.
       this.#early.fresh.delete(lock)
-      const call = this.#services.nextNumber()
-      this.#services.put({ kind: 'send', call: { kind: 'give-up', call, locks: [lock] } })
+      this.#unwanted.giveUp(lock)
       return
     }
     const { listener, calls } = moved
@@ -397,6 +398,7 @@ export class Continuation implements FormerSession {
   #sendEarly(): void {
     // The calls move to the heir, together with their locks.
     if (this.isAdrift) return
+    this.#unwanted.giveUpTogether()
     for (const asked of this.#early.takeAll()) {
       if (this.#services.pending.get(asked.call.call) === asked) this.#services.send(asked.call)
     }

@@ -1,0 +1,47 @@
+/**
+ * Locks that come in a move although the program has lost them, or never heard of their grant. The node frees them as
+ * at the end of a session.
+ *
+ * The node frees only whole subtrees. So it may keep such a lock when the one below it has arrived in the meantime.
+ * That would make it refuse the unlock of the parent. Therefore the session names them all again at the end of the move.
+ */
+import { REVOKED_MAX } from '../limits.ts'
+import { isOfLock } from './call-ends.ts'
+import type { ContinuationServices } from './continuation-services.ts'
+
+export class UnwantedLocks {
+  readonly #services: ContinuationServices
+  /** In the order of their arrival, so each parent is before its children. */
+  readonly #locks = new Set<number>()
+
+  constructor(services: ContinuationServices) {
+    this.#services = services
+  }
+
+  /** Gives the lock up at once, because others may wait for it. */
+  giveUp(lock: number): void {
+    this.#locks.add(lock)
+    const call = this.#services.nextNumber()
+    this.#services.put({ kind: 'send', call: { kind: 'give-up', call, locks: [lock] } })
+  }
+
+  /** Call this when all locks have come, and before the calls that have waited for them. */
+  giveUpTogether(): void {
+    const locks = this.#takeAll()
+    for (let at = 0; at < locks.length; at += REVOKED_MAX) {
+      const call = this.#services.nextNumber()
+      this.#services.send({ kind: 'give-up', call, locks: locks.slice(at, at + REVOKED_MAX) })
+    }
+  }
+
+  /** Returns the locks that the node may still have, children first. */
+  #takeAll(): readonly number[] {
+    const { held, pending } = this.#services
+    const locks = [...this.#locks].reverse()
+    this.#locks.clear()
+    if (locks.length < 2) return []
+    // A repeated request has the number of the older lock, and the program wants that one.
+    const asked = new Set(pending.values().flatMap((one) => (isOfLock(one) ? one.call.lock : [])))
+    return locks.filter((lock) => !held.has(lock) && !asked.has(lock))
+  }
+}

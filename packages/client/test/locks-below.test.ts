@@ -5,7 +5,8 @@ import { inTime, SeveralNodes, until } from './several-nodes.ts'
 async function withParent() {
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.outliveMs = 60_000
-  const cluster = await nodes.connect({ limits: { pingMsMax: 5, backUpAfterMs: 600_000 } })
+  // A test holds pongs back with the other events. That must not look like a node that is cut off.
+  const cluster = await nodes.connect({ limits: { pingMsMax: 10_000, backUpAfterMs: 600_000 } })
   const space = cluster.lockspace('s')
   const parent = await space.acquire('a')
   return { nodes, space, parent, [Symbol.asyncDispose]: () => cluster.close() }

@@ -43,6 +43,9 @@ export class SeveralNodes {
   pongs = 0
   readonly #engine = createLockEngine()
   #sessions = 0
+  #travelling = 0
+  #stoppedAt: number | undefined
+  #stoodMs = 0
 
   constructor(next: readonly string[]) {
     this.next = [...next]
@@ -53,7 +56,20 @@ export class SeveralNodes {
     this.#engine.open(0)
   }
 
-  readonly now = (): number => performance.now() + this.skipped
+  readonly now = (): number => (this.#stoppedAt ?? performance.now() - this.#stoodMs) + this.skipped
+
+  /** The clock stands still while a message travels. Otherwise a busy machine would look like a node that hangs. */
+  #carry(deliver: () => void): void {
+    this.#stoppedAt ??= performance.now() - this.#stoodMs
+    this.#travelling += 1
+    setImmediate(() => {
+      deliver()
+      this.#travelling -= 1
+      if (this.#travelling > 0) return
+      this.#stoodMs = performance.now() - (this.#stoppedAt ?? 0)
+      this.#stoppedAt = undefined
+    })
+  }
 
   connect(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
     return createCluster({
@@ -121,7 +137,7 @@ export class SeveralNodes {
       this.stalled.push([line, event])
       return
     }
-    setImmediate(() => {
+    this.#carry(() => {
       if (this.mute.has(line.node) || !line.isOpen) return
       if (event.kind === 'inherited') this.inherited += 1
       if (event.kind === 'pong') this.pongs += 1
@@ -130,7 +146,7 @@ export class SeveralNodes {
   }
 
   #hear(line: Line, call: SessionCall): void {
-    setImmediate(() => {
+    this.#carry(() => {
       const { node, isOpen } = line
       if (!isOpen || this.mute.has(node)) return
       if (call.kind === 'ping') {

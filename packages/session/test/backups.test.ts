@@ -70,6 +70,15 @@ test('a lock that is held for a while wants a backup, again and again until it h
   }
 })
 
+test('a backup is noted when its ping is due in the moment in which the second session opens', () => {
+  first.tick(400)
+  first.pong(400)
+  const opening = give(first, { kind: 'second', isOpen: true }, 800)
+  expect(locksIn(opening, 'back-up')).toEqual([[held.lock]])
+  const unlocking = give(first, { kind: 'call', call: unlock(first, held) }, 801)
+  expect(kinds(unlocking)).toEqual(['drop-backups'])
+})
+
 test('a program that has only short locks for a minute needs no second session', () => {
   give(first, { kind: 'second', isOpen: true }, 3)
   first.through(unlock(first, held), {})

@@ -25,7 +25,10 @@ const program = createProgram({
 
 try {
   checkNodeVersion(process.versions.node)
-  await program.parseAsync(process.argv)
+  const words = process.argv.slice(2)
+  // `--json` is a flag of each command, and people also write it before the command.
+  if (words[0] === '--json') words.unshift(...words.splice(1, 1))
+  await program.parseAsync(words, { from: 'user' })
 } catch (error) {
   const json = wantsJson(program)
   const { code, sentence } = judgeError(error, json)

@@ -28,7 +28,7 @@ export function createProgram({ command, onExitCode }: ProgramOptions): Command 
   // `main.ts` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (!wantsJson(program)) write(text)
+      if (!wantsJson(program)) write(withoutValue(text))
     },
   })
   addRun(program, onExitCode)
@@ -46,6 +46,11 @@ export function createProgram({ command, onExitCode }: ProgramOptions): Command 
     .find((one) => one.name() === 'completion')
     ?.description('print a script that lets bash, zsh or fish complete the words of holdfast')
   return program
+}
+
+/** The value of a mistyped flag may be a secret. */
+function withoutValue(message: string): string {
+  return message.replace(/(unknown option '[^=]*)=.*'/s, "$1'")
 }
 
 function readVersion(): string {
@@ -190,7 +195,7 @@ export function judgeError(error: unknown, json: boolean): Judgement {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return { code: EXIT.ok }
     // Commander has told people already.
-    const said = error.message.replace(/^error: /, '')
+    const said = withoutValue(error.message).replace(/^error: /, '')
     return { code: EXIT.usage, ...(json ? { sentence: said } : {}) }
   }
   if (ExitError.is(error)) return { code: error.exitCode, sentence: error.message }

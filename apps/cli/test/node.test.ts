@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
@@ -53,6 +53,20 @@ test('leaves in order at SIGTERM and ends with 0', async () => {
   const lines = stdout().trim().split('\n')
   const last = JSON.parse(lines.at(-1) ?? '{}')
   expect(last).toMatchObject({ level: 'info', node: 'n1', event: 'ended', why: 'left' })
+})
+
+test.each([
+  [0o644, { peerToken: 'a-token-for-the-nodes' }, /^holdfast: every user can read .*chmod o-rw/],
+  [0o666, {}, /^holdfast: every user can change /],
+  [0o640, { peerToken: 'a-token-for-the-nodes' }, /^$/],
+  [0o644, {}, /^$/],
+])('warns only of a configuration that is open to all: %i, %j', async (mode, content, warning) => {
+  const path = join(folder, 'node.json')
+  await writeFile(path, JSON.stringify(content))
+  await chmod(path, mode)
+  const { said, stderr } = daemon(['--name', 'n1', '--config', path])
+  await said('listens at')
+  expect(stderr()).toMatch(warning)
 })
 
 test('a leave that finds nobody to hand over to is bounded', async () => {

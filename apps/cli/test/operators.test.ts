@@ -1,5 +1,5 @@
 import { hostname, userInfo } from 'node:os'
-import type { Cluster } from '@holdfast/client'
+import type { Cluster, SessionReport } from '@holdfast/client'
 import { afterAll, describe, expect, test } from 'vitest'
 import { drain } from '../src/commands/drain.ts'
 import type { Terminal } from '../src/terminal.ts'
@@ -106,7 +106,10 @@ describe('a lock', () => {
     const before = JSON.parse((await holdfast('show', 'nightly', '--json')).stdout).locks[0]
     const next = other.lockspace('default').acquire('nightly')
     const taken = await holdfast('release', 'nightly', '--force', '--yes', '--why', 'it hangs')
-    expect([taken.code, taken.stderr]).toEqual([0, expect.stringContaining('its locks are free')])
+    expect([taken.code, taken.stderr]).toEqual([
+      0,
+      expect.stringContaining('have lost default/nightly'),
+    ])
     const { code, stderr } = await ended
     expect([code, stderr]).toEqual([76, expect.stringContaining('lost')])
     const record = `from node on .*${userInfo().username} on ${hostname()} .*it hangs`
@@ -128,13 +131,15 @@ test('a lock in another lockspace is not taken for a free one', async () => {
   await using lock = await other.lockspace('pay roll').acquire('nightly')
   expect(lock.held).toBe(true)
   const hint = "There is a lock on pay roll/nightly. Name it as: --space 'pay roll' nightly\n"
-  for (const name of ['nightly', 'pay roll/nightly']) {
+  // The name of the tables is a wrong call. The short name may be a free lock of the default lockspace.
+  for (const [name, exitCode] of Object.entries({ nightly: 0, 'pay roll/nightly': 64 })) {
     for (const command of ['why', 'show', 'release', 'locks --resource']) {
-      const { code, stderr } = await holdfast(...command.split(' '), name)
+      const { code, stdout, stderr } = await holdfast(...command.split(' '), name)
+      if (exitCode !== 0) expect(stdout).toBe('')
       expect([command, name, code, stderr]).toEqual([
         command,
         name,
-        0,
+        exitCode,
         expect.stringContaining(hint),
       ])
     }
@@ -158,9 +163,9 @@ test('a circle of waits is shown with the way out of it', async () => {
   await waits
 })
 
-test('a program that holds a lock for long is counted once, and so is its lock', async () => {
+test('a program with a second session is counted once, and keeps its lock when that one ends', async () => {
   const { pid, ended } = await program('long')
-  const sessionsOf = async (): Promise<readonly { readonly held: number }[]> => {
+  const sessionsOf = async (): Promise<readonly SessionReport[]> => {
     const { sessions } = JSON.parse((await holdfast('sessions', '--json')).stdout)
     return sessions.filter((one: { program: { pid: number } }) => one.program.pid === pid)
   }
@@ -168,6 +173,12 @@ test('a program that holds a lock for long is counted once, and so is its lock',
   expect((await sessionsOf()).map(({ held }) => held).toSorted()).toEqual([0, 1])
   // The other program is this test.
   expect((await holdfast('status')).stdout).toContain('Programs: 2; locks held: 1, waited for: 0.')
+  const [second = '', first] = (await sessionsOf())
+    .toSorted((a, b) => a.held - b.held)
+    .map(({ node, session }) => `${node}/${session}`)
+  const { stderr } = await holdfast('end-session', second, '--yes')
+  expect(stderr).toContain(`holdfast end-session ${first}\n`)
+  expect(stderr).not.toContain('are free')
   process.kill(pid)
   await ended
 })
@@ -242,6 +253,7 @@ test('without a majority each command says so, and what helps', async () => {
     expect([calls[at], code]).toEqual([calls[at], 69])
     expect(stdout + stderr, calls[at]).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /is)
   }
-  const { complaints } = await runLines(cluster.access, ['session a'])
+  const { code, complaints } = await runLines(cluster.access, ['request a x EX', 'quit'])
+  expect(code).toBe(69)
   expect(complaints).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /)
 })

@@ -31,23 +31,27 @@ describe('holdfast run', () => {
     expect(stdout).toMatch(/^env \d+\ntyped$/)
   })
 
-  test('ends with 64 and one sentence for a wrong call, before anything is locked', async () => {
-    const wrongCalls = [
-      [['', '--', 'true'], 'the lock "" is no name: a name has 1 to 255 bytes, this one 0'],
-      [['x'.repeat(256), '--', 'true'], 'is no name: a name has 1 to 255 bytes, this one 256'],
-      [['--space', '', 'x', '--', 'true'], '--space "" is no name: a name has 1 to 255 bytes'],
-      [['-w', '1', '-n', 'x', '--', 'true'], '-w and -n do not go together: give one of them'],
-      [['-s', '-m', 'EX', 'x', 'true'], '--shared and --mode do not go together'],
-      [['--range', '5-1', 'x', 'true'], '--range 5-1 is no range'],
-      [['-E', '256', 'x', 'true'], '--conflict-exit-code 256 must be a whole number from 0 to 255'],
-      [['x', '-q', 'true'], "unknown option '-q'"],
-      [['x'], 'no command was given'],
-    ] as const
-    for (const [args, sentence] of wrongCalls) {
+  test.each([
+    [['', '--', 'true'], 'the lock "" is no name: a name has 1 to 255 bytes, this one 0'],
+    [['x'.repeat(256), '--', 'true'], 'is no name: a name has 1 to 255 bytes, this one 256'],
+    [['--space', '', 'x', '--', 'true'], '--space "" is no name: a name has 1 to 255 bytes'],
+    [['-w', '1', '-n', 'x', '--', 'true'], '-w and -n do not go together: give one of them'],
+    [['-s', '-m', 'EX', 'x', 'true'], '--shared and --mode do not go together'],
+    [['--range', '5-1', 'x', 'true'], '--range 5-1 is no range'],
+    [['-E', '256', 'x', 'true'], '--conflict-exit-code 256 must be a whole number from 0 to 255'],
+    [['x', '-q', 'true'], "unknown option '-q'"],
+    [['x', '--tokn=secret', 'true'], "unknown option '--tokn'"],
+    [['-x', '-s', 'x', 'true'], '--exclusive does not go together with --shared and --mode'],
+    [['--timeout', '1', '--nonblock', 'x', 'true'], '-w and -n do not go together'],
+    [['x', '-c', 'echo', 'a'], '-c takes the whole line as one word'],
+    [['x'], 'no command was given'],
+  ])(
+    'ends with 64 and one sentence for wrong call %#, before anything is locked',
+    async (args, sentence) => {
       const { code, stderr } = await run(...args).ended
       expect([code, stderr.trim().split('\n')]).toEqual([64, [expect.stringContaining(sentence)]])
-    }
-  })
+    },
+  )
 
   test('flags behind the name of the command are its own, with and without a separator', async () => {
     const script = 'process.argv.slice(1).join()'
@@ -58,6 +62,22 @@ describe('holdfast run', () => {
     ])
     expect([plain.stdout, plain.stderr]).toEqual(['x,-n,-v,--json,--,-w\n', ''])
     expect([separated.stdout, separated.stderr]).toEqual([plain.stdout, ''])
+  })
+
+  test('takes the flags of flock', async () => {
+    const first = run('-x', 'flock', '-c', 'echo one && read line')
+    await first.said('one')
+    for (const flag of ['--nonblock', '--timeout=0.1']) {
+      expect((await run(flag, 'flock', 'true').ended).code).toBe(75)
+    }
+    first.child.stdin?.end('\n')
+    expect((await first.ended).code).toBe(0)
+  })
+
+  test('reports a missing command like every other error, with --json before its name', async () => {
+    const { code, stderr } = await cluster.holdfast(['--json', 'run', 'x', 'no-such']).ended
+    const message = 'there is no command "no-such"'
+    expect([code, JSON.parse(stderr)]).toEqual([127, { message, event: 'error', exitCode: 127 }])
   })
 
   test('so many commands run at a time as there are slots', async () => {

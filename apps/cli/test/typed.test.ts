@@ -21,6 +21,8 @@ test.each([
   ['0.5', 500],
   ['2s', 2_000],
   ['3m', 180_000],
+  ['1h30m', 5_400_000],
+  ['1m0.5s20ms', 60_520],
   ['12h', 43_200_000],
   ['1000d', 86_400_000_000],
 ])('%s is %d ms', (typed, ms) => {
@@ -29,7 +31,7 @@ test.each([
 
 test('a length of time without its unit, and what is none', () => {
   expect(readDuration('500', 'ms')).toBe(500)
-  for (const typed of ['', 'soon', '-1', '1y', '1 s', '1e3']) {
+  for (const typed of ['', 'soon', '-1', '1y', '1 s', '1e3', '1h30', '1h1y']) {
     expect(() => parseDuration('--wait', typed)).toThrow(`--wait "${typed}" is no length of time`)
   }
 })

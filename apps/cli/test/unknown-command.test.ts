@@ -11,3 +11,13 @@ test('an unknown command with --json is reported as an object', () => {
     exitCode: status,
   })
 })
+
+test.each([['node'], ['status', '--json']])(
+  'an unknown flag of %s is shown without its value',
+  (...args) => {
+    const words = ['--conditions=@holdfast/source', command, ...args, "--peer-tokn=a='secret"]
+    const { stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+    expect(stderr).toContain("unknown option '--peer-tokn'")
+    expect(stderr).not.toContain('secret')
+  },
+)

@@ -68,6 +68,21 @@ describe('configuration', () => {
     })
   })
 
+  test.each([
+    ['n2=localhost:7632,n3=b'],
+    [
+      [
+        { node: 'n2', address: 'localhost:7632' },
+        { node: 'n3', address: 'b' },
+      ],
+    ],
+  ])('completes the addresses of the peers %j as those of a client', (peers) => {
+    const text = JSON.stringify({ name: 'n1', peers, peerToken: secret })
+    expect(readConfiguration({ ...empty, file: { name: 'node.json', text } })).toMatchObject({
+      settings: { peers: [{ address: 'ws://localhost:7632' }, { address: 'wss://b:7400' }] },
+    })
+  })
+
   test('names the key, the source and the fix', () => {
     const file = { name: 'node.json', text: '{ "votes": -1, "prot": 7400, "timing": "quick" }' }
     const environment = { HOLDFAST_PORT: '99999', HOLDFAST_CLUSTR: 'x' }

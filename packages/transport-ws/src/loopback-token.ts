@@ -5,7 +5,7 @@
  *
  * No single folder exists for a login session, for cron and for a service alike. So the node leaves the token
  * in every folder that it finds, and a program looks into all of them. The system empties such folders at a
- * logout or after some days, so the node writes its files again and again.
+ * logout or after some days, so the node keeps its files young, and soon replaces a missing one.
  */
 import { chmod, lstat, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
@@ -13,7 +13,10 @@ import { dirname, join } from 'node:path'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
 const GROUP_AND_OTHERS = 0o077
-const AGAIN_MS = 10 * 60_000
+/** How often the node looks whether its files are still there. */
+const LOOK_MS = 2_000
+/** After this many looks (ten minutes) the node also writes the files that are there. */
+const LOOKS_UNTIL_OLD = 300
 
 /**
  * Leaves the token for clients of this port. Resolves with a function that removes it. Rejects when no folder
@@ -25,9 +28,12 @@ export async function publishLoopbackToken(
 ): Promise<() => Promise<void>> {
   assertAny(await writeAll(tokenFile(port), token), 'the token')
   let writing: Promise<unknown> = Promise.resolve()
+  let looks = 0
   const timer = setInterval(() => {
-    writing = writeAll(tokenFile(port), token)
-  }, AGAIN_MS).unref()
+    looks += 1
+    const renew = looks % LOOKS_UNTIL_OLD === 0 ? writeAll : writeMissing
+    writing = writing.then(() => renew(tokenFile(port), token))
+  }, LOOK_MS).unref()
   return async () => {
     clearInterval(timer)
     await writing
@@ -104,6 +110,14 @@ const markFile = (port: number): string => `${port}.mark`
 
 function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {
   return Promise.allSettled(tokenFolders().map((folder) => write(folder, name, text)))
+}
+
+function writeMissing(name: string, text: string): Promise<unknown> {
+  return Promise.allSettled(
+    tokenFolders().map((folder) =>
+      lstat(join(folder, name)).catch(() => write(folder, name, text)),
+    ),
+  )
 }
 
 function assertAny(results: readonly PromiseSettledResult<void>[], what: string): void {

@@ -68,8 +68,13 @@ test('a token is written again after the system has removed it', async () => {
   const paths = tokenFolders().map((one) => join(one, `${PORT}.token`))
   await Promise.all(paths.map((path) => rm(path, { force: true })))
   expect(await readLoopbackToken(address)).toBeUndefined()
-  vi.advanceTimersByTime(10 * 60_000)
+  vi.advanceTimersByTime(2_000)
   await expect.poll(() => readLoopbackToken(address)).toBe('secret')
+  // The system removes old files, so the file must stay young, too.
+  const path = join(folder, 'holdfast', `${PORT}.token`)
+  await vi.waitFor(() => utimes(path, 1, 1))
+  vi.advanceTimersByTime(10 * 60_000)
+  await expect.poll(async () => (await stat(path)).mtimeMs).toBeGreaterThan(1_000)
 })
 
 test('the newest token counts', async () => {

@@ -1,6 +1,7 @@
 /** Finds locks for the commands of an operator. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
+import { usageError } from '../exit-code.ts'
 import { typedName, writeResource } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { readLocksFlags } from './locks-flags.ts'
@@ -31,7 +32,8 @@ export async function locksOn(
 
 /**
  * Tables show `jobs/nightly`, and a command needs `--space jobs nightly`. An operator who types the first form, or
- * forgets the lockspace, would otherwise take a busy lock for a free one.
+ * forgets the lockspace, would otherwise take a busy lock for a free one. The first form is a wrong call, and ends
+ * the command.
  */
 export async function tellElsewhere(
   cluster: Cluster,
@@ -42,6 +44,10 @@ export async function tellElsewhere(
   const all = (await findLocks(cluster, {})).map(({ resource }) => resource)
   const isTyped = (shown: string): boolean => shown === typed || shown.endsWith(`/${typed}`)
   const named = all.filter(({ space }) => space !== '')
+  const copied = named.find((resource) => writeResource(resource) === typed)
+  if (copied !== undefined) {
+    throw usageError(`There is a lock on ${typed}. Name it as: ${typedName(copied)}`)
+  }
   const same = named.find((resource) => isTyped(writeResource(resource)))
   // A semaphore has a lock for each slot: `exports/1`, `exports/2`.
   const meant =

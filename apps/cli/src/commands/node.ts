@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import { runDaemon } from '@holdfast/node/daemon'
 import { readConfiguration } from '@holdfast/node/settings'
 import { usageError } from '../exit-code.ts'
@@ -12,12 +13,27 @@ export async function node(
   const read = readConfiguration({
     flags: Object.fromEntries(Object.entries(others).map(([key, value]) => [key, textOf(value)])),
     environment: process.env,
-    ...(path === undefined
-      ? {}
-      : { file: { name: path, text: await readGivenFile('the configuration', path) } }),
+    ...(path === undefined ? {} : { file: { name: path, text: await readConfigFile(path) } }),
   })
   if (!read.ok) throw usageError(read.faults.join('\nholdfast: '))
   return runDaemon({ settings: read.settings, endWithStdin: endWithStdin === true })
+}
+
+const OTHERS_READ = 0o004
+const OTHERS_WRITE = 0o002
+
+/** Only warns of a file that is open to all users, because containers often get their secrets with mode 644. */
+async function readConfigFile(path: string): Promise<string> {
+  const text = await readGivenFile('the configuration', path)
+  const mode = process.platform === 'win32' ? 0 : (await stat(path)).mode
+  const rights = [
+    ...(mode & OTHERS_READ && /"(client|peer)Token"/.test(text) ? ['read the token in'] : []),
+    ...(mode & OTHERS_WRITE ? ['change'] : []),
+  ]
+  for (const right of rights) {
+    process.stderr.write(`holdfast: every user can ${right} ${path}; to help: chmod o-rw ${path}\n`)
+  }
+  return text
 }
 
 /** A switch has no text, so its presence counts as `true`. */

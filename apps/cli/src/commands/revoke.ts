@@ -1,7 +1,7 @@
 /** Revokes the locks of programs that hang: a whole session, or one lock. */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
+import type { Cluster, LockQueryFilter, LockReport, SessionReport } from '@holdfast/client'
 import { confirm } from '../confirm.ts'
 import { EXIT, usageError } from '../exit-code.ts'
 import { writeResource } from '../lock-words.ts'
@@ -36,13 +36,41 @@ export async function endSession(
 ): Promise<number> {
   const { filter } = readLocksFlags({ session })
   await assertActing(cluster)
-  const found = await findSession(cluster, session)
+  const all: SessionReport[] = []
+  for await (const one of cluster.sessions()) all.push(one)
+  const found = all.find((one) => sessionId(one) === session)
   if (found === undefined) throw usageError(`there is no session ${session}; see holdfast sessions`)
   const locks = (await findLocks(cluster, filter)).filter(({ granted }) => granted !== undefined)
   const loses = locks.length === 0 ? 'which holds no lock' : `which loses ${namesOf(locks)}`
-  await ask(`This ends session ${session} of ${whose(found)}, ${loses}.`, yes, terminal)
+  const others = all.filter((one) => isBusySibling(one, found))
+  const question = `This ends session ${session} of ${whose(found)}, ${loses}.`
+  await ask([question, ...others.map(siblingWords)].join('\n'), yes, terminal)
   await cluster.revoke(session, why)
-  return await untilFree(cluster, { filter, taken: locks, terminal })
+  const sessions = others.map(sessionId)
+  const rest =
+    sessions.length === 0
+      ? 'and its locks are free'
+      : `but the program keeps the locks and requests of ${sessions.join(', ')}`
+  const done = `session ${session} has ended, ${rest}`
+  return await untilFree(cluster, { filter, taken: locks, terminal, done, fields: { sessions } })
+}
+
+function sessionId({ node, session }: SessionReport): string {
+  return `${node}/${session}`
+}
+
+/** True for another session of the same program that holds or wants locks. */
+function isBusySibling(other: SessionReport, ended: SessionReport): boolean {
+  if (other === ended || other.held + other.waiting === 0) return false
+  const { name, host, pid } = ended.program
+  const { program } = other
+  return pid !== undefined && program.pid === pid && program.host === host && program.name === name
+}
+
+function siblingWords(sibling: SessionReport): string {
+  const id = sessionId(sibling)
+  const use = `locks held: ${sibling.held}, waited for: ${sibling.waiting}`
+  return `The program also has session ${id} (${use}). To end that one: holdfast end-session ${id}`
 }
 
 /** Revokes one lock from all programs that have it. Resolves with the exit code when the lock is free. */
@@ -68,17 +96,8 @@ export async function release(
     else await cluster.revoke(idOf(lock), why)
   }
   const { filter } = readLocksFlags({ resource: named.names, space: named.space })
-  return await untilFree(cluster, { filter, taken: holders, terminal })
-}
-
-async function findSession(
-  cluster: Cluster,
-  id: string,
-): Promise<Parameters<typeof whose>[0] | undefined> {
-  for await (const session of cluster.sessions()) {
-    if (`${session.node}/${session.session}` === id) return session
-  }
-  return undefined
+  const done = `the holders have lost ${namesOf(holders.slice(0, 1))}`
+  return await untilFree(cluster, { filter, taken: holders, terminal, done })
 }
 
 async function ask(sentence: string, yes: boolean | undefined, terminal: Terminal): Promise<void> {
@@ -102,9 +121,15 @@ interface Taken {
   readonly filter: LockQueryFilter
   readonly taken: readonly LockReport[]
   readonly terminal: Terminal
+  /** What the operator reads when the locks are free, and the fields of that message in JSON. */
+  readonly done: string
+  readonly fields?: Readonly<Record<string, unknown>>
 }
 
-async function untilFree(cluster: Cluster, { filter, taken, terminal }: Taken): Promise<number> {
+async function untilFree(
+  cluster: Cluster,
+  { filter, taken, terminal, done, fields }: Taken,
+): Promise<number> {
   const ids = new Set(taken.map(idOf))
   const since = performance.now()
   for (
@@ -115,7 +140,7 @@ async function untilFree(cluster: Cluster, { filter, taken, terminal }: Taken): 
     const locks = await findLocks(cluster, filter)
     const left = locks.filter((lock) => lock.granted !== undefined && ids.has(idOf(lock)))
     if (left.length === 0) {
-      terminal.tell('done: the program was notified, and its locks are free', { event: 'free' })
+      terminal.tell(`done: ${done}`, { event: 'free', ...fields })
       return EXIT.ok
     }
     await delay(pauseMs)

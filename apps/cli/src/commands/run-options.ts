@@ -12,11 +12,15 @@ export interface RunFlags {
   readonly space: string
   readonly mode?: string
   readonly shared?: boolean
+  readonly exclusive?: boolean
   readonly range?: string
   readonly slots?: string
   readonly atLeast?: string
   /** False stands for `--no-wait`, because commander keeps both under one name. */
   readonly wait?: string | boolean
+  /** The names that flock has for `--wait` and `--no-wait`. */
+  readonly timeout?: string
+  readonly nonblock?: boolean
   readonly conflictExitCode?: string
   readonly grace: string
   readonly leaveRunning?: boolean
@@ -44,15 +48,18 @@ export interface RunOptions {
 export function readRunFlags(name: string, flags: RunFlags): RunOptions {
   assertName('the lock', name)
   assertName('--space', flags.space)
-  const { wait, range, conflictExitCode: busyCode } = flags
+  const { timeout, wait = timeout, range, conflictExitCode: busyCode } = flags
   return {
     space: flags.space,
     mode: readMode(flags),
     range: range === undefined ? undefined : readPart(range),
     slots: readSlots(flags),
     atLeastMs: parseDuration('--at-least', flags.atLeast ?? '0'),
-    noWait: wait === false,
-    waitMs: typeof wait === 'string' ? parseDuration('--wait', wait) : undefined,
+    noWait: wait === false || flags.nonblock === true,
+    waitMs:
+      typeof wait === 'string'
+        ? parseDuration(wait === timeout ? '--timeout' : '--wait', wait)
+        : undefined,
     busyCode:
       busyCode === undefined ? EXIT.busy : wholeNumber('--conflict-exit-code', busyCode, 0, 255),
     graceMs: parseDuration('--grace', flags.grace),
@@ -63,7 +70,10 @@ export function readRunFlags(name: string, flags: RunFlags): RunOptions {
 
 const modes: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX']
 
-function readMode({ mode: text, shared = false }: RunFlags): LockMode {
+function readMode({ mode: text, shared = false, exclusive }: RunFlags): LockMode {
+  if (exclusive === true && (shared || text !== undefined)) {
+    throw usageError('--exclusive does not go together with --shared and --mode')
+  }
   if (text === undefined) return shared ? 'PR' : 'EX'
   if (shared) throw usageError('--shared and --mode do not go together: give one of them')
   const mode = modes.find((one) => one === text.toUpperCase())

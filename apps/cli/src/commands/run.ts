@@ -70,8 +70,7 @@ async function runUnder(lock: Lock, { name, command, options, terminal }: Job): 
     lost: lock.signal,
     graceMs,
     leavesRunning,
-    onNotStarted: (error) =>
-      terminal.tell(`holdfast: ${notStarted(error, command)}`, { event: 'not-started' }),
+    onNotStarted: (error) => tellNotStarted(terminal, error, command),
     onLost: () => terminal.tell(`lock ${name} lost, ending the command`, { event: 'lost', name }),
     onLeftBehind: (processes) =>
       terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
@@ -100,6 +99,17 @@ function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boole
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 
+/** Has the form of the errors of `main.ts`. */
+function tellNotStarted(
+  terminal: Terminal,
+  error: NodeJS.ErrnoException,
+  command: readonly string[],
+): void {
+  const lead = terminal.json ? '' : 'holdfast: '
+  const exitCode = error.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
+  terminal.tell(lead + notStarted(error, command), { event: 'error', exitCode })
+}
+
 function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {
   const [file = ''] = command
   if (code !== 'ENOENT') return `the command cannot be started: ${message}`
@@ -115,6 +125,7 @@ function leftBehind(name: string, processes: readonly number[], { held }: Lock):
   return `the command has ended, but ${which} still runs: ${lock}`
 }
 
+/** The command keeps the caller's own variables, also a client token, because it may take locks itself. */
 function childEnvironment(name: string, lock: Lock): NodeJS.ProcessEnv {
   const environment: NodeJS.ProcessEnv = { ...process.env, HOLDFAST_LOCK: name }
   delete environment['HOLDFAST_TOKEN']

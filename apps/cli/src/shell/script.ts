@@ -52,10 +52,14 @@ export async function runScript(
       if (line === undefined) continue
       output.step(place)
       isTelling ||= line.isTold === true
-      if ((await shell.run(line, never)) === 'quit') return EXIT.ok
+      if ((await shell.run(line, never)) === 'quit') {
+        await shell.assertNotStuck()
+        return EXIT.ok
+      }
       if (isTelling && line.command.isOfSession) await shell.settled()
     }
     await shell.answered(WITHIN_MS)
+    await shell.assertNotStuck()
     if (isTelling) shell.assertAllTold()
     return EXIT.ok
   } catch (error) {

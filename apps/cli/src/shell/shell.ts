@@ -89,6 +89,17 @@ export class Shell {
     })
   }
 
+  /** Rejects with a `Hindrance` when a call has no answer and its node grants nothing. */
+  async assertNotStuck(): Promise<void> {
+    for (const session of this.world.sessions.values()) {
+      if (session.raw.ended !== undefined || session.unanswered.size === 0) continue
+      const trouble = await this.#troubleOf(session)
+      if (trouble === undefined) continue
+      const sentence = `a call of session ${session.label} has no answer, because ${trouble}`
+      throw new Hindrance(sentence, { exitCode: EXIT.unavailable })
+    }
+  }
+
   /** Resolves when the cluster has handled the last call as far as possible. */
   async settled(): Promise<void> {
     if (this.#caller === undefined) return
@@ -238,10 +249,14 @@ export class Shell {
 
   /** Without this the calls of the session would wait, and nobody would say why. */
   async #tellTrouble(session: SessionEntry): Promise<void> {
+    const trouble = await this.#troubleOf(session)
+    if (trouble !== undefined) this.#output.trouble(trouble)
+  }
+
+  async #troubleOf(session: SessionEntry): Promise<string | undefined> {
     const report = await this.#ask(session, { kind: 'query', what: 'status' })
     const trouble = report?.status?.trouble
-    if (trouble === undefined) return
-    this.#output.trouble(`nothing is granted now: ${wordsOfTrouble(trouble)}`)
+    return trouble && `nothing is granted now: ${wordsOfTrouble(trouble)}`
   }
 
   #onEvent(session: SessionEntry, event: RawEvent): void {

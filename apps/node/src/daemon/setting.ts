@@ -1,3 +1,4 @@
+import { readAddresses } from '@holdfast/client'
 import { z } from 'zod'
 import { type Level, levels } from './log-words.ts'
 
@@ -94,7 +95,10 @@ const nodeName = z.string().regex(/^[a-zA-Z0-9._-]{1,64}$/)
 const address = z.string().regex(/^wss?:\/\/[^/\s]+$/)
 const peer: z.ZodType<PeerSetting> = z.strictObject({
   node: nodeName,
-  address,
+  address: z
+    .string()
+    .transform((typed) => readAddresses([typed])[0] ?? '')
+    .pipe(address),
   votes: z.number().int().min(0).max(100).default(1),
 })
 const name = text('1 to 64 characters of a-z A-Z 0-9 . _ -', nodeName)

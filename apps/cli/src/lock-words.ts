@@ -38,7 +38,7 @@ export function writeQueue({ queue, position }: LockReport): string {
   return position === undefined ? queue : `${queue} ${position}`
 }
 
-/** `billing-7 on host-3 (pid 412)`. Empty when the program is unknown, as for an orphan. */
+/** `billing-7 on host-3 (pid 412)`. Empty when the program is unknown. */
 export function writeProgram({ program }: Pick<LockReport, 'program'>): string {
   return program === undefined ? '' : wordsOfProgram(program)
 }

@@ -54,7 +54,7 @@ export interface LockName extends EngineLockName {
 
 /** A lock as its master sees it, and the program that has it or waits for it. */
 export interface LockReport extends MasterReport {
-  /** Absent when the session has ended, or when its node did not answer in time. */
+  /** For an orphan, the program that left it. Absent when the node of the session did not answer in time. */
   readonly program?: Program
   readonly blockedBy?: readonly LockName[]
   readonly blocks?: readonly LockName[]

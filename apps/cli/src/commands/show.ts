@@ -60,9 +60,8 @@ function rangeOf(lock: LockReport): string {
   return ranges === '' ? '' : ` (${ranges})`
 }
 
-/** The program of a lock. For an orphan, a sentence that says so. */
+/** The program of a lock. For an orphan, the program that left it. */
 export function whose(lock: Pick<LockReport, 'program' | 'orphan' | 'node' | 'session'>): string {
-  if (lock.orphan === true)
-    return 'no program: its session has ended, and left the lock as an orphan'
-  return writeProgram(lock) || `session ${lock.node}/${lock.session}`
+  const who = writeProgram(lock) || `session ${lock.node}/${lock.session}`
+  return lock.orphan === true ? `an orphan that ${who} left` : who
 }

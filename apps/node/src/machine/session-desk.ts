@@ -9,7 +9,7 @@
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { earliestOf, Inbox } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session'
 import { countsAfterEnd, isForThoseWhoStay, statusFault } from './call-rules.ts'
 import { lengthForClients } from './client-clocks.ts'
@@ -79,7 +79,7 @@ export class SessionDesk {
 
   constructor(context: SessionDeskContext) {
     this.#context = context
-    this.#sessions = new Sessions(context.limits.sessionLeaseMs)
+    this.#sessions = new Sessions(context.limits.sessionLeaseMs, (one) => context.engine.knows(one))
     this.revocations = new Revocations({
       ...context,
       isOpen: (session) => this.#sessions.has(session),
@@ -229,6 +229,10 @@ export class SessionDesk {
 
   get(session: SessionNumber): KnownSession | undefined {
     return this.#sessions.get(session)
+  }
+
+  programOf(session: SessionNumber): Program | undefined {
+    return this.#sessions.programOf(session)
   }
 
   closeAll(reason: CloseReason, now: Instant): void {

@@ -26,12 +26,20 @@ interface Heard extends KnownSession, Queued<Heard> {
   outliveMs: Millis
 }
 
+/** The node keeps the programs of so many ended sessions before it looks for those that it may forget. */
+const ENDED_MIN = 100
+
 export class Sessions {
   readonly #leaseMs: Millis
   readonly #sessions = new Map<SessionNumber, Heard>()
   readonly #byAge = new Queue<Heard>()
+  /** The programs of ended sessions. The node sweeps this map when it has doubled. */
+  readonly #ended = new Map<SessionNumber, Program>()
+  #sweepAt = ENDED_MIN
+  readonly #mayHaveLocks: (session: SessionNumber) => boolean
 
-  constructor(leaseMs: Millis) {
+  constructor(leaseMs: Millis, mayHaveLocks: (session: SessionNumber) => boolean) {
+    this.#mayHaveLocks = mayHaveLocks
     this.#leaseMs = leaseMs
   }
 
@@ -89,8 +97,23 @@ export class Sessions {
 
   end(session: SessionNumber): boolean {
     const known = this.#sessions.get(session)
-    if (known !== undefined) this.#byAge.remove(known)
+    if (known === undefined) return false
+    this.#byAge.remove(known)
+    if (this.#ended.size >= this.#sweepAt) this.#sweep()
+    this.#ended.set(session, known.program)
     return this.#sessions.delete(session)
+  }
+
+  #sweep(): void {
+    for (const session of this.#ended.keys()) {
+      if (!this.#mayHaveLocks(session)) this.#ended.delete(session)
+    }
+    this.#sweepAt = ENDED_MIN + 2 * this.#ended.size
+  }
+
+  /** The program of an open session, or of an ended one whose locks are still there. */
+  programOf(session: SessionNumber): Program | undefined {
+    return this.#sessions.get(session)?.program ?? this.#ended.get(session)
   }
 
   /** The sessions whose leases have ended. */

@@ -40,6 +40,22 @@ describe('a query', () => {
     })
   })
 
+  test('for locks names the program that left an orphan, after many other sessions', () => {
+    const resource = { space: 'test', name: 'tape' }
+    const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+    cluster.call('n1', owner, { kind: 'request', lock: 7, resource, ...terms, persistent: true })
+    cluster.run(50)
+    cluster.call('n1', owner, { kind: 'close' })
+    cluster.run(50)
+    for (let count = 0; count < 300; count += 1) {
+      cluster.call('n1', cluster.session('n1'), { kind: 'close' })
+    }
+    const query = { kind: 'query', what: 'locks', scope: 'cluster' } as const
+    expect(answer(cluster.call('n2', operator, query))).toMatchObject({
+      locks: [{ orphan: true, program: { name: 'billing-7', host: 'host-3', pid: 412 } }],
+    })
+  })
+
   test('for sessions gives those of each member in turn, with their locks', () => {
     held(7, 'payroll')
     cluster.request('n2', operator, 1, 'payroll')

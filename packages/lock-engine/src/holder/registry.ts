@@ -33,6 +33,8 @@ export class LockRegistry {
   /** By the key of the root. */
   readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
+  /** How many full locks each ended session has left: its orphans, and locks that are being freed. */
+  readonly leftBy: Map<number, number> = new Map()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
   loneCount = 0
@@ -67,7 +69,7 @@ export class LockRegistry {
   /** Returns true when the last lock of a tree has gone. Then only the master of the tree is remembered. */
   remove(lock: HeldLock): boolean {
     const { tree } = lock
-    this.locks.delete(lock.number)
+    if (this.locks.delete(lock.number)) this.#countDown(lock.session)
     this.orphans.delete(lock)
     this.adoptedEarly.delete(lock)
     this.#unindex(lock)
@@ -82,6 +84,12 @@ export class LockRegistry {
     if (tree.mastery !== undefined) this.#known.remember(tree.key, tree.mastery)
     else this.#known.forget(tree.key)
     return true
+  }
+
+  #countDown(session: number): void {
+    const left = this.leftBy.get(session)
+    if (left === 1) this.leftBy.delete(session)
+    else if (left !== undefined) this.leftBy.set(session, left - 1)
   }
 
   treeFor(root: ResourceKey): KnownTree {

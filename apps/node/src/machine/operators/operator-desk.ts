@@ -196,8 +196,8 @@ export class OperatorDesk {
       case 'programs':
         return {
           programs: question.sessions.flatMap((session) => {
-            const known = desk.get(session)
-            return known === undefined ? [] : [{ session, program: known.program }]
+            const program = desk.programOf(session)
+            return program === undefined ? [] : [{ session, program }]
           }),
         }
       case 'sessions':

@@ -87,6 +87,7 @@ const grants: Draws<Kind<'granted'>> = {
   demoted: rarely(flag),
   alternate: rarely(flag),
   adopted: rarely(only({ owner: 't1' })),
+  heldMs: rarely(uint),
   takenOver: uint,
 }
 const ends: Draws<Kind<'unlocked'>> = { kind: only('unlocked'), lock: uint, ask: uint }

@@ -2,7 +2,13 @@
  * For each mode, how long locks were waited for and how long they were held, for metrics. The master of a lock
  * counts. The fast path for lone locks counts, too, so the code only adds to existing numbers.
  */
+import type { Instant, Millis } from '@holdfast/primitives'
 import { type LockMode, lockModes, rankOf } from './lock-mode.ts'
+
+/** The clock has fractions of a millisecond, but messages have none. */
+export function wholeMs(now: Instant, since: Instant): Millis {
+  return Math.floor(Math.max(0, now - since))
+}
 
 /** The upper bounds of the classes, ms. Longer times are in one more class. */
 export const timeBoundsMs: readonly number[] = [

@@ -44,6 +44,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   if (granted.demoted === true) goDown(lock)
   const before = lock.granted
   lock.granted = granted.mode
+  lock.grantedAt = Math.floor(engine.now) - (granted.heldMs ?? 0)
   lock.range = granted.range
   lock.token = canWrite(granted.mode) ? granted.token : undefined
   takeTerms(lock, pending)

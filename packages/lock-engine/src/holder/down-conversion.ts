@@ -15,6 +15,7 @@ export function finishDown(engine: Services, lock: HeldLock, pending: Pending): 
   const useValue = has(flags, flag.useValue)
   if (valueMove(lock.granted, mode) === 'write') writeValue(lock, pending)
   lock.granted = mode
+  lock.grantedAt = Math.floor(engine.now)
   lock.range = range
   lock.traits = flags & traits
   lock.priority = priority

@@ -112,6 +112,8 @@ interface Identity {
 /** While the lock is granted. */
 interface Grant {
   granted: LockMode | undefined
+  /** When the lock got its mode, in whole ms on the clock of this node. A new master learns the age from it. */
+  grantedAt: Instant
   /** The granted part of the resource; `undefined`: all of it. */
   range: LockRange | undefined
   token: bigint | undefined

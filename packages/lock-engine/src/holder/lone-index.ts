@@ -119,6 +119,7 @@ export class LoneIndex {
     held.asks = onlyAsk
     held.pending = undefined
     held.granted = call.mode
+    held.grantedAt = lone.since
     held.token = tokenOfLone(lone)
     this.remove(session, lock)
     this.#registry.add(this.#registry.sessions.get(session) as SessionLocks, held)

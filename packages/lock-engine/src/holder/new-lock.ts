@@ -38,6 +38,7 @@ export function newLock(given: NewLock): HeldLock {
     priority,
     traits: flags & traits,
     granted: undefined,
+    grantedAt: 0,
     range: undefined,
     token: undefined,
     sentTo: undefined,

@@ -122,15 +122,13 @@ export function keepGranted(master: MasterServices, copy: MasterCopy): void {
   if (queue === 'granted') copy.since = since
 }
 
-export function grantedMessage(
-  copy: MasterCopy,
-  withValue: boolean,
-  alternate: boolean,
-): MasterMessage {
+type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
+
+export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: boolean): Granted {
   const { lock, ask, granted: mode = 'NL', range, token, pending, survival, resource } = copy
   const { bytes, valid, sequence } = resource.value
   const { takenOver } = resource.tree
-  const message: Draft<MasterMessage> = {
+  const message: Draft<Granted> = {
     kind: 'granted',
     lock,
     ask,

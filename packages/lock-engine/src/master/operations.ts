@@ -4,6 +4,7 @@ import { isSilent } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../lock-mode.ts'
+import { wholeMs } from '../lock-times.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
@@ -336,7 +337,7 @@ export function adopt(
 }
 
 /**
- * Gives the lock of a former session to its heir. The lock keeps its mode and its token. A backup gets the same, and
+ * Gives the lock of a former session to its heir. The lock keeps its mode, token and age. A backup gets the same, and
  * the former holder keeps its lock.
  */
 export function inherit(
@@ -351,6 +352,7 @@ export function inherit(
     return undefined
   }
   copy.token = held.token
+  copy.since = held.since
   return take(master, copy, held, held.granted)
 }
 
@@ -368,9 +370,11 @@ function take(
     pairAgain(former, copy)
   }
   placeGranted(master, copy, mode, range)
+  copy.since = asked.since
   watchHolder(master, copy)
   const useValue = has(asked.wanted?.flags ?? 0, flag.useValue)
-  master.send(copy.holder, grantedMessage(copy, useValue, false))
+  const heldMs = wholeMs(master.now, copy.since)
+  master.send(copy.holder, { ...grantedMessage(copy, useValue, false), heldMs })
   pass(master, resource, ['nothing'])
   return copy
 }

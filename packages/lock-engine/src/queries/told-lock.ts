@@ -1,9 +1,10 @@
 /** Describes one lock at its master, for this or another node. */
 
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import type { LockMode } from '../lock-mode.ts'
+import { wholeMs } from '../lock-times.ts'
 import { isBackup } from '../master/backups.ts'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
@@ -58,11 +59,6 @@ export function tellLock(copy: MasterCopy, { now, position, masters }: TellOptio
     ...(position === undefined ? {} : { position }),
     ...(masters === undefined ? {} : { details: detailsOf(copy, masters, now) }),
   }
-}
-
-/** The clock has fractions of a millisecond, but messages have none. */
-function wholeMs(now: Instant, since: Instant): Millis {
-  return Math.floor(Math.max(0, now - since))
 }
 
 function detailsOf(copy: MasterCopy, masters: MasterTable, now: Instant): ToldDetails {

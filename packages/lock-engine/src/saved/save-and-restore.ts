@@ -2,10 +2,11 @@
  * Saves the granted locks of sessions as plain values, and grants them again in the next start of the node. Call these
  * functions only while the node is the only member, so that it is the master of all its locks.
  */
-import { defined } from '@holdfast/primitives'
+import { defined, type Instant } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { canWriteValue } from '../lock-mode.ts'
+import { wholeMs } from '../lock-times.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { partnerOf } from '../master/survival.ts'
 import type { ValueBlock } from '../messages.ts'
@@ -42,7 +43,7 @@ export function saveSessions(
   return new Map(
     [...chosen].map(([session, locks]) => {
       const { ticket = '' } = registry.sessions.get(session) ?? {}
-      const saved = locks.map((lock) => savedLock(lock, values.get(lock.copy.resource)))
+      const saved = locks.map((lock) => savedLock(lock, values.get(lock.copy.resource), tables.now))
       return [session, { ticket, locks: saved }]
     }),
   )
@@ -81,7 +82,11 @@ function valuesOf(locks: readonly Granted[]): ReadonlyMap<Resource, ValueBlock> 
   return values
 }
 
-function savedLock({ held, copy }: Granted, value: ValueBlock | undefined): SavedLock {
+function savedLock(
+  { held, copy }: Granted,
+  value: ValueBlock | undefined,
+  now: Instant,
+): SavedLock {
   const { space, name } = nameOf(held.key)
   const trait = (bit: number): true | undefined => has(held.traits, bit) || undefined
   return defined<SavedLock>({
@@ -98,13 +103,14 @@ function savedLock({ held, copy }: Granted, value: ValueBlock | undefined): Save
     alone: trait(flag.alone),
     keep: trait(flag.keep),
     token: held.token,
+    heldMs: wholeMs(now, held.grantedAt),
     value: value === emptyValue ? undefined : value,
   })
 }
 
 /** See `LockEngine.restore`. */
 export function restoreLock(tables: Tables, session: number, saved: SavedLock): boolean {
-  const { token, value = emptyValue, ...terms } = saved
+  const { token, heldMs = 0, value = emptyValue, ...terms } = saved
   tables.holders.calls.call(session, { ...terms, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
   const held = tables.holders.registry.lockOf(session, saved.lock)
@@ -114,5 +120,7 @@ export function restoreLock(tables: Tables, session: number, saved: SavedLock): 
   const kept = token ?? held.token
   tables.holders.restoreGrant(held, kept, value, saved.useValue)
   tables.masters.restoreGrant(copy, kept, value)
+  held.grantedAt -= heldMs
+  copy.since -= heldMs
   return true
 }

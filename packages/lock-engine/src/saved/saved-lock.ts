@@ -24,6 +24,8 @@ type Traits = 'owner' | 'priority' | 'useValue' | 'notify' | 'noDeadlockBlock' |
 /** The request that brings a lock back, and what its grant had. */
 export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly token?: bigint
+  /** The age of the lock at the save. */
+  readonly heldMs?: number
   /** The value block of the resource. Absent before its first write. */
   readonly value?: ValueBlock
 }
@@ -59,6 +61,7 @@ const isSavedLock = hasShape<SavedLock>(
     alone: isFlag,
     keep: isFlag,
     token: isToken,
+    heldMs: isUint(),
     value: hasShape<ValueBlock>({ bytes: isValue, sequence: isUint(), valid: isFlag }, {}),
   },
 )

@@ -7,6 +7,7 @@ import { flag, has } from '../flags.ts'
 import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
 import { priorityDefault } from '../limits.ts'
 import { canWriteValue } from '../lock-mode.ts'
+import { wholeMs } from '../lock-times.ts'
 import type { ViewChange } from './rule.ts'
 import {
   type ConversionInFlight,
@@ -87,6 +88,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     owner,
     parent: parent?.sessionLock,
     granted,
+    heldMs: granted && wholeMs(now, lock.grantedAt),
     range,
     token,
     queued,

@@ -37,7 +37,12 @@ export function acceptLock(
 ): MasterCopy {
   const { resource } = rebuilt
   const { queued, unlock, granted, conversion, value, known, beside: partner } = record
-  const copy = newCopy(resource, from, record, master.now - (queued?.waitedMs ?? 0))
+  const copy = newCopy(
+    resource,
+    from,
+    record,
+    master.now - (queued?.waitedMs ?? record.heldMs ?? 0),
+  )
   copy.queue = queueOf(record)
   copy.granted = granted
   copy.range = record.range

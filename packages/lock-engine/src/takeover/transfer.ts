@@ -40,6 +40,8 @@ export type TransferRecord =
       /** The session's number of the parent lock. */
       readonly parent?: number
       readonly granted?: LockMode
+      /** How long the lock has had that mode. The lock keeps its age. */
+      readonly heldMs?: number
       readonly range?: LockRange
       readonly token?: bigint
       /** A request or conversion that the former master had queued. */
@@ -196,6 +198,7 @@ const isRecord = isOpenUnion<TransferRecord>({
       owner: isOwner,
       parent: number,
       granted: isMode,
+      heldMs: number,
       range: isRange,
       token: isToken,
       queued: isQueued,

@@ -16,6 +16,7 @@ test('members shows who leads, who is away, and why nothing is granted', async (
   const well = await membersSay(/3 of 3 votes heard, 2 needed/)
   expect(well.code).toBe(0)
   expect(well.stdout).toMatch(/^n1#1 +1 +member, leads +1 +ws:/m)
+  expect(well.stdout).toMatch(/asked n1, which is member and runs release \d+\.\d+/)
   expect(well.stdout).not.toMatch(/granted|spared/)
 
   const orders = [

@@ -83,6 +83,7 @@ const isStatus = isShape<NodeStatus>(
     members: isListOf(isMember, 1_024),
   },
   {
+    release: isName,
     leader: isName,
     witnesses: isListOf(isWitness, 1_024),
     votes: isVoteCount,

@@ -4,6 +4,8 @@ import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
 /** What a node knows of itself and of the cluster. */
 export interface NodeStatus {
   readonly node: NodeName
+  /** The version of `@holdfast/node` that this node runs; `unknown` in a bundled program. Older nodes do not send this. */
+  readonly release?: string
   /** `frozen`: the node is in the view but may not act, because no quorum supports it. A `witness` only votes. */
   readonly state: 'joining' | 'member' | 'frozen' | 'leaving' | 'witness'
   /** The epoch of the node's view; 0 while it is in none. */

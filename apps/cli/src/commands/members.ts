@@ -55,10 +55,11 @@ function awayRows({ members: all, missing = [] }: NodeStatus): Rows {
     .map(({ node, votes, address }) => [node, '', 'away', String(votes), address])
 }
 
-function summaryOf({ node, state, epoch, active, votes }: NodeStatus): string {
+function summaryOf({ node, state, epoch, active, votes, release }: NodeStatus): string {
   const view =
     epoch === 0 ? 'no view yet' : `view ${epoch}, ${active ? 'active' : 'not active yet'}`
-  const asked = `asked ${node}, which is ${state}`
+  const runs = release === undefined ? '' : ` and runs release ${release}`
+  const asked = `asked ${node}, which is ${state}${runs}`
   return [view, ...(votes === undefined ? [] : wordsOf(votes)), asked].join('; ')
 }
 

@@ -5,7 +5,7 @@ import type { NodeStatus } from '@holdfast/session'
 import { setImmediate } from '@holdfast/transport/timers'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import type { NodeMachine } from '../machine/index.ts'
-import { releaseOfNode } from './release.ts'
+import { releaseOfNode } from '../release.ts'
 import type { Counts, Tally } from './tally.ts'
 import { addTimeMetrics } from './time-metrics.ts'
 

@@ -37,6 +37,8 @@ export interface NodeMachineOptions {
   readonly markedAt?: number | undefined
   /** In ms since 1970. Tells the age of saved locks. */
   readonly timeOfDay?: number
+  /** The release of this node, for its status. */
+  readonly release?: string
   readonly engineLimits?: Partial<EngineLimits>
 }
 

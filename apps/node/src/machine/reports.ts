@@ -18,6 +18,7 @@ interface StatusSource {
   readonly self: NodeName
   readonly membership: Membership
   readonly answers: Answers
+  readonly release: string | undefined
   readonly acting: boolean
   readonly isWitness: boolean
   readonly hasFence: boolean
@@ -29,7 +30,7 @@ const MISSING_MAX = 64
 
 /** The state of this node and of its cluster, as this node sees it. */
 export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
-  const { self, membership } = source
+  const { self, membership, release } = source
   const { view } = membership
   const state = stateOf(source, now)
   const status = membership.status(now)
@@ -44,6 +45,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const unfenced = [...new Set(ghosts.map(({ node }) => node))]
   return {
     node: self,
+    ...(release === undefined ? {} : { release }),
     state,
     epoch: view?.epoch ?? 0,
     // A witness takes nothing over, and only knows what the leader has announced.

@@ -103,8 +103,8 @@ function sharedList(session: Session, resource: ResourceName): Promise<readonly 
 }
 
 function ownerOf({ program, orphan, node, session }: LockReport): string {
-  if (orphan === true) return 'an orphan (its session has ended)'
-  return program === undefined ? `session ${node}/${session}` : wordsOfProgram(program)
+  const who = program === undefined ? `session ${node}/${session}` : wordsOfProgram(program)
+  return orphan === true ? `an orphan that ${who} left` : who
 }
 
 function lengthOf(ms: Millis): string {

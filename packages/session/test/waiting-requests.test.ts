@@ -66,6 +66,22 @@ describe('when the node leaves', () => {
     expect(sent(move(former, next))).toContain('request')
   })
 
+  test('an unlock behind a refused request moves with that request', () => {
+    const { former, next } = pair()
+    const waiting = ask(former, { alone: true })
+    const unlock = {
+      kind: 'unlock',
+      call: former.machine.nextNumber(),
+      lock: waiting.lock,
+    } as const
+    former.put(unlock)
+    former.event(LEAVING, 3)
+    const refused = { kind: 'completion', lock: waiting.lock, outcome: 'refused' } as const
+    expect(former.event({ ...refused, call: waiting.call, code: 'leaving' }, 4)).toEqual([])
+    expect(former.event({ ...refused, call: unlock.call }, 4)).toEqual([])
+    expect(sent(move(former, next)).slice(0, 2)).toEqual(['request', 'unlock'])
+  })
+
   test('a request that its owner has unlocked ends there', () => {
     const { former } = pair()
     const waiting = former.request(3)

@@ -26,6 +26,8 @@ export class Withdrawals {
   readonly #withdrawn = new Set<number>()
   /** Those of them that the node may have queued or granted. */
   readonly #placed = new Set<number>()
+  /** Those of them that the node has refused or cancelled. Its answers to later calls are about a lock that is not there. */
+  readonly #absent = new Set<number>()
   #freeAt: Instant | undefined
 
   /** The node has told that it keeps the locks of the session for `forMs`. */
@@ -75,6 +77,7 @@ export class Withdrawals {
   /** True when the program must not hear the completion, because the heir ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     if (!this.#withdrawn.has(call.lock)) return false
+    if (this.#absent.has(call.lock)) return true
     const { outcome } = completion
     const isOfPlace = outcome === 'granted' || outcome === 'unlocked'
     if (isOfPlace && call.kind === 'request' && this.#placed.has(call.lock)) {
@@ -82,8 +85,9 @@ export class Withdrawals {
       if (call.persistent !== true || this.#freeAt === undefined) return true
     }
     this.#placed.delete(call.lock)
-    if (isWithdrawn(call, completion)) return true
-    this.#withdrawn.delete(call.lock)
-    return false
+    const isAbsent = isWithdrawn(call, completion)
+    if (isAbsent) this.#absent.add(call.lock)
+    else this.#withdrawn.delete(call.lock)
+    return isAbsent
   }
 }

@@ -34,7 +34,10 @@ test('web locks: ifAvailable and query give up, and a request that may wait goes
   await using cluster = await nodes.connect()
   const locks = webLocks(cluster)
   const waiting = locks.request('a', () => 'granted')
-  const brief = [locks.request('b', { ifAvailable: true }, () => 0), locks.query()]
+  const brief: Promise<unknown>[] = [
+    locks.request('b', { ifAvailable: true }, () => 0),
+    locks.query(),
+  ]
   await Promise.all(brief.map((call) => expect(inTime(call)).rejects.toThrow(LockTimeoutError)))
   nodes.withoutAuthority.clear()
   expect(await inTime(waiting)).toBe('granted')

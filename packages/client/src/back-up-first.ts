@@ -5,7 +5,10 @@ import { BACK_UP_MS } from './back-up.ts'
 import type { Lock } from './lock.ts'
 import type { AcquireOptions } from './request-options.ts'
 
-/** Hands a lock to its program when it has its backup, or when the limits of the call leave no more time for that. */
+/**
+ * Hands a lock to its program when it has its backup, or when the time for that is over. Rejects with the signal's
+ * reason, and with `LockLostError` when the lock is lost meanwhile.
+ */
 export async function withBackup(
   granting: Promise<Lock>,
   { signal, timeoutMs = Number.POSITIVE_INFINITY }: AcquireOptions,
@@ -13,9 +16,11 @@ export async function withBackup(
   const endsAt = performance.now() + timeoutMs
   const lock = await granting
   const backingUp = lock.backUp({ timeoutMs: Math.min(BACK_UP_MS, endsAt - performance.now()) })
-  // The signal of a lock that was lost meanwhile tells its program, as it would a moment later.
-  await abortable(backingUp, signal).catch(() => undefined)
-  if (signal?.aborted !== true) return lock
-  lock.release()
-  throw signal.reason
+  try {
+    await abortable(backingUp, signal)
+    return lock
+  } catch (error) {
+    lock.release()
+    throw error
+  }
 }

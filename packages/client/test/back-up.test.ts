@@ -88,3 +88,13 @@ test('with backUpFirst an abort ends the wait for the backup, and frees the lock
   nodes.goOn()
   await until(() => nodes.lockCount === 0)
 })
+
+test('with backUpFirst the program gets no lock that was lost during the wait', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await connect(nodes, { backUpFirst: true })
+  nodes.stalls = (_, { kind }) => {
+    if (kind === 'inherited') setImmediate(() => nodes.cut(nodes.line(0)))
+    return kind === 'inherited'
+  }
+  await expect(cluster.lockspace('s').acquire('a')).rejects.toThrow(LockLostError)
+})

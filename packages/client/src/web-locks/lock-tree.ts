@@ -124,24 +124,27 @@ export class LockTree {
     for (;;) {
       this.#root ??= this.#lockRoot()
       try {
-        return await (isWaiting() ? this.#root : this.#unlessStuck(this.#root))
+        return await this.#unlessStuck(this.#root, isWaiting())
       } catch (error) {
         if (!(mayPass(error) && isWaiting())) throw error
       }
     }
   }
 
-  /** A call without a signal must not wait for ever while nodes answer and none can grant. */
-  #unlessStuck(root: Promise<Lock>): Promise<Lock> {
+  /**
+   * A call that must not wait rejects while nodes answer and none can grant. All calls take the same number of steps here,
+   * so that they keep their order.
+   */
+  #unlessStuck(root: Promise<Lock>, mayWait: boolean): Promise<Lock> {
     const cluster = this.#cluster
-    if (cluster.canGrant) return root
     return new Promise((resolve, reject) => {
-      const watch = setInterval(() => {
+      const look = (): void => {
         if (cluster.canGrant || cluster.node === undefined) return
         clearInterval(watch)
         const resource = { space: nameOf(this.#space), name: rootName }
         reject(new LockTimeoutError({ resource, mode: 'NL' }, 'no node can grant locks'))
-      }, STUCK_MS).unref()
+      }
+      const watch = mayWait ? undefined : setInterval(look, STUCK_MS).unref()
       root.then(resolve, reject).finally(() => clearInterval(watch))
     })
   }

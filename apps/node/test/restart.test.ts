@@ -1,11 +1,15 @@
 /** A node that is alone restarts in order, with a real disk and real connections, while programs hold locks. */
+import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
+import { fileURLToPath } from 'node:url'
+import { type Cluster, type ConnectOptions, connect, type LockReport } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+import type { BlockingOrder } from './blocking-program.ts'
 
 const token = 'a-token-for-clients'
 const bytes = Uint8Array.of(1, 2, 3)
@@ -17,6 +21,7 @@ async function machine(limits: NodeOptions['limits'] = {}) {
   let node: Node = await createNode({ ...options, listen: { port: 0 } })
   const { address } = node
   return {
+    address,
     connect: (more: ConnectOptions = {}): Promise<Cluster> => connect(address, { token, ...more }),
     embedded: (): Promise<Cluster> => node.connect(),
     async stop(): Promise<void> {
@@ -34,9 +39,16 @@ async function machine(limits: NodeOptions['limits'] = {}) {
   }
 }
 
+async function listed(cluster: Cluster): Promise<readonly LockReport[]> {
+  const all: LockReport[] = []
+  for await (const lock of cluster.locks({ scope: 'cluster', filter: { details: true } }))
+    all.push(lock)
+  return all
+}
+
 async function grantedIn(cluster: Cluster): Promise<readonly unknown[]> {
   const all: unknown[] = []
-  for await (const lock of cluster.locks({ scope: 'cluster', filter: { details: true } })) {
+  for (const lock of await listed(cluster)) {
     const { resource, granted, range, owner, token: fence, value } = lock
     if (granted !== undefined) all.push({ resource, granted, range, owner, fence, value })
   }
@@ -120,22 +132,96 @@ test.concurrent('a value is not valid when its writer is not saved', async () =>
   expect([written.held, look.value]).toMatchObject([false, { bytes, valid: false }])
 })
 
-test.concurrent('1,000 locks with the longest names and values fit into the record', async () => {
+test.concurrent('waiting requests keep their order', async () => {
+  await using node = await machine({ drainMs: 1_000 })
+  await using holder = await node.connect()
+  const lock = await holder.lockspace('restart').acquire('a')
+  const waiters = await Promise.all([0, 1, 2, 3].map((at) => node.connect({ name: `w${at}` })))
+  const granted: number[] = []
+  const queue = async () => (await listed(holder)).filter(({ granted }) => granted === undefined)
+  const turns: Promise<unknown>[] = []
+  // The program that connects first asks last.
+  for (const [at, waiter] of [...waiters.entries()].reverse()) {
+    turns.push(waiter.lockspace('restart').request('a', () => granted.push(at)))
+    await expect.poll(queue).toHaveLength(turns.length)
+  }
+  await node.stop()
+  await node.start()
+  await lock.unlock()
+  await Promise.all(turns)
+  expect(granted).toEqual([3, 2, 1, 0])
+  await Promise.all(waiters.map((waiter) => waiter.close()))
+})
+
+test.concurrent('orphans and persistent locks survive, also those of a program that is not saved', async () => {
+  await using node = await machine()
+  await using holder = await node.connect()
+  await using inside = await node.embedded()
+  const gone = await node.connect({ name: 'gone' })
+  const persistent = { persistent: true, useValue: true }
+  const parent = await gone.lockspace('restart').acquire('top', { mode: 'CR' })
+  const child = await gone.lockspace('restart').acquire('part', { parent, ...persistent })
+  await child.convert('EX', { value: bytes })
+  await gone.close()
+  const space = holder.lockspace('restart')
+  const adoptParent = () => space.acquireOrphan('top', { mode: 'CR' })
+  await expect
+    .poll(async () => (await listed(holder)).map(({ orphan }) => orphan))
+    .toEqual([true, true])
+  // The child outlives its parent.
+  await (await adoptParent()).unlock()
+  const own = await space.acquire('own', persistent)
+  await inside.lockspace('restart').acquire('inside', persistent)
+  await node.stop()
+  await node.start()
+
+  const top = await space.acquire('top', { mode: 'CR' })
+  expect((await listed(holder)).map(({ program }) => program?.name)).toContain('gone')
+  const adopted = await space.acquireOrphan('part', { parent: top, useValue: true })
+  expect(adopted.value).toMatchObject({ bytes, valid: true })
+  await space.acquireOrphan('inside')
+  await own.convert('EX', { value: bytes })
+  await holder.close()
+  await using next = await node.connect()
+  await expect.poll(() => next.lockspace('restart').acquireOrphan('own')).toBeDefined()
+})
+
+test.concurrent('the node waits for a program that blocks its event loop', async () => {
+  await using node = await machine({ drainMs: 1_750 })
+  // The saved locks would not last for so long.
+  const order: BlockingOrder = {
+    address: node.address,
+    token,
+    name: 'a',
+    mayBlockMs: 60_000,
+    blockMs: 12_000,
+  }
+  const file = fileURLToPath(new URL('blocking-program.ts', import.meta.url))
+  const words = ['--conditions=@holdfast/source', file, JSON.stringify(order)]
+  const { stdout } = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
+  const lines = createInterface(stdout)[Symbol.asyncIterator]()
+  await lines.next()
+  await node.stop()
+  expect(JSON.parse((await lines.next()).value ?? '')).toEqual({ held: true, heldLater: true })
+})
+
+test('the record takes as many locks as its bytes allow, with the longest names and values', async () => {
   await using node = await machine()
   await using holder = await node.connect()
   await using late = await node.connect()
   const longest = (at: number): Uint8Array =>
-    new Uint8Array(255).fill(200 + (at % 50)).fill(128 + Math.floor(at / 50), 0, 1)
-  const space = holder.lockspace(longest(0))
+    new Uint8Array(255).fill(128 + (at % 100)).fill(128 + Math.floor(at / 100), 0, 1)
   const value = new Uint8Array(1_024)
+  const range = { start: 2n ** 62n, end: 2n ** 63n }
+  const terms = { useValue: true, owner: '€'.repeat(64), persistent: true, range }
   const take = async (_: unknown, at: number) => {
-    const lock = await space.acquire(longest(at), { useValue: true, owner: 'ü'.repeat(64) })
+    const lock = await holder.lockspace(longest(0)).acquire(longest(at), terms)
     await lock.convert('EX', { value })
     return lock
   }
-  const locks = await Promise.all(Array.from({ length: 1_000 }, take))
+  const locks = await Promise.all(Array.from({ length: 6_200 }, take))
   const ask = (_: unknown, at: number) => late.lockspace('more').acquire(`${at}`)
-  const tooMany = await Promise.all(Array.from({ length: 1_001 }, ask))
+  const tooMany = await Promise.all(Array.from({ length: 6_201 }, ask))
   await node.stop()
   await node.start()
   await Promise.all(locks.map((lock) => lock.convert('PR', { value })))

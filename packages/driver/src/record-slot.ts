@@ -25,7 +25,7 @@ const HEADER_BYTES = 56
 const SUM_AT = 24
 
 /** The longest content, in bytes. A longer file is not a record. */
-export const CONTENT_BYTES_MAX: number = 4 * 1_024 * 1_024
+export const CONTENT_BYTES_MAX: number = 20 * 1_024 * 1_024
 
 /**
  * One of the two files of a record. The file stays open, so that a node can write its record when its process

@@ -259,7 +259,7 @@ const check = isUnion<SessionEvent>({
       partial: isFlag,
     },
   ],
-  leaving: [{ forMs: isMillis }, {}],
+  leaving: [{ forMs: isMillis }, { saves: isFlag }],
   closed: [{ reason: isEnding }, { detail: isReason, keptMs: isMillis }],
 })
 

@@ -164,9 +164,9 @@ export type SessionEvent =
   /**
    * The node leaves the cluster. It grants this session no new locks, except below the session's own locks.
    * It keeps the session's locks for `forMs` at most: finish, unlock, and open the heir on another
-   * node.
+   * node. With `saves` there is no other node, and this one means to save the session for its next start.
    */
-  | { readonly kind: 'leaving'; readonly forMs: Millis }
+  | { readonly kind: 'leaving'; readonly forMs: Millis; readonly saves?: boolean }
   /**
    * The last event of a session. All its pending calls end as `lost`, and its locks may no longer be
    * trusted. The event comes before the cluster can grant any of these locks again.

@@ -4,14 +4,18 @@
  * The node leaves when the other members have opened its trees, and its sessions have no locks. It waits at most twice
  * the time to drain. In the first half, sessions finish or move. In the second half, the programs' trust in the remaining
  * locks expires. While many locks are still moving to other nodes, the time begins again,
- * for up to a minute.
+ * for up to a minute. It also does while a program with locks blocks its event loop, because that program cannot move them yet.
  *
  * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
  * others wait until the voters' promises have run out: `promiseMs`, less the age of the last heartbeat. So the
  * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
  */
+
+import type { LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
+import { STAND_IN_CALL } from '@holdfast/session'
 import { MOVE_MS_MAX } from './endings.ts'
+import type { NodeInput } from './inputs.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
 const DRAIN_PART = 7 / 12
@@ -19,6 +23,8 @@ const DRAIN_PART = 7 / 12
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
 const PROMISED_DRAINS = 4 / 3
+/** The thread of a program that stands still pings at least twice in this time. */
+const STAND_IN_PAUSE_MS: Millis = 1_000
 /** From this many locks on, a node whose move is slow makes longer promises. With fewer, its machine is merely busy. */
 const MANY_LOCKS = 1_000
 
@@ -29,6 +35,8 @@ export class Departure {
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
+  /** A program that stands still counts as moving until then. */
+  #awaitedUntil: Instant | undefined
   #isDrained = false
   #hasManyLocks = false
   /** True once the node has said goodbye. */
@@ -70,9 +78,15 @@ export class Departure {
   mayPromiseFor(now: Instant, isMoving: boolean): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
-    const isLongMove = isMoving || isSlow || this.#prolongedMs > 0
+    const isLongMove =
+      isMoving || isSlow || this.#awaitedUntil !== undefined || this.#prolongedMs > 0
     const lengthMs = isLongMove || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
+  }
+
+  /** Call this for each sign of life of a program that has locks and stands still. */
+  awaitProgram(now: Instant): void {
+    if (this.underWay) this.#awaitedUntil = now + STAND_IN_PAUSE_MS
   }
 
   /**
@@ -80,7 +94,7 @@ export class Departure {
    * bridges the pause between the move of the resources and that of the sessions.
    */
   prolong(isMoving: boolean, now: Instant): boolean {
-    if (isMoving) this.#movedAt = now
+    if (isMoving || now < (this.#awaitedUntil ?? now)) this.#movedAt = now
     if (this.#isDrained || this.isGone || this.leavesIn(now) !== 0) return false
     if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
@@ -110,4 +124,14 @@ export class Departure {
   get #boundMs(): Millis {
     return this.#drainMs + Math.max(this.#drainMs, this.#promiseMs())
   }
+}
+
+/** True for the sign of life of a program that blocks its event loop while it holds or awaits locks. */
+export function standsStill(
+  { session, call }: Extract<NodeInput, { readonly kind: 'session-call' }>,
+  engine: LockEngine,
+): boolean {
+  if (call.kind !== 'ping' || call.call !== STAND_IN_CALL) return false
+  const { held, waiting } = engine.countsOf(session)
+  return held + waiting > 0
 }

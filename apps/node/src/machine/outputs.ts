@@ -35,7 +35,7 @@ export type NodeFact =
   | { readonly kind: 'installed'; readonly epoch: Epoch; readonly members: readonly string[] }
   | { readonly kind: 'activated'; readonly epoch: Epoch }
   | { readonly kind: 'recovered'; readonly epoch: Epoch }
-  /** The time of a departure begins again, because locks are still moving. `locks`: how many its sessions have. */
+  /** The time of a departure begins again, because locks are still moving, or a program cannot move them yet. `locks`: how many its sessions have. */
   | { readonly kind: 'handing-over'; readonly locks: number }
   /** The node has taken so many locks from a session. Its program may have backups of them. */
   | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }

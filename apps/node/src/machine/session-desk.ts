@@ -42,6 +42,8 @@ export interface SessionDeskContext {
   rho(): number
   /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
   leavesIn(now: Instant): Millis | undefined
+  /** True when the node leaves, and means to save its sessions for its next start. */
+  willSave(): boolean
   /** True while the disk writes the locks for the next start. */
   isSaving(): boolean
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
@@ -108,8 +110,10 @@ export class SessionDesk {
 
   /** Tells all sessions that the node leaves. */
   leave(forMs: Millis): void {
-    for (const session of this.#sessions.all()) {
-      this.#context.outbox.tell(session, { kind: 'leaving', forMs })
+    const { outbox, willSave } = this.#context
+    for (const { session, isEmbedded } of this.#sessions.known()) {
+      const saves = willSave() && !isEmbedded ? { saves: true } : {}
+      outbox.tell(session, { kind: 'leaving', forMs, ...saves })
     }
   }
 
@@ -249,7 +253,7 @@ export class SessionDesk {
     const end = (session: SessionNumber, until: Instant, more = {}): void => {
       if (!this.#sessions.end(session)) return
       outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
-      this.keep(session, until)
+      this.#free(session, until, true)
     }
     const keptMs = lengthForClients(forMs, rho())
     // The next start covers only `forMs` of the last pong's promise.
@@ -258,8 +262,9 @@ export class SessionDesk {
     this.closeAll('node-stopped', now)
   }
 
-  /** Keeps the locks of a session that has ended, so that its program can continue it. */
-  keep(session: SessionNumber, until: Instant): void {
+  /** Keeps the locks of a session that an earlier start has saved, so that its program can continue it. */
+  keep(session: SessionNumber, until: Instant, program?: Program): void {
+    if (program !== undefined) this.#sessions.remember(session, program)
     this.#free(session, until, true)
   }
 

@@ -104,6 +104,11 @@ export class Sessions {
     return this.#sessions.delete(session)
   }
 
+  /** Notes the program of a session that an earlier start has saved. */
+  remember(session: SessionNumber, program: Program): void {
+    this.#ended.set(session, program)
+  }
+
   #sweep(): void {
     for (const session of this.#ended.keys()) {
       if (!this.#mayHaveLocks(session)) this.#ended.delete(session)

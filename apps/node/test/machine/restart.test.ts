@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K5 are those of `restart/saved-record.ts`. */
+/** A node that is alone saves locks for its next start. The names K1 to K7 are those of `restart/saved-record.ts`. */
 import { expect, test } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
 
@@ -154,6 +154,77 @@ test('K5: a record from a backup brings a value that is not valid, and a new tok
   const lock = cluster.heard('n1', heir).find((event) => event.kind === 'inherited')
   expect(lock?.value).toMatchObject({ bytes, valid: false })
   expect(lock?.token).toBeGreaterThan(before?.token ?? Number.NaN)
+})
+
+function orphansIn(cluster: MachineCluster): number | undefined {
+  const { engine } = cluster.nodes.get('n1')?.machine ?? {}
+  return engine?.held().filter(({ orphan }) => orphan).length
+}
+
+test('K6: orphans come back however late the next start is, but not after a start that may have freed them', () => {
+  const { cluster, holder } = held()
+  const gone = cluster.session('n1')
+  const persistent = { kind: 'request', mode: 'EX', persistent: true, ...terms } as const
+  cluster.call('n1', gone, { ...persistent, lock: 1, resource: { ...resource, name: 'left' } })
+  cluster.call('n1', gone, { kind: 'close' })
+  cluster.call('n1', holder, { ...persistent, lock: 2, resource: { ...resource, name: 'held' } })
+  stop(cluster)
+  startAgain(cluster, { timeOfDay: 3_600_000 })
+  cluster.run(100)
+  const record = cluster.records.get('n1')
+  expect(orphansIn(cluster)).toBe(1)
+  cluster.run(10_000)
+  expect(orphansIn(cluster)).toBe(2)
+  cluster.crash('n1')
+  startAgain(cluster, { record })
+  cluster.run(11_000)
+  expect(orphansIn(cluster)).toBe(0)
+})
+
+test('K7: a second stop saves the locks of a program that has not come back, for as long as it may trust them', () => {
+  const { cluster, holder } = held()
+  stop(cluster)
+  const trustedUntil = cluster.now + 10_000
+  startAgain(cluster, { limits: { restartMs: 100 } })
+  const other = cluster.session('n1')
+  cluster.call('n1', other, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
+  cluster.request('n1', other, 1, 'later')
+  stop(cluster)
+  expect(cluster.heard('n1', other).at(-1)).toMatchObject({ kind: 'closed', keptMs: 100 })
+  startAgain(cluster)
+  cluster.run(trustedUntil - cluster.now)
+  const heir = cluster.session('n1')
+  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
+  const lock = cluster.heard('n1', heir).find((event) => event.kind === 'inherited')
+  expect(lock?.value).toMatchObject({ bytes, valid: true })
+})
+
+test('a session that only waits has its place after all holders have come back', () => {
+  const { cluster, holder } = held()
+  const waiter = cluster.session('n1')
+  const own = 'a-ticket-of-the-waiter'
+  cluster.call('n1', waiter, { kind: 'ticket', ticket: own, outliveMs: 0 })
+  cluster.call('n1', waiter, { kind: 'request', lock: 1, resource, mode: 'EX', ...terms })
+  stop(cluster)
+  startAgain(cluster)
+  const [first, second] = [cluster.session('n1'), cluster.session('n1')]
+  cluster.call('n1', first, { kind: 'continue', session: `n1/${holder}`, ticket })
+  cluster.run(10)
+  cluster.call('n1', first, { kind: 'unlock', lock: 1 })
+  cluster.call('n1', second, { kind: 'continue', session: `n1/${waiter}`, ticket: own })
+  expect(cluster.kindsHeard('n1', second)).toEqual(['opened', 'inherited', 'continued'])
+})
+
+test('a lockspace keeps its attributes, although another program opens it first', () => {
+  const { cluster, holder } = held()
+  const open = { kind: 'open-space', space: 'test' } as const
+  cluster.call('n1', holder, { ...open, attributes: { valueBytes: 8 } })
+  stop(cluster)
+  startAgain(cluster)
+  const other = cluster.session('n1')
+  const call = cluster.call('n1', other, open)
+  cluster.run(10)
+  expect(cluster.answer('n1', other, call)).toMatchObject({ attributes: { valueBytes: 8 } })
 })
 
 test('a program with two copies of one lock does not cost the others their locks', () => {

@@ -1,25 +1,31 @@
-/** A lock as a plain value, which a node writes to its disk for its next start. */
+/** Locks as plain values, which a node writes to its disk for its next start. */
 import {
   type Check,
   hasShape,
   isFlag,
   isListOf,
+  isOneOf,
   isText,
   isToken,
   isUint,
 } from '@holdfast/primitives'
-import { nameBytesMax } from '../limits.ts'
+import { levelsMax, nameBytesMax } from '../limits.ts'
 import { isMode, isOwner, isPriority, isValue } from '../lock-messages.ts'
-import type { LockCall, ResourceName, ValueBlock } from '../messages.ts'
+import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../messages.ts'
 import { isRange } from '../ranges/range.ts'
 import { emptyValue, invalidated } from '../value-block.ts'
 
-/** The most locks that a node saves. With the longest names and values they fill 2.3 MB. */
-export const savedLocksMax = 1_000
+/** The saved locks of a node fill at most so many bytes of its record. */
+export const savedBytesMax: number = 15 * 1_024 * 1_024
+/** The most bytes of a saved lock, apart from its names, its owner and its value. */
+export const savedFieldBytes = 280
+/** No more locks fit into `savedBytesMax`. */
+export const savedLocksMax: number = Math.floor(savedBytesMax / savedFieldBytes)
 
 type Request = Extract<LockCall, { readonly kind: 'request' }>
-type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range'
-type Traits = 'owner' | 'priority' | 'useValue' | 'notify' | 'noDeadlockBlock' | 'alone' | 'keep'
+type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'priority'
+type Traits = 'useValue' | 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
+type WaitingTerms = 'anyOrder' | 'alternatePR' | 'alternateCW' | 'noDeadlockWait'
 
 /** The request that brings a lock back, and what its grant had. */
 export interface SavedLock extends Pick<Request, Place | Traits> {
@@ -30,11 +36,26 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly value?: ValueBlock
 }
 
-/** A session that another one may continue after a restart. */
+/** A request that waited. It keeps the place in the queue for the request that its program makes again. */
+export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerms> {
+  /** Rises along the queue of one resource. */
+  readonly order: number
+}
+
+/** A lockspace that a session had open. */
+export interface SavedSpace {
+  readonly space: string
+  readonly attributes: SpaceAttributes
+}
+
+/** The locks of one session. */
 export interface SavedSession {
-  readonly ticket: string
+  /** Lets another session continue this one. Absent: the session has ended, and its locks are orphans. */
+  readonly ticket?: string
   /** Parents come before their children. */
   readonly locks: readonly SavedLock[]
+  readonly waiting?: readonly SavedRequest[]
+  readonly spaces?: readonly SavedSpace[]
 }
 
 /** The same lock, after its resource may have had other holders. It gets a new token, and its value is not valid. */
@@ -44,30 +65,59 @@ export function asStale({ token: _, ...lock }: SavedLock): SavedLock {
 
 const isName = isText(nameBytesMax)
 
-const isSavedLock = hasShape<SavedLock>(
+const needed = {
+  lock: isUint(),
+  resource: hasShape<ResourceName>(
+    { space: isName, name: isName },
+    { path: isListOf(isName, levelsMax) },
+  ),
+  mode: isMode,
+  useValue: isFlag,
+  notify: isFlag,
+}
+
+const optional = {
+  parent: isUint(),
+  range: isRange,
+  owner: isOwner,
+  priority: isPriority,
+  noDeadlockBlock: isFlag,
+  persistent: isFlag,
+  alone: isFlag,
+  keep: isFlag,
+}
+
+const isSavedLock = hasShape<SavedLock>(needed, {
+  ...optional,
+  token: isToken,
+  heldMs: isUint(),
+  value: hasShape<ValueBlock>({ bytes: isValue, sequence: isUint(), valid: isFlag }, {}),
+})
+
+const isSavedRequest = hasShape<SavedRequest>(
+  { ...needed, order: isUint() },
   {
-    lock: isUint(),
-    resource: hasShape<Omit<ResourceName, 'path'>>({ space: isName, name: isName }, {}),
-    mode: isMode,
-    useValue: isFlag,
-    notify: isFlag,
-  },
-  {
-    parent: isUint(),
-    range: isRange,
-    owner: isOwner,
-    priority: isPriority,
-    noDeadlockBlock: isFlag,
-    alone: isFlag,
-    keep: isFlag,
-    token: isToken,
-    heldMs: isUint(),
-    value: hasShape<ValueBlock>({ bytes: isValue, sequence: isUint(), valid: isFlag }, {}),
+    ...optional,
+    anyOrder: isFlag,
+    alternatePR: isFlag,
+    alternateCW: isFlag,
+    noDeadlockWait: isFlag,
   },
 )
 
+const isAttributes = hasShape<SpaceAttributes>(
+  { valueBytes: isUint(), deadlockMs: isUint(), mastering: isOneOf(['directory', 'hash']) },
+  {},
+)
+
+const isSavedSpace = hasShape<SavedSpace>({ space: isName, attributes: isAttributes }, {})
+
 /** Checks a saved session that comes from a disk. */
 export const isSavedSession: Check<SavedSession> = hasShape<SavedSession>(
-  { ticket: isText(64), locks: isListOf(isSavedLock, savedLocksMax) },
-  {},
+  { locks: isListOf(isSavedLock, savedLocksMax) },
+  {
+    ticket: isText(64),
+    waiting: isListOf(isSavedRequest, savedLocksMax),
+    spaces: isListOf(isSavedSpace, savedLocksMax),
+  },
 )

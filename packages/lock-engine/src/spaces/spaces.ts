@@ -10,6 +10,7 @@ import { internalSession } from '../holder/session-calls.ts'
 import { nameBytesMax } from '../limits.ts'
 import type { Job } from '../long-work.ts'
 import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
+import type { SavedSpace } from '../saved/saved-lock.ts'
 import { attributesFault, defaultAttributes } from './attributes.ts'
 import { discardLocks, type SessionTables } from './leaving.ts'
 import { Lifecycle, type LifecycleNews, type SpaceView } from './lifecycle.ts'
@@ -111,6 +112,12 @@ export class Spaces {
   /** The attributes of a lockspace, or the defaults when no session of this node has it open. */
   attributesOf(space: string): SpaceAttributes {
     return this.#spaces.get(space)?.attributes ?? defaultAttributes
+  }
+
+  /** The lockspaces that the session has open. */
+  openedBy(session: number): readonly SavedSpace[] {
+    const open = [...this.#spaces.values()].filter((space) => space.has(session))
+    return open.map(({ name, attributes }) => ({ space: name, attributes }))
   }
 
   /** A view is installed. Resources of lost nodes grant nothing from now on. */

@@ -12,7 +12,7 @@
  * - S2: Each call ends once: in the former session, or in the heir that has made it again.
  * - S3: `outliveMs` is how long a node keeps the locks of a broken connection. With 0 the session ends with its connection.
  */
-import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
+import type { Instant, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import type { LockCall, LockMode } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
@@ -92,7 +92,7 @@ export class Continuation implements FormerSession {
   }
 
   onEvent(event: Event<'leaving' | 'moving' | 'continued' | 'closed'>, now: Instant): void {
-    if (event.kind === 'leaving') this.#onLeaving(event.forMs, now)
+    if (event.kind === 'leaving') this.#onLeaving(event, now)
     else if (event.kind === 'moving') this.#isMoving = true
     else if (event.kind === 'closed') this.#onClosed(event, now)
     else this.#onContinued(event.call, event.isKnown, now)
@@ -183,11 +183,11 @@ export class Continuation implements FormerSession {
   }
 
   /** The held locks stay for the moment. */
-  #onLeaving(forMs: Millis, now: Instant): void {
+  #onLeaving(event: Event<'leaving'>, now: Instant): void {
     this.isLeaving = true
-    this.#services.put({ kind: 'leaving', forMs })
+    this.#services.put({ kind: 'leaving', forMs: event.forMs })
     if (this.#survival === undefined) return
-    this.#withdrawals ??= new Withdrawals(this.#services, forMs, now)
+    this.#withdrawals ??= new Withdrawals(this.#services, event, now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {

@@ -109,7 +109,8 @@ export type StandInNews =
   | { readonly kind: 'asked'; readonly at: Instant }
   /** `at`: when the node was asked. */
   | { readonly kind: 'answered'; readonly at: Instant; readonly authorityMs: Millis }
-  | { readonly kind: 'ended'; readonly end: SessionEnd }
+  /** `keptMs`: as in the event `closed`. */
+  | { readonly kind: 'ended'; readonly end: SessionEnd & { readonly keptMs?: Millis } }
 
 interface DropBackups {
   readonly kind: 'drop-backups'

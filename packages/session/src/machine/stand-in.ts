@@ -17,8 +17,8 @@ export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {
   readonly mayBlockMs: Millis
 }
 
-/** The number of these pings. The program numbers its calls from 1. */
-const OWN_CALL = 0
+/** The number of a stand-in's pings, which tells the node that the program stands still. A program numbers its calls from 1. */
+export const STAND_IN_CALL = 0
 
 /** Pings for a program that stands still. */
 export class StandIn {
@@ -46,14 +46,14 @@ export class StandIn {
     const isNeeded = silentMs >= this.pauseMs && silentMs <= this.#limits.mayBlockMs
     if (!isNeeded || this.#askedAt !== undefined) return undefined
     this.#askedAt = now
-    return { kind: 'ping', call: OWN_CALL, sent: 0 }
+    return { kind: 'ping', call: STAND_IN_CALL, sent: 0 }
   }
 
   /** What the event says to a ping from here. `undefined`: it is for the program. */
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') this.pauseMs = pingPause(event.leaseMs, this.#limits)
     const at = this.#askedAt
-    if (event.kind !== 'pong' || event.call !== OWN_CALL || at === undefined) return undefined
+    if (event.kind !== 'pong' || event.call !== STAND_IN_CALL || at === undefined) return undefined
     this.#askedAt = undefined
     return { kind: 'answered', at, authorityMs: event.authorityMs }
   }

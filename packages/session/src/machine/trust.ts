@@ -105,13 +105,21 @@ export class Trust {
   /** The next start of the node keeps the locks for so long. It begins after each ping that was answered. */
   outlast(keptMs: Millis, now: Instant): boolean {
     if (now >= this.#until) return false
-    this.#confirm(this.#confirmedAt, trustUntil(this.#confirmedAt, keptMs, this.#leaseMs))
+    this.#keepFor(keptMs)
     return true
   }
 
+  #keepFor(keptMs: Millis): void {
+    // Without an answered ping that counts, the program does not know how long ago the next start began.
+    if (this.#until === Number.NEGATIVE_INFINITY) return
+    this.#confirm(this.#confirmedAt, trustUntil(this.#confirmedAt, keptMs, this.#leaseMs))
+  }
+
   heard(news: StandInNews): void {
-    if (news.kind === 'ended') this.#end ??= news.end
-    else if (news.kind === 'asked') this.#noteAsked(news.at)
+    if (news.kind === 'ended') {
+      this.#end ??= news.end
+      if (news.end.keptMs !== undefined) this.#keepFor(news.end.keptMs)
+    } else if (news.kind === 'asked') this.#noteAsked(news.at)
     else if (news.at > this.#jumpedAt) {
       this.#heardAt = Math.max(this.#heardAt, news.at)
       this.#confirm(news.at, trustUntil(news.at, news.authorityMs, this.#leaseMs))

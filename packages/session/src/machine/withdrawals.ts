@@ -3,13 +3,14 @@
  * lock from a node that is about to stop.
  *
  * A request that waits stays in its queue, because the heir inherits its place. The program does not hear of
- * its grant here. When no heir comes soon, this one frees the request, so that it blocks nobody.
+ * its grant here. When no heir comes soon, this one frees the request, so that it blocks nobody. A node that
+ * is alone saves its queues for its next start, so the request stays there.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'
 import { givenUp, isForAnyNode, isWithdrawn } from './call-ends.ts'
 import type { SentCall } from './outgoing.ts'
-import type { Asked, CompletionEvent } from './session-words.ts'
+import type { Asked, CompletionEvent, Event } from './session-words.ts'
 
 /** How long requests keep their places at most, for an heir that has not come yet. */
 const PATIENCE_MS: Millis = 3_000
@@ -29,10 +30,11 @@ export class Withdrawals {
   /** Those of them that the node has refused or cancelled. Its answers to later calls are about a lock that is not there. */
   readonly #absent = new Set<number>()
   #freeAt: Instant | undefined
+  readonly #isSaved: boolean
 
-  /** The node has told that it keeps the locks of the session for `forMs`. */
-  constructor(services: WithdrawalsServices, forMs: Millis, now: Instant) {
+  constructor(services: WithdrawalsServices, { forMs, saves }: Event<'leaving'>, now: Instant) {
     this.#services = services
+    this.#isSaved = saves === true
     this.#freeAt = now + Math.min(PATIENCE_MS, forMs / 2)
     const given = givenUp(services.pending.values())
     const calls = services.pending.values().map(({ call }) => call)
@@ -58,7 +60,7 @@ export class Withdrawals {
 
   /** No heir will come in time. */
   free(): void {
-    if (this.#freeAt === undefined) return
+    if (this.#freeAt === undefined || this.#isSaved) return
     this.#freeAt = undefined
     for (const lock of this.#placed) this.#send('unlock', lock)
   }

@@ -24,8 +24,8 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'saved-locks-kept-briefly',
     file: restart,
-    find: 'now + this.#saved.keptMs // K2',
-    replace: 'now + this.#saved.keptMs / 2',
+    find: '.keptMs // K2',
+    replace: '.keptMs / 2',
     note: 'the next start frees saved locks while their programs trust them',
     schedule,
   },

@@ -1,5 +1,11 @@
 /** Checks the locks of all programs by what the client library shows, and by nothing else. */
-import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
+import {
+  type Lock,
+  type LockHandle,
+  LockLostError,
+  OrphanNotFoundError,
+  SessionClosedError,
+} from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
 import type { World } from '../world.ts'
@@ -17,6 +23,7 @@ export interface Entry<Kind extends Held = Held> {
   readonly owner?: string | undefined
   /** True for a lock that the program leaves as it is, so that its backup stays. */
   readonly isSteady?: boolean
+  readonly isPersistent?: boolean
   /** True when `backUp` has said that the lock has its backup. */
   isBackedUp?: boolean
 }
@@ -34,6 +41,8 @@ export class Ledger {
   readonly #passed = new Map<string, string>()
   #written = 0
   #requests = 0
+  /** How many calls are under way that may free orphans. */
+  #touching = 0
 
   constructor(world: World) {
     this.#world = world
@@ -112,6 +121,35 @@ export class Ledger {
     throw new Violation('programs', `${program} read ${read} from ${key} after ${confirmed}`)
   }
 
+  /** Runs a call that may free orphans. Only its `OrphanNotFoundError` shows that it has freed none. */
+  async touchOrphans<Result>(call: () => Promise<Result>): Promise<Result> {
+    let isTouched = true
+    this.#touching += 1
+    try {
+      return await call()
+    } catch (error) {
+      isTouched = !OrphanNotFoundError.is(error)
+      throw error
+    } finally {
+      this.#touching -= 1
+      for (const entry of isTouched ? this.#orphans() : []) this.#entries.delete(entry)
+    }
+  }
+
+  /** Call this for the grant of a new lock in EX. */
+  assertNoOrphan({ process: { program }, key }: Entry): void {
+    const orphan = this.#orphans().find((entry) => entry.key === key)
+    if (orphan === undefined || this.#touching > 0 || this.#world.options.mayLose !== 'nothing')
+      return
+    throw new Violation('programs', `${program} got ${key}, an orphan of ${orphan.process.program}`)
+  }
+
+  #orphans(): readonly Entry[] {
+    return [...this.#entries].filter(
+      ({ isPersistent, process }) => isPersistent && process.isKilled,
+    )
+  }
+
   /** A name for one request, by which lists of locks show it. */
   newOwner(program: string): string {
     this.#requests += 1
@@ -121,9 +159,7 @@ export class Ledger {
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
   assertInTurn(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
-    const { mayLose, nodeLimits } = this.#world.options
-    // A node that is alone saves no waiting requests.
-    if (later !== undefined && mayLose === 'nothing' && nodeLimits.restartMs === 0) {
+    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
     }
     for (const other of earlier) this.#passed.set(other, request)
@@ -138,7 +174,7 @@ export class Ledger {
   }
 
   /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
-  assertExcused({ program, isClosed }: Process, what: string, error: unknown): void {
+  assertExcused({ program, isClosed, stoodMs }: Process, what: string, error: unknown): void {
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
@@ -152,7 +188,9 @@ export class Ledger {
     const { mayLose, connectionMs } = this.#world.options
     // The connection may end between the unlock that writes a value and its answer.
     const isInDoubt = connectionMs !== undefined && LockLostError.is(error) && error.mayHaveWritten
-    if (mayLose !== 'nothing' || isInDoubt) return
+    // The node may go while the answer to an unlock waits for a program that blocks. The unlock then reports a loss.
+    const isUnread = what === 'failed' && stoodMs > 0 && LockLostError.is(error)
+    if (mayLose !== 'nothing' || isInDoubt || isUnread) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

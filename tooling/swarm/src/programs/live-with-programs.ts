@@ -72,14 +72,10 @@ function createPrograms(world: World, sockets: Sockets, after: After): readonly 
   const members = membersOf(world)
   const all = members.map(sockets.addressOf)
   const shared = world.simulation.random('programs')
-  const { mayLose, nodeLimits } = world.options
-  // A node that is alone saves no persistent lock. It saves nothing while it awaits a program that has gone.
-  const mustSave = mayLose === 'nothing' && nodeLimits.restartMs > 0
-  const rare = mustSave ? rareJobs : [...rareJobs, heir]
+  const { mayLose } = world.options
+  const rare = [...rareJobs, heir]
   const menu = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
-  const fates: Fate[] = mustSave
-    ? ['stays']
-    : ['finishes', 'finishes', 'finishes', 'closes', 'killed']
+  const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'killed']
   // A program that stands still for long loses its locks.
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
@@ -113,11 +109,13 @@ function createPrograms(world: World, sockets: Sockets, after: After): readonly 
   })
 }
 
-/** A program that blocks cannot move its locks, but it has their backups. */
+/** A program that blocks cannot move its locks. It has their backups, and a node that leaves waits for it. */
 function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
   // A program that blocks for longer than it has announced loses its locks.
   const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
-  const blocks = options.mayLose !== 'nothing' && random.chance(2, 3)
+  // The thread of such a program opens no new connection, so a cut costs the locks that have no backup yet.
+  const mayBlock = options.mayLose !== 'nothing' || options.connectionMs === undefined
+  const blocks = mayBlock && random.chance(2, 3)
   return {
     ...setup,
     fate: blocks ? 'stands-still' : setup.fate,

@@ -26,7 +26,10 @@ export const rollingRestarts: Schedule = inRounds({
   prepare: (options) => ({ ...withMovingClients(options), mayLose: 'nothing' }),
   promises: 2,
   round(stage, leader) {
-    const { random } = stage
+    const { random, world } = stage
+    // The operator waits for a node that needs more time to leave.
+    if (world.nodes.some((node) => node.machine?.status(node.localNow()).state === 'leaving'))
+      return
     if (random.chance(1, 4)) whenDrained(stage, leader, () => undefined)
     else random.pick(stage.others()).give({ kind: 'leave' })
   },

@@ -9,6 +9,7 @@
  * time limit.
  */
 import {
+  type Check,
   hasShape,
   type Instant,
   isListOf,
@@ -129,7 +130,7 @@ export class Questions {
 const number = isUint()
 const isWords = isText(2_048)
 
-const isProgram = hasShape<Program>(
+export const isProgram: Check<Program> = hasShape<Program>(
   { name: isText(64) },
   { host: isText(64), pid: number, from: isText(64) },
 )

@@ -4,31 +4,37 @@ import { type Instant, isSameSecret, type Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 import type { NodeMachineOptions } from '../options.ts'
-import { type Saved, type SavedRecord, UNKNOWN, WRITE_TO_FORGET } from './saved-record.ts'
+import type { SessionDesk } from '../session-desk.ts'
+import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /** The numbers of restored sessions begin here, far above those that a start gives out in its first seconds. */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
 /** A mark that is so much younger than the saved locks belongs to another save. */
 const MARK_LAG_MS: Millis = 5_000
 
-/** The parts of the node that the next start uses. */
-export interface RestoringContext {
+/** The parts of the node that a restart uses. */
+export interface RestartParts {
   readonly self: string
   readonly engine: LockEngine
   readonly record: SavedRecord
-  /** The engine has the locks of a session that has ended. They stay until `until`, or until its heir has them. */
-  keep(session: SessionNumber, until: Instant): void
+  readonly desk: SessionDesk
 }
 
+/** Each step gets the time. The result is false when a lock cannot be restored. */
+type Steps = Generator<void, boolean, Instant>
+
 export class Restoring {
-  readonly #node: RestoringContext
+  readonly #node: RestartParts
   #saved: Saved | undefined
   /** The steps that are left. `stuck`: some lock cannot be restored, so all calls wait. */
-  #steps: Generator<void, boolean, Instant> | 'stuck' | undefined
+  #steps: Steps | 'stuck' | undefined
+  /** The restored sessions that may still hold locks. */
   readonly #restored = new Set<SessionNumber>()
+  /** The ticket of each saved session. A session that only waits may be continued after the record has forgotten it. */
+  readonly #tickets = new Map<SessionNumber, string>()
   keptUntil: Instant | undefined
 
-  constructor(node: RestoringContext, { markedAt, timeOfDay }: NodeMachineOptions) {
+  constructor(node: RestartParts, { markedAt, timeOfDay }: NodeMachineOptions) {
     this.#node = node
     const own = node.record.saved
     const isOfOther = markedAt !== undefined && markedAt - (own?.at ?? -Infinity) > MARK_LAG_MS
@@ -36,14 +42,23 @@ export class Restoring {
     if (saved === undefined) return
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
     const isStale = saved.isStale === true || Math.abs(ageMs) > saved.keptMs // K5
+    const kept = saved.isStale === true ? saved.sessions.map(withoutOrphans) : saved.sessions // K6
     this.#saved = saved
-    this.#steps = saved.sessions.length === 0 ? 'stuck' : this.#restore({ ...saved, isStale })
-    node.record.saved = { ...saved, isStale: true }
+    for (const [at, { ticket }] of kept.entries()) {
+      if (ticket !== undefined) this.#tickets.set(FIRST_RESTORED + at, ticket)
+    }
+    this.#steps = kept.length === 0 ? 'stuck' : this.#restore(isStale ? kept.map(stale) : kept)
+    node.record.carryOn(saved)
   }
 
   /** True while the calls of sessions must wait (K3). */
   get holdsCalls(): boolean {
     return this.#steps !== undefined
+  }
+
+  /** The restored sessions whose programs have not come back. */
+  get awaited(): readonly SessionNumber[] {
+    return [...this.#tickets.keys()].filter((session) => this.#node.engine.holds(session))
   }
 
   /** Restores one lock. Returns false when there is nothing to do. Call this only in a recovered view without others. */
@@ -54,41 +69,72 @@ export class Restoring {
     return true
   }
 
-  *#restore(saved: Saved): Generator<void, boolean, Instant> {
-    const { engine, record, keep } = this.#node
-    for (const [at, { ticket, locks }] of saved.sessions.entries()) {
-      const session = FIRST_RESTORED + at
-      const now = yield
-      engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, now)
-      engine.handle({ kind: 'session-ticket', session, ticket }, now)
-      keep(session, this.keptUntil ?? now + saved.keptMs)
-      this.#restored.add(session)
-      for (const lock of locks) {
-        const later = yield
-        if (!engine.restore(session, saved.isStale ? asStale(lock) : lock, later)) return false
-      }
+  /** The granted locks come first, so that no waiting request takes one of them. */
+  *#restore(sessions: readonly SavedProgram[]): Steps {
+    for (const [at, saved] of sessions.entries()) {
+      if (!(yield* this.#restoreSession(FIRST_RESTORED + at, saved))) return false
     }
-    record.observe('locks-restored')
+    const requests = sessions.flatMap(({ waiting = [] }, at) =>
+      waiting.map((request) => ({ session: FIRST_RESTORED + at, request })),
+    )
+    for (const { session, request } of requests.sort((a, b) => a.request.order - b.request.order)) {
+      this.#node.engine.restore(session, request, yield)
+    }
+    this.#node.record.observe('locks-restored')
+    return true
+  }
+
+  *#restoreSession(session: SessionNumber, saved: SavedProgram): Steps {
+    const { engine, desk } = this.#node
+    const { ticket, program, locks, spaces = [] } = saved
+    const now = yield
+    engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, now)
+    engine.handle({ kind: 'session-ticket', session, ticket }, now)
+    desk.keep(session, ticket === undefined ? now : this.#keptUntil(now), program)
+    if (ticket !== undefined) this.#restored.add(session)
+    for (const space of spaces) {
+      engine.handle(
+        { kind: 'call', session, call: { kind: 'open-space', call: 0, ...space } },
+        yield,
+      )
+    }
+    for (const lock of locks) {
+      const terms = ticket === undefined ? { ...lock, persistent: true } : lock
+      if (!engine.restore(session, terms, yield)) return false
+    }
+    if (ticket === undefined) engine.handle({ kind: 'session-closed', session }, yield)
     return true
   }
 
   /** A restored session has a new number, which its program does not know. The node finds that number by the ticket. */
   translate(call: SessionCall): SessionCall {
-    if (call.kind !== 'continue' || this.#saved === undefined) return call
-    const at = this.#saved.sessions.findIndex(({ ticket }) => isSameSecret(ticket, call.ticket))
-    return at === -1 ? call : { ...call, session: `${this.#node.self}/${FIRST_RESTORED + at}` }
+    if (call.kind !== 'continue') return call
+    const { self, engine } = this.#node
+    for (const [session, ticket] of this.#tickets) {
+      if (isSameSecret(ticket, call.ticket)) return { ...call, session: `${self}/${session}` }
+      if (!this.holdsCalls && !engine.knows(session)) this.#tickets.delete(session)
+    }
+    return call
   }
 
   /** Call this with each input. Forgets the saved locks when no program can trust them any more. */
   watch(now: Instant): void {
     if (this.#saved === undefined) return
-    this.keptUntil ??= now + this.#saved.keptMs // K2
-    if (now < this.keptUntil && this.#isAwaited) return
+    if (now < this.#keptUntil(now) && this.#isAwaited) return
+    this.end()
+    this.#node.record.forget()
+  }
+
+  #keptUntil(now: Instant): Instant {
+    this.keptUntil ??= now + (this.#saved ?? UNKNOWN).keptMs // K2
+    return this.keptUntil
+  }
+
+  /** The record has the saved locks no more, or has them anew. */
+  end(): void {
     this.#saved = undefined
     this.#steps = undefined
     this.keptUntil = undefined
-    this.#node.record.saved = undefined
-    this.#node.record.store(WRITE_TO_FORGET)
   }
 
   get #isAwaited(): boolean {
@@ -99,4 +145,14 @@ export class Restoring {
     }
     return false
   }
+}
+
+/** A stale session keeps no places in queues, because its program may have been granted its requests since. */
+function stale(saved: SavedProgram): SavedProgram {
+  return { ...saved, locks: saved.locks.map(asStale), waiting: [] }
+}
+
+function withoutOrphans(saved: SavedProgram): SavedProgram {
+  const locks = saved.ticket === undefined ? [] : saved.locks
+  return { ...saved, locks: locks.map((lock) => ({ ...lock, persistent: false })) }
 }

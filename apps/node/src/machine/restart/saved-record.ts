@@ -15,24 +15,36 @@
  *   So no other node can get a lease meanwhile.
  * - K5: Stale locks come back with new tokens, and with values that are not valid. They are stale when another start may
  *   have served since the save: a later start has written the record, or the record is older than `keptMs`.
+ * - K6: No orphan comes back after a later start has written the record, because that start may have freed the orphan.
+ * - K7: A start replaces saved locks that programs still trust only by the same locks, and for at least the same time.
  */
 import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
-import { hasShape, isFlag, isListOf, isUint, type Millis } from '@holdfast/primitives'
+import { type Check, hasShape, isFlag, isListOf, isUint, type Millis } from '@holdfast/primitives'
+import type { Program } from '@holdfast/session'
+import { isProgram } from '../operators/questions.ts'
 import type { Outbox } from '../outbox.ts'
+
+/** A saved session, and whose it is. */
+export interface SavedProgram extends SavedSession {
+  readonly program?: Program
+}
 
 /** The field `saved` of the node's record. */
 export interface Saved {
   readonly keptMs: Millis
-  readonly sessions: readonly SavedSession[]
+  readonly sessions: readonly SavedProgram[]
   /** The time of day of the save, in ms since 1970. */
   readonly at?: number
   /** True in the records of later starts. */
   readonly isStale?: boolean
 }
 
+const hasProgram = hasShape<Pick<SavedProgram, 'program'>>({}, { program: isProgram })
+const isSavedProgram: Check<SavedProgram> = (value) => isSavedSession(value) && hasProgram(value)
+
 const isSaved = hasShape<Saved>(
-  { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedSession, savedLocksMax) },
+  { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedProgram, savedLocksMax) },
   { at: isUint(), isStale: isFlag },
 )
 
@@ -41,33 +53,56 @@ export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
 /** The membership numbers its writes from 1. */
 export const WRITE_TO_SAVE = 0
-export const WRITE_TO_FORGET = -1
+const WRITE_TO_FORGET = -1
 
 /** The record of a node: that of the membership, and the saved locks. */
 export class SavedRecord {
   readonly #outbox: Outbox
-  membership: unknown
+  #membership: unknown
   /** The node adds these locks to each record that it writes. */
-  saved: Saved | undefined
+  #saved: Saved | undefined
 
   constructor(record: unknown, outbox: Outbox) {
     this.#outbox = outbox
-    this.membership = record
+    this.#membership = record
     if (typeof record !== 'object' || record === null || !('saved' in record)) return
     const { saved, ...membership } = record
-    this.membership = membership
-    if (saved !== undefined) this.saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+    this.#membership = membership
+    if (saved !== undefined) this.#saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
+  }
+
+  get membership(): unknown {
+    return this.#membership
+  }
+
+  get saved(): Saved | undefined {
+    return this.#saved
   }
 
   /** True while the node must not exchange packets (K4). */
   get isSecluded(): boolean {
-    return this.saved !== undefined
+    return this.#saved !== undefined
+  }
+
+  /** Keeps the locks of an earlier start in each record that this start writes. */
+  carryOn(saved: Saved): void {
+    this.#saved = { ...saved, isStale: true }
+  }
+
+  save(saved: Saved): void {
+    this.#saved = saved
+    this.store(WRITE_TO_SAVE)
+  }
+
+  forget(): void {
+    this.#saved = undefined
+    this.store(WRITE_TO_FORGET)
   }
 
   /** Writes the record, for the membership or for the saved locks. */
-  store(write: number, membership: unknown = this.membership): void {
-    const { saved } = this
-    this.membership = membership
+  store(write: number, membership: unknown = this.#membership): void {
+    const saved = this.#saved
+    this.#membership = membership
     if (membership === undefined) return
     const record = saved === undefined ? membership : { ...(membership as object), saved }
     const mark = write > WRITE_TO_SAVE ? {} : { hasSaved: write === WRITE_TO_SAVE }
@@ -75,7 +110,7 @@ export class SavedRecord {
   }
 
   observe(kind: 'locks-saved' | 'locks-restored'): void {
-    const { sessions, keptMs } = this.saved ?? UNKNOWN
+    const { sessions, keptMs } = this.#saved ?? UNKNOWN
     const locks = sessions.reduce((sum, session) => sum + session.locks.length, 0)
     this.#outbox.observe({ kind, programs: sessions.length, locks, keptMs })
   }

@@ -1,45 +1,72 @@
 /** The start that stops saves the locks of its programs. `saved-record.ts` has the whole picture. */
-import type { LockEngine } from '@holdfast/lock-engine'
-import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionNumber } from '../inputs.ts'
-import type { KnownSession } from '../sessions.ts'
-import { type SavedRecord, WRITE_TO_SAVE } from './saved-record.ts'
+import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import type { NodeInput, SessionNumber } from '../inputs.ts'
+import { limitsOf, type NodeMachineOptions } from '../options.ts'
+import type { RestartParts, Restoring } from './restoring.ts'
+import type { Saved, SavedProgram } from './saved-record.ts'
 
 export class Saving {
-  readonly #record: SavedRecord
-  readonly #engine: LockEngine
+  readonly #node: RestartParts
+  readonly #restoring: Restoring
+  /** How long the next start keeps the locks. 0 when this start saves none. */
+  #keptMs: Millis
   /** An instant of this start's clock plus this offset is the time of day. */
   #dayOffset: number | undefined
   #sessions: readonly SessionNumber[] = []
   /** `writing`: the lock layer must stand still (K1). `over`: the engine frees the locks, so no session may be trusted. */
   phase: 'before' | 'writing' | 'over' = 'before'
 
-  constructor(record: SavedRecord, engine: LockEngine) {
-    this.#record = record
-    this.#engine = engine
+  constructor(node: RestartParts, restoring: Restoring, options: NodeMachineOptions) {
+    this.#node = node
+    this.#restoring = restoring
+    const { seeds, inMemory = false } = options.membership
+    this.#keptMs = inMemory || seeds.length > 0 ? 0 : limitsOf(options).restartMs
   }
 
-  onLeave(timeOfDay: number | undefined, now: Instant): void {
+  /** False while the engine lacks locks of the last start (K7). */
+  get isPossible(): boolean {
+    return this.#keptMs > 0 && !this.#restoring.holdsCalls
+  }
+
+  onLeave({ permanent, timeOfDay }: Extract<NodeInput, { kind: 'leave' }>, now: Instant): void {
+    if (permanent === true && this.phase === 'before') this.#keptMs = 0
     if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
   }
 
-  /** Begins to save the locks of these sessions. Returns false when there is none to save. */
-  begin(open: Iterable<KnownSession>, keptMs: Millis, now: Instant): boolean {
-    const connected = [...open].filter(({ isEmbedded }) => !isEmbedded)
-    const sessions = this.#engine.save(connected.map(({ session }) => session))
-    if (sessions.size === 0) return false
-    const at = this.#dayOffset === undefined ? {} : { at: Math.round(this.#dayOffset + now) }
-    this.#sessions = [...sessions.keys()]
+  /** Begins to write the locks to the disk. Ends the sessions at once when there is nothing to save. */
+  begin(now: Instant): void {
+    const { engine, desk, record } = this.#node
+    const { awaited, keptUntil = now } = this.#restoring
+    const connected = [...desk.known()].filter(({ isEmbedded }) => !isEmbedded)
+    const saved = engine.save([...awaited, ...connected.map(({ session }) => session)])
+    const isWhole = (session: SessionNumber): boolean => saved.get(session)?.ticket !== undefined
+    if (saved.size === 0 || !awaited.every(isWhole)) {
+      desk.closeAlone([], 0, now) // K7
+      return
+    }
+    this.#sessions = [...saved.keys()].filter(isWhole)
     this.phase = 'writing'
-    this.#record.saved = { keptMs, sessions: [...sessions.values()], ...at }
-    this.#record.store(WRITE_TO_SAVE)
-    return true
+    this.#restoring.end()
+    const sessions = [...saved].map(([session, locks]) =>
+      defined<SavedProgram>({ ...locks, program: desk.programOf(session) }),
+    )
+    const keptMs = Math.max(this.#keptMs, Math.ceil(keptUntil - now)) // K7
+    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
+    record.save(defined<Saved>({ keptMs, sessions, at }))
   }
 
-  /** Ends the wait for the disk. Returns the sessions whose locks the record has. */
-  end(isStored: boolean): readonly SessionNumber[] {
+  /** The disk has answered. Ends the sessions, with a promise for those that the record has. */
+  end(isStored: boolean, now: Instant): void {
+    if (this.phase !== 'writing') return
     this.phase = 'over'
-    if (isStored) this.#record.observe('locks-saved')
-    return isStored ? this.#sessions : []
+    const { desk, record } = this.#node
+    if (!isStored) {
+      desk.closeAlone([], 0, now)
+      return
+    }
+    record.observe('locks-saved')
+    // The next start waits for these programs, so this one need not.
+    for (const session of this.#restoring.awaited) desk.keep(session, now)
+    desk.closeAlone(this.#sessions, this.#keptMs, now)
   }
 }

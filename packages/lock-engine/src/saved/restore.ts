@@ -1,0 +1,31 @@
+/** Brings saved locks back in the next start of the node, while it is still the only member. */
+import type { Tables } from '../tables.ts'
+import { emptyValue } from '../value-block.ts'
+import type { SavedLock, SavedRequest } from './saved-lock.ts'
+
+/** See `LockEngine.restore`. */
+export function restoreLock(
+  tables: Tables,
+  session: number,
+  saved: SavedLock | SavedRequest,
+): boolean {
+  if ('order' in saved) {
+    const { order: _, ...terms } = saved
+    tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: false })
+    tables.handleOwnMessages()
+    return true
+  }
+  const { token, heldMs = 0, value = emptyValue, ...terms } = saved
+  tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: true })
+  tables.handleOwnMessages()
+  const held = tables.holders.registry.lockOf(session, saved.lock)
+  const copy = held && tables.masters.copies.get(tables.view.self, held.number)
+  if (held?.granted === undefined || copy === undefined) return false
+  // The program goes on with its token. Each later grant has a higher one, because the epoch has risen.
+  const kept = token ?? held.token
+  tables.holders.restoreGrant(held, kept, value, saved.useValue)
+  tables.masters.restoreGrant(copy, kept, value)
+  held.grantedAt -= heldMs
+  copy.since -= heldMs
+  return true
+}

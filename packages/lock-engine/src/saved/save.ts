@@ -1,0 +1,216 @@
+/**
+ * Saves locks as plain values, for the next start of the node. Call this only while the node is the only member, so that it
+ * is the master of all its locks.
+ *
+ * The node saves a session as a whole, with its waiting requests and its lockspaces. When it cannot, it saves the locks that
+ * would stay as orphans.
+ */
+import { defined } from '@holdfast/primitives'
+import { isWaiting } from '../continuation/awaited-places.ts'
+import { flag, has } from '../flags.ts'
+import type { HeldLock } from '../holder/lock.ts'
+import { keptAsOrphans } from '../holder/subtree.ts'
+import { canWriteValue } from '../lock-mode.ts'
+import { wholeMs } from '../lock-times.ts'
+import type { MasterCopy, Resource } from '../master/resource.ts'
+import { partnerOf } from '../master/survival.ts'
+import type { ValueBlock } from '../messages.ts'
+import { nameOf } from '../resource-key.ts'
+import type { Tables } from '../tables.ts'
+import { emptyValue, invalidated } from '../value-block.ts'
+import {
+  type SavedLock,
+  type SavedRequest,
+  type SavedSession,
+  savedBytesMax,
+  savedFieldBytes,
+} from './saved-lock.ts'
+
+/** The most bytes of a session without its locks: its ticket, and the name of its program. */
+const sessionBytes = 1_024
+
+/** The locks and waiting requests of one session, each with its copy at the master. Parents come first. */
+type Locks = ReadonlyMap<HeldLock, MasterCopy>
+
+/** Without a ticket the locks come back as orphans. */
+interface Chosen {
+  readonly ticket?: string
+  readonly locks: Locks
+}
+
+/** See `LockEngine.save`. */
+export function saveSessions(
+  tables: Tables,
+  sessions: Iterable<number>,
+): ReadonlyMap<number, SavedSession> {
+  const chosen = choose(tables, sessions)
+  const values = valuesOf([...chosen.values()].flatMap(({ locks }) => [...locks.values()]))
+  const saved = new Map<number, SavedSession>()
+  for (const [session, { ticket, locks }] of chosen) {
+    const granted: SavedLock[] = []
+    const waiting: SavedRequest[] = []
+    for (const [held, { resource }] of locks) {
+      if (held.granted === undefined) waiting.push(savedRequest(held, locks))
+      else granted.push(savedLock(tables, held, locks, values.get(resource)))
+    }
+    const spaces = ticket === undefined ? [] : tables.spaces.openedBy(session)
+    saved.set(session, defined<SavedSession>({ ticket, locks: granted, waiting, spaces }))
+  }
+  return saved
+}
+
+/** The sessions with the fewest locks get the room first. The orphans get what is left. */
+function choose(tables: Tables, sessions: Iterable<number>): ReadonlyMap<number, Chosen> {
+  const { registry } = tables.holders
+  const chosen = new Map<number, Chosen>()
+  let room = savedBytesMax
+  const take = (session: number, one: Chosen | undefined): void => {
+    if (one === undefined || one.locks.size === 0) return
+    const bytes = sessionBytes + bytesOf(one.locks) + spaceBytesOf(tables, session)
+    if (bytes > room) return
+    chosen.set(session, one)
+    room -= bytes
+  }
+  const sizeOf = (session: number): number => {
+    const entry = registry.sessions.get(session)
+    return entry === undefined ? 0 : entry.locks.size + entry.lone.size
+  }
+  for (const session of [...sessions].sort((a, b) => sizeOf(a) - sizeOf(b))) {
+    if (sizeOf(session) * savedFieldBytes < room) take(session, whole(tables, session))
+  }
+  for (const [session, orphans] of orphansOf(tables, chosen)) {
+    take(session, { locks: withCopies(tables, orphans) })
+  }
+  return chosen
+}
+
+/** `undefined` when no other session could continue this one, or get all its locks. */
+function whole(tables: Tables, session: number): Chosen | undefined {
+  const entry = tables.holders.registry.sessions.get(session)
+  if (entry?.ticket === undefined || entry.isContinued === true) return undefined
+  for (const { lock } of entry.lone.each()) tables.lone.unfoldOne(session, lock)
+  const wanted = [...entry.locks.values()].filter(
+    (held) => held.unlock === undefined && (held.granted !== undefined || keepsPlace(held)),
+  )
+  const locks = withCopies(tables, wanted)
+  const isComplete = wanted.every((held) => held.granted === undefined || locks.has(held))
+  return isComplete ? { ticket: entry.ticket, locks } : undefined
+}
+
+/** The next start could grant a persistent request to a program that has gone. That would leave an orphan. */
+function keepsPlace(held: HeldLock): boolean {
+  return isWaiting(held) && !has(held.traits, flag.persistent)
+}
+
+/** The present orphans, and those that the end of each other session will leave. */
+function orphansOf(
+  { holders: { registry } }: Tables,
+  chosen: ReadonlyMap<number, Chosen>,
+): ReadonlyMap<number, readonly HeldLock[]> {
+  const bySession = new Map<number, HeldLock[]>()
+  for (const [session, { locks, isContinued }] of registry.sessions) {
+    if (chosen.has(session) || isContinued === true) continue
+    bySession.set(session, [...keptAsOrphans(locks.values())])
+  }
+  for (const orphan of registry.orphans) {
+    if (orphan.unlock !== undefined) continue
+    const others = bySession.get(orphan.session)
+    if (others === undefined) bySession.set(orphan.session, [orphan])
+    else others.push(orphan)
+  }
+  return bySession
+}
+
+/** Leaves out each lock that has a partner or an adopter, because the two would conflict when both come back. */
+function withCopies({ holders, masters, view }: Tables, all: readonly HeldLock[]): Locks {
+  const locks = new Map<HeldLock, MasterCopy>()
+  for (const held of [...all].sort((a, b) => a.key.length - b.key.length)) {
+    const copy = masters.copies.get(view.self, held.number)
+    if (copy === undefined || has(held.traits, flag.backup)) continue
+    const isAdopted = holders.registry.adoptedEarly.has(held) || masters.adoptions.isAdopted(copy)
+    if (!isAdopted && partnerOf(copy) === undefined) locks.set(held, copy)
+  }
+  return locks
+}
+
+/** A character takes up to two bytes in a name, and up to three in an owner. */
+function bytesOf(locks: Locks): number {
+  let bytes = 0
+  for (const [{ key, owner = '' }, { resource }] of locks) {
+    bytes += savedFieldBytes + 2 * key.length + 3 * owner.length + resource.value.bytes.length
+  }
+  return bytes
+}
+
+function spaceBytesOf(tables: Tables, session: number): number {
+  const spaces = tables.spaces.openedBy(session)
+  return spaces.reduce((sum, { space }) => sum + savedFieldBytes + 2 * space.length, 0)
+}
+
+/** A writer that is not saved dies with the node, so its value is not valid. */
+function valuesOf(copies: readonly MasterCopy[]): ReadonlyMap<Resource, ValueBlock> {
+  const saved = new Set(copies)
+  const isLostWriter = (copy: MasterCopy): boolean =>
+    canWriteValue(copy.granted) && !saved.has(copy)
+  const values = new Map<Resource, ValueBlock>()
+  for (const { resource } of saved) {
+    if (values.has(resource)) continue
+    const { value } = resource
+    values.set(resource, [...resource.copies()].some(isLostWriter) ? invalidated(value) : value)
+  }
+  return values
+}
+
+function savedLock(
+  { now }: Tables,
+  held: HeldLock,
+  locks: Locks,
+  value: ValueBlock | undefined,
+): SavedLock {
+  return defined<SavedLock>({
+    ...placeOf(held, locks),
+    ...traitsOf(held.traits),
+    mode: held.granted ?? 'NL',
+    range: held.range,
+    useValue: held.value.block !== undefined,
+    token: held.token,
+    heldMs: wholeMs(now, held.grantedAt),
+    value: value === emptyValue ? undefined : value,
+  })
+}
+
+function savedRequest(held: HeldLock, locks: Locks): SavedRequest {
+  const { mode = 'NL', range, flags = 0, order = 0 } = held.pending ?? {}
+  const term = (bit: number): true | undefined => has(flags, bit) || undefined
+  return defined<SavedRequest>({
+    ...placeOf(held, locks),
+    ...traitsOf(flags),
+    mode,
+    range,
+    useValue: has(flags, flag.useValue),
+    anyOrder: term(flag.anyOrder),
+    alternatePR: term(flag.alternatePR),
+    alternateCW: term(flag.alternateCW),
+    noDeadlockWait: term(flag.noDeadlockWait),
+    order,
+  })
+}
+
+/** An orphan may have outlived its parent. Then its name has the whole path. */
+function placeOf({ sessionLock: lock, key, parent, owner, priority }: HeldLock, locks: Locks) {
+  const resource = nameOf(key)
+  if (parent === undefined || !locks.has(parent)) return { lock, resource, owner, priority }
+  const { space, name } = resource
+  return { lock, resource: { space, name }, parent: parent.sessionLock, owner, priority }
+}
+
+function traitsOf(bits: number) {
+  const trait = (bit: number): true | undefined => has(bits, bit) || undefined
+  return {
+    notify: has(bits, flag.notify),
+    noDeadlockBlock: trait(flag.noDeadlockBlock),
+    persistent: trait(flag.persistent),
+    alone: trait(flag.alone),
+    keep: trait(flag.keep),
+  }
+}

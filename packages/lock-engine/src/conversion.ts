@@ -1,3 +1,4 @@
+/** The rules of conversions: which ones go down, which ones never wait, and which ones need no answer. */
 import { flag, has } from './flags.ts'
 import type { Terms } from './lock-messages.ts'
 import { canWriteValue, isDownConversion, type LockMode, rankOf } from './lock-mode.ts'
@@ -10,7 +11,7 @@ export interface Claim {
   readonly range?: LockRange | undefined
 }
 
-/** A conversion that gives up and takes nothing: to a lower mode, on a part of what the lock has. */
+/** True for a conversion that only gives up: its mode is lower, and its range is within the old one. */
 export function isDown(from: Claim, to: Claim): boolean {
   return isDownConversion(from.mode, to.mode) && covers(from.range, to.range)
 }
@@ -21,10 +22,11 @@ export function neverWaits(from: Claim, to: Claim): boolean {
 }
 
 /**
- * True for a down-conversion that the holder does at once, with one message and without an answer. Two
- * conditions: the range may not grow, and the conversion may not write a value block that other locks can write
- * at the same time. In that case only the master can number the value. (The early Linux dlm compared modes
- * alone, and reported a wider range as granted.)
+ * True for a down-conversion that the holder does at once, with one message and without an answer. The range must not
+ * grow. (The early Linux dlm compared modes alone, and reported a wider range as granted.)
+ *
+ * False when the conversion writes a value block that other locks can write, too. Only the master can number such a
+ * write.
  */
 export function isSilent(from: Claim & { readonly owner: string | undefined }, to: Terms): boolean {
   if (!isDown(from, to)) return false

@@ -73,9 +73,9 @@ function onDirectoryAnswer(
 }
 
 /**
- * A request came for a name that this node does not master. If the directory sent it here, the entry is out
- * of date, so this node has it deleted. It does not do so while transfers are in flight, or while its own
- * lookup may make it the master.
+ * Call this after a request for a name that this node does not master. The entry of the name may be out of date, so
+ * this node sends `retire` to the directory node. The node sends nothing while a transfer or its own lookup may still
+ * make it the master.
  */
 function correctDirectory(tables: LockTables, key: ResourceKey): void {
   if (!tables.isOpen || tables.holders.isLookedUp(key)) return

@@ -132,7 +132,7 @@ export type MasterMessage =
       readonly mode: LockMode
       readonly range?: LockRange
       readonly token?: bigint
-      /** Present when the caller uses the value block, and the transfer table says "read". */
+      /** Present when the caller uses the value block, and `valueMove` says "read". */
       readonly value?: Uint8Array
       readonly valid: boolean
       readonly sequence: number

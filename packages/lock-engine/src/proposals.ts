@@ -2,8 +2,8 @@
 const renewal = 'new tokens'
 
 /**
- * The wishes of this node for the next view. The membership always gets all wishes together, and forgets the
- * earlier ones.
+ * The notes that this node proposes for the next view: moves of trees, and a request for new fencing tokens. Each
+ * proposal has all notes, because the membership keeps only the last one.
  */
 export class Proposals {
   readonly #propose: (notes: readonly string[]) => void

@@ -1,3 +1,4 @@
+/** Chooses the directory node of each name, from the view alone. */
 import { fnv1a, type NodeId } from '@holdfast/primitives'
 import type { ResourceKey } from './resource-key.ts'
 import type { EngineMember, EngineView } from './view.ts'

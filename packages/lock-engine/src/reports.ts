@@ -1,3 +1,4 @@
+/** Reads the tables of one node for people and for tests: counts, lists of locks, and a text of all tables. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import { commonMode } from './conversion.ts'

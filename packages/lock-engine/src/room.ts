@@ -1,7 +1,6 @@
 /**
- * Limits the number of locks on this node. While memory is short, the limit is below the present number of
- * locks, so some locks have to go before others can come. The limit falls further each time memory is found
- * short.
+ * Limits the number of locks on this node. Each look that finds memory short sets the limit a little below the present
+ * number of locks. So some locks have to go before the node grants new ones.
  */
 export class Room {
   readonly #limit: number

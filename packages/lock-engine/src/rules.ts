@@ -1,4 +1,4 @@
-/** Rules that the client needs too. */
+/** The rules of modes, ranges and conversions that the client needs too, without the engine. */
 export { type Claim, forgetsWhatItBlocks, isDown, waitingTerms } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'

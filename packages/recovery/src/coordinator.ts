@@ -7,9 +7,9 @@
  *                    4. resume     send pending calls again, behind the transfers
  *   view activated   5. activate   lost members have stopped for certain: free the locks that they had here
  *   both, and        6. open       grant on the resources that this node took over
- *   `rebuilt` of all 7. opened     tell members that hand over that they may leave
+ *   `rebuilt` of all 7. opened     tell each leaving member that this node has opened
  *
- * Steps 1 to 4 only give up and report, so they need no power to act. While its own lease is valid, a node may
+ * Steps 1 to 4 only give up and report, so they need no active view. While its own lease is valid, a node may
  * go on as the master of resources that did not move. No other node becomes their master while the node is in
  * the view. Steps 5 and 6 take over what another node had, so they need an active view.
  *

@@ -1,9 +1,9 @@
 /**
  * The places in queues that one former session keeps for the session that continues it.
  *
- * The program makes each waiting request again, under the same number. The master queues it at the tail. Then this
+ * The heir makes each waiting request again, under the same number. The master queues it at the tail. Then the heir's
  * node repeats the request with the name of the placeholder, and the master moves it up (`../master/places.ts`). So a
- * program never names a place itself, and it does not matter whether the request or the place comes first.
+ * program never names a place itself, and the request may come before or after the news of its placeholder.
  */
 import { flag, has } from '../flags.ts'
 import type { HolderTable } from '../holder/holder-table.ts'

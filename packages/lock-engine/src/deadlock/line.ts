@@ -1,12 +1,12 @@
 /**
  * The order of the queued calls on one resource, for one answer to the searcher.
  *
- * Every earlier call blocks a call. A list of all of them for each call would cost the square of their number.
- * So the list of a call ends at the nearest earlier call that waits in its turn. Some further calls, at growing
- * distances, only make cycles shorter.
+ * Each queued call waits for all calls before it. To name all of them for each call would cost the square of their
+ * number. So the list of a call ends at the nearest earlier call that itself waits for all before it. The list also has
+ * the calls 2, 4, 8 and more places ahead, which only make cycles shorter.
  *
- * Requests that are parties of their own wait for nothing but this resource. They all lead to the same holders,
- * so the first one of each mode stands for all.
+ * A request with the flag `alone` holds no other lock, so only the holders of this resource and earlier calls block it.
+ * The first such request of each mode therefore stands for all.
  */
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'

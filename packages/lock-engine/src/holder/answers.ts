@@ -15,7 +15,7 @@ type Queued = Extract<MasterMessage, { readonly kind: 'queued' }>
 type CancelDone = Extract<MasterMessage, { readonly kind: 'cancel-done' }>
 type Blocking = Extract<MasterMessage, { readonly kind: 'blocking' }>
 
-/** True for answers to a lookup. They come from a directory node that is the master itself. */
+/** True for the answers that a lookup may get from a directory node that is the master itself. */
 export function isFinding({ kind }: MasterMessage): boolean {
   return kind === 'granted' || kind === 'queued' || kind === 'denied' || kind === 'not-master'
 }
@@ -97,7 +97,7 @@ function newBytes(
   before: HeldLock['granted'],
   { mode, value }: Granted,
 ): Uint8Array | undefined {
-  // After a takeover the master sends the value even where the transfer table says "write".
+  // After a takeover the master sends the value even where `valueMove` says "write".
   return value ?? (valueMove(before, mode) === 'write' ? pending.value : undefined)
 }
 

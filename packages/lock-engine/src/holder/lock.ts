@@ -1,3 +1,4 @@
+/** A lock as its holder keeps it (`HeldLock`), with the calls on it that have no answer yet. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import type { LockId } from '../lock-id.ts'
 import type { FormerLock, Terms } from '../lock-messages.ts'

@@ -90,8 +90,8 @@ function countAttempt(lock: HeldLock): void {
 }
 
 /**
- * Sends a cancel, the end of the session, and an unlock to the node that has the lock. They follow the pending
- * call.
+ * Sends the messages that follow the pending call of a lock: `cancel`, `orphan` and `unlock`, each once. They go to the
+ * node that got the call.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
   const { sentTo, sentFor, cancel, survival, unlock, number, asks: ask, tree } = lock

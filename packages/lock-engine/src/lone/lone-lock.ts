@@ -9,7 +9,7 @@ import type { EngineView } from '../view.ts'
  * The only lock on a resource. This one record replaces the holder's lock, the master copy, the resource, and
  * its directory entry. With session 0 it stands for a name without a lock.
  *
- * A node may have millions of these records, so each field has a price: 8 bytes.
+ * Add no field lightly: each costs 8 bytes, and a node may have millions of these records.
  */
 export interface LoneLock {
   readonly name: string

@@ -1,7 +1,6 @@
 /**
- * A program can hold one thing through two nodes: by a lock of its session, and by a backup of that lock in another
- * session. The master knows both as *partners*, which do not conflict. So the program keeps the lock when either node
- * dies.
+ * A program can hold one resource through two nodes: by a lock of its session, and by a backup in another session. The
+ * master knows both as *partners*, which do not conflict. So the program keeps the lock when either node dies.
  *
  *   the first lock ends, and nobody used the backup ──► the backup is an ordinary lock
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`

@@ -11,9 +11,9 @@ import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { isStranded } from './survival.ts'
 
 /**
- * Notifies holders of the highest waiting mode that they block, when it is higher than the last one. When a
- * waiter goes, the noted mode goes down without a message, so that the next waiter is a reason to notify
- * again. (Linux dlm keeps the old mode, and then the holder hears nothing.)
+ * Notifies each holder of the highest waiting mode that it blocks, if that mode is higher than in its last notice. When
+ * a waiter goes, the master lowers the mode of that notice without a message. So the next waiter causes a new notice.
+ * (Linux dlm keeps the old mode, and then the holder hears nothing.)
  *
  * Cost: nothing while wanted modes and granted locks are the same. Otherwise one step for each listening
  * holder that conflicts with what has changed.

@@ -1,3 +1,4 @@
+/** Decides whether the master can grant a request or a conversion now. Changes nothing. */
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import { isCompatible, type LockMode } from '../lock-mode.ts'
@@ -59,9 +60,11 @@ function canBeGranted(
 }
 
 /**
- * True when this conversion would close a conversion deadlock in the queue as it will be. There are two cases.
- * Lock A is ahead in the queue and conflicts with B's granted mode, and B must wait for A. Or B does not wait
- * for A's turn, but each conflicts with the other's granted mode. The newcomer loses at once.
+ * True when queueing this conversion would cause a conversion deadlock. There are two cases:
+ *
+ * - Another conversion is ahead in the queue, and waits for the granted mode of this lock.
+ * - This conversion passes the queue (`atHead`, `anyOrder`). Each of two conversions waits for the other's granted
+ *   mode.
  *
  * `conversion_deadlock_detect` of Linux fs/dlm does the same, but does not look at `atHead` and `anyOrder`.
  */

@@ -47,13 +47,13 @@ export function noteHeld(
   if (granted !== undefined && queue === 'granted') times.held.add(granted, now - since)
 }
 
-/** Watches a lock that may block queued calls which did not wait for it before. */
+/** Tells the deadlock search of a lock that may block queued calls which did not wait for it before. */
 export function watchHolder(master: MasterServices, copy: MasterCopy): void {
   const { converting, waiting } = copy.resource
   if (converting.size + waiting.size > 0) master.watch(copy)
 }
 
-/** Changes the value block as a conversion does where the transfer table says "write". */
+/** Changes the value block as a conversion does where `valueMove` says "write". */
 export function write(resource: Resource, { flags, value }: Terms): void {
   if (has(flags, flag.invalidate)) resource.value = invalidated(resource.value)
   else if (has(flags, flag.useValue) && value !== undefined) {
@@ -84,7 +84,7 @@ export function nextToken(master: MasterServices, { tree }: Resource, flags: num
   return token
 }
 
-/** Keeps what stays with the lock from a call that was not refused. */
+/** Gives the lock the lasting flags (`traits`) and the priority of a call. Call this unless the call is refused. */
 export function takeTerms(copy: MasterCopy, { flags, priority = priorityDefault }: Terms): void {
   copy.traits = flags & traits
   copy.priority = priority
@@ -168,8 +168,8 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
  * that changes a queue or a granted mode, queueing included. Calls with `anyOrder` wait only for granted
  * modes, so a pass looks only at those that want a part of what was freed.
  *
- * Granted conversions add to `freed` what they give up. One pass grants a portion at most. With `passAgain`, another pass follows before any new call on the
- * resource is served.
+ * Granted conversions add to `freed` what they give up. One pass grants a portion at most. When more is left, another
+ * pass becomes due (`passAgain`), and runs before the next input.
  */
 export function pass(master: MasterServices, resource: Resource, freed: Freed[]): void {
   const isOver =

@@ -1,4 +1,4 @@
-/** The operations of holders at the master of an open resource. */
+/** Carries out the messages of holders on an open resource: request, convert, unlock, cancel, orphan and adopt. */
 import type { NodeId } from '@holdfast/primitives'
 import { isSilent } from '../conversion.ts'
 import { flag, has } from '../flags.ts'

@@ -1,6 +1,7 @@
 /**
- * What a master knows of a call that it has not answered finally: its place in the queue, and *corrections*. These are
- * facts that the holder may not expect during a conversion. Each answer of the master carries them.
+ * What a master knows of a call that it has not answered finally: its place in the queue, and *corrections*. A
+ * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or a former master
+ * granted the conversion. Each answer of the master carries the corrections.
  */
 import type { Held } from '../lock-messages.ts'
 import type { DueWrite, PendingCall } from './copy-fields.ts'

@@ -1,8 +1,9 @@
 /**
  * A waiting request keeps its place when its session moves. The request of the former session stays in the queue as a
- * *placeholder*, so that no later call passes. The request of the next session names it, and gets the same place.
+ * *placeholder*, so that no later call passes. The request of the heir names the placeholder, and gets the same place.
  *
- * No session ever hears of the grant of a placeholder. Its node frees it when the next session has its place.
+ * No session ever hears of the grant of a placeholder. The former session's node frees the placeholder when the heir
+ * has its place.
  */
 import { alternateOf } from '../conversion.ts'
 import type { Terms } from '../lock-messages.ts'

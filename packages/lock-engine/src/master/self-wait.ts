@@ -6,8 +6,7 @@ import { isOrphan } from './survival.ts'
 
 /**
  * Describes a lock of the same session that blocks the call, because then the session waits for itself. Calls
- * and locks with an owner do not count. `lookMax` limits the looks at holders of all of the resource,
- * and again at holders of parts.
+ * and locks with an owner do not count. Reads at most `lookMax` locks with a range, and as many without one.
  */
 export function ownBlockingLock(waiter: WantingCopy, lookMax: number): string | undefined {
   if (!isOfSession(waiter)) return undefined

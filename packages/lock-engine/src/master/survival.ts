@@ -1,4 +1,4 @@
-/** The fields that a copy has only for a lock that outlives its session or its node, or is prepared for that. */
+/** The fields of a copy that only orphans, stranded locks, adopters and partners have. */
 import type { LockId } from '../lock-id.ts'
 import type { Adopted } from '../lock-messages.ts'
 

@@ -4,8 +4,8 @@ import type { ClusterView } from '../services.ts'
 import type { Interest } from './activity.ts'
 
 /**
- * Counts the locks of a tree that is open and may move. A tree that is mastered by hash may not. The count stops
- * above `locksMax`, because such a tree does not move.
+ * Counts the locks of a tree, and finds the node that holds all of them, if there is one. Returns nothing for a tree
+ * that is not open, or is mastered by hash. The count stops above `locksMax`, because so large a tree does not move.
  */
 export function interestIn(
   engine: ClusterView,

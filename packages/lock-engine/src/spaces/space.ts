@@ -21,9 +21,9 @@
  *
  * Invariants:
  *   O1  A node that has the lockspace open holds PR, and the value has been valid ever since.
- *   O2  A node that had EX and wrote nothing leaves no value. A new lock in EX finds none, because no other lock
- *       exists, and a value lives as long as a lock. A converted lock found none. And a lost lock leaves a value
- *       that is not valid.
+ *   O2  A node that had EX and wrote nothing leaves no value. A creator finds none, because a value ends with the last
+ *       lock on its resource. A repairing node converts only after it has found none. When the node dies in EX, the
+ *       master marks the value not valid.
  *   O3  In every state but `closed` and `open`, exactly one internal call is pending.
  *
  * So if a joining node reads a value, the lockspace was open while the node waited. If it reads none, no node had

@@ -41,7 +41,10 @@ export class CurrentTakeovers {
     return takenOver > this.#opened && !this.#views.has(takenOver)
   }
 
-  /** True when this node took the tree over in that view, still has it, and has not opened it. */
+  /**
+   * True when this node accepts transfers of that takeover: it is not superseded, not open, and no note has moved the
+   * tree on.
+   */
   isAwaited(key: ResourceKey, takenOver: Epoch): boolean {
     if (this.#change === undefined || takenOver < (this.#takenAway.get(rootOf(key)) ?? 0)) {
       return false

@@ -49,7 +49,7 @@ export class HolderTakeover {
     return transfers
   }
 
-  /** Sends again what no master will answer any more. The messages follow the transfers. */
+  /** Repeats the calls that the former master left unanswered. The messages follow the transfers. */
   *resume(): Job {
     for (const tree of this.#moved) {
       for (const lock of [...tree.locks]) yield this.#resend(lock)

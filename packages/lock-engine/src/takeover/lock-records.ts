@@ -1,4 +1,7 @@
-/** The records of a holder after a change of view: its locks, masters of names, and writes of lost unlocks. */
+/**
+ * Makes the transfers of a holder: its locks, the entries of trees that were taken over, and *final writes*. A final
+ * write is the change of the value block by an unlock whose answer has not come.
+ */
 
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
@@ -33,7 +36,7 @@ export function entryOf(tree: KnownTree, change: ViewChange): readonly Transfer[
   return [entryFor(to, key, mastery, change.view.epoch)]
 }
 
-/** What the unlocks in flight write, for locks without a certain master. The holder ends these locks in `resume`. */
+/** The final writes of locks without a certain master (see `moveTree`). The holder ends these locks in `resume`. */
 export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Transfer[] {
   const transfers: Transfer[] = []
   for (const lock of tree.unsent) {

@@ -33,7 +33,10 @@ export class MasterTakeover {
     this.#table = table
   }
 
-  /** Returns the values that were handed over, and the entries of names for their directory nodes. */
+  /**
+   * Hands over the trees that move away, and strands the locks of lost nodes. Returns the transfers: the value blocks
+   * of those trees, and entries for directory nodes.
+   */
   *install(change: ViewChange): Job<readonly Transfer[]> {
     const { trees, copies } = this.#table
     const transfers = yield* this.movedTrees.install(change)
@@ -113,7 +116,7 @@ export class MasterTakeover {
     if (transfers.length > 0) {
       const directory = change.directory(tree.key)
       if (next.master !== change.view.self) this.movedTrees.add(tree.key, next)
-      // Perhaps no other node can send the entry in time.
+      // The new master does not know of its tree yet, and the holders may be dead. So this node sends the entry.
       if (next.master !== directory) transfers.push(entryFor(directory, tree.key, next))
     }
     this.#table.drop(tree)
@@ -129,7 +132,7 @@ export class MasterTakeover {
     }
   }
 
-  /** Returns the key of the root when the record has created the tree, so that the directory can enter it. */
+  /** Adds a transfer to a closed tree. The first one creates the tree, and returns its root for the directory. */
   accept(from: NodeId, record: TransferRecord): ResourceKey | undefined {
     const { trees, copies } = this.#table
     const { key, takenOver } = record

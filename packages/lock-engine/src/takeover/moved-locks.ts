@@ -3,13 +3,13 @@ import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
 /**
- * Applies the takeover rule to a tree on which this node has locks. Returns true when the tree has a
- * new master: then this node reports its locks there.
+ * Applies the takeover rule to a tree on which this node has locks. Returns true when the tree has a new master: then
+ * this node reports its locks there.
  *
- * The rule needs a master that is known for certain. Such a master has confirmed a lock of this node, so it
- * cannot have given the tree up. Otherwise the master that this node knows may be out of date. Then this
- * node asks the directory again, for every lock. A master that knows a lock already repeats its answer. Lookups
- * in flight are forgotten, because their answers will be dropped with the old view.
+ * The rule needs a *certain* master: one that has confirmed a lock of this node, and so cannot have given the tree up.
+ * Without such a master, this node asks the directory again, and repeats its requests. A master that has one of them
+ * already repeats its answer. The node forgets a lookup in flight, because it drops the directory's answers from an
+ * older view.
  */
 export function moveTree(tree: KnownTree, change: ViewChange): boolean {
   const { mastery, lookup } = tree
@@ -31,7 +31,7 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
   return moves
 }
 
-/** Another process may get the id of a lost node. */
+/** Forgets a partner or a former lock on a lost node, because another process may get the id of that node. */
 function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
   if (lock.partner !== undefined && lost.has(lock.partner.holder)) lock.partner = undefined
   const adopted = lock.survival?.adopted
@@ -39,8 +39,8 @@ function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
 }
 
 /**
- * True when the holder must ask anew for a lock without a certain master. A granted lock here is being unlocked. Such
- * a lock waits for the master that was asked, unless the takeover rule moves the tree.
+ * True when the holder must ask anew for a lock without a certain master. A granted lock lacks a certain master only
+ * during its unlock. Such a lock waits for the master that was asked, unless the takeover rule moves the tree.
  */
 function mustAskAgain({ granted, tree, sentTo, sentFor }: HeldLock, change: ViewChange): boolean {
   if (granted === undefined || sentTo === undefined) return true
@@ -76,7 +76,7 @@ function unsend(lock: HeldLock): void {
   forgetSending(lock)
 }
 
-/** Messages that follow the pending call are sent again. */
+/** Marks `cancel`, `orphan` and `unlock` as not sent, so that the holder sends them again. */
 function forgetSending({ cancel, survival, unlock }: HeldLock): void {
   if (survival?.orphan === 'sent') survival.orphan = 'unsent'
   if (cancel !== undefined) cancel.sent = false

@@ -10,9 +10,9 @@
  * It moves to the node that the newest note of v names for its tree, if that node may take it over. Otherwise it
  * moves to its directory node in v.
  *
- * The new master follows from v alone, so all nodes choose the same one. Without the second condition they would
- * not: a node that skipped the view of a takeover would still believe in the old master. The documentation of the
- * recovery package has the proof.
+ * The new master follows from v alone, so all nodes choose the same one. The second condition is needed because a node
+ * may have skipped the view of a takeover. That node still believes in the master before the takeover. The
+ * documentation of the recovery package has the proof.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { type Move, moveIn } from '../remastering/move.ts'
@@ -30,10 +30,11 @@ export interface ViewChange {
   directory(key: ResourceKey): NodeId
   /** The new master of the resource, if it moves. */
   goal(key: ResourceKey): NodeId
+  /** The trees that notes move away from this node. */
   readonly takenAway: readonly ResourceKey[]
   /**
-   * True when the directory node of a name (`now`) still has the entry that its master gave to the node `before`.
-   * After a skipped view, even the same node may have forgotten the name.
+   * True when the master need not send the entry of a name again. The master gave it to the node `before`, and `now` is
+   * the directory node in this view. After a skipped view, even the same node may have forgotten the name.
    */
   keepsEntry(before: NodeId | undefined, now: NodeId): boolean
   /**

@@ -3,7 +3,7 @@
  * lock through them.
  *
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
- * portion, and returns its `Rest`. Invariant:
+ * portion, and returns a generator for the others (`Rest`). Invariant:
  *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
  */
 
@@ -15,7 +15,7 @@ import type { EngineView } from '../view.ts'
 import { changeTo, lostWithoutLeaving } from './rule.ts'
 import { isTransferRecord, type Transfer } from './transfer.ts'
 
-/** A piece of a step builds or drops all records of a lock. That takes as long as so many pieces of other work. */
+/** A piece of a step builds or drops all records of a lock. So it counts as this many pieces of other work. */
 const pieceWeight = 4
 
 export class TakeoverSteps {
@@ -24,7 +24,7 @@ export class TakeoverSteps {
   #lost: ReadonlySet<NodeId> = new Set()
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
   #locks: Transfer[] = []
-  /** The entries of all names follow them. */
+  /** The entries for directory nodes. Recovery takes them after `#locks`. */
   #entries: Iterator<Transfer | undefined, void> | undefined
   #hasRest = false
 
@@ -87,8 +87,8 @@ export class TakeoverSteps {
   }
 
   /**
-   * A record of an older view counts as long as its takeover does, because its sender will not repeat it.
-   * After a superseded takeover the sender reports again.
+   * Takes one transfer. A record of an older view counts unless its takeover is superseded, because its sender will not
+   * repeat it. After a superseded takeover the sender reports again.
    */
   accept(from: NodeId, record: unknown): void {
     const { view, directory, takeover } = this.#tables

@@ -9,8 +9,8 @@ import type { Activation } from './state-parts.ts'
 import { isSameProcess, type ProcessId, processKey, type View } from './view.ts'
 
 /**
- * Starts the way of a decided view to its activation. An active view may take over the work of departed
- * members. The leader activates a view when two conditions hold:
+ * Starts the leader's wait for the activation of a decided view. In an active view the members may take over the work
+ * of departed members. The leader activates a view when two conditions hold:
  *
  * 1. Barrier: every member has installed the view, so no member acts in an older view.
  * 2. Ghosts: no ghost of the view has a lease left. A voter's promise to a ghost has run out on any clock.

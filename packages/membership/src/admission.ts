@@ -1,3 +1,4 @@
+/** Admission: a process asks for a place in the view, and the members answer it. */
 import type { NodeName } from '@holdfast/primitives'
 import { pauseMs } from './back-off.ts'
 import { PENDING_JOINS_MAX } from './limits.ts'

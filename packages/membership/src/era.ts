@@ -1,6 +1,7 @@
 /**
- * The era of a view is `founded + epoch`. Fencing tokens begin with it, so it must rise whatever the disks forget.
- * The time of day is above all earlier eras, because a cluster makes fewer than eight views a second.
+ * The era of a view is `founded + epoch`. It is the high part of each fencing token, so it must rise whatever the disks
+ * forget. A new cluster takes the time of day, in units of `ERA_MS`, as its `founded`. That is above all earlier eras,
+ * because a cluster makes fewer than eight views a second.
  */
 import { FOUNDED_MAX } from './limits.ts'
 import type { State } from './state.ts'

@@ -35,9 +35,7 @@ function isHeard(state: State, member: ViewMember): boolean {
   return !isSameProcess(member, state.self) && !state.members.isSuspect(member.node)
 }
 
-/**
- * Cuts links between members that have been bad for two suspicion times: removes the fewest possible nodes.
- */
+/** The fewest members whose eviction leaves no bad link. A link counts when it has been bad for twice `suspectMs`. */
 function partialPartition(
   state: State,
   view: View,

@@ -1,3 +1,9 @@
+/**
+ * Heartbeats, which show that a process is alive and renew its lease.
+ *
+ *   member ── heartbeat ──► voter     the voter promises its support        `lease/supporter.ts`
+ *   member ◄── support ──── voter     the support of a quorum is a lease    `lease/holder.ts`
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { noteActive } from './active-epoch.ts'
 import { longestPromiseMs } from './agreed-timing.ts'
@@ -15,7 +21,7 @@ import {
 } from './state.ts'
 import { FOUNDER_ID, isMember, type ProcessId, type View } from './view.ts'
 
-/** With a worse health score than this, a process runs late itself and reports no suspects. */
+/** The health score rises when a process runs late. Above this score the process reports no suspects. */
 const HEALTH_TO_REPORT_MAX = 3
 
 /** Shows all peers that this process is alive, and asks the voters for their support. */

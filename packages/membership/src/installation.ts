@@ -101,9 +101,9 @@ export function watchView(state: State): void {
 }
 
 /**
- * Takes the place that the view gives this process. A member that finds another `joined` than its own was
- * evicted and admitted again by a late request. The others have divided the work of its earlier membership
- * among them, so the process must end. (Linux dlm_controld calls that a "stateful merge".)
+ * Takes the place that the view gives this process. When `joined` has changed, the cluster has evicted this process,
+ * and admitted it again for a late request. The others have taken over its work meanwhile, so the process must end.
+ * (Linux dlm_controld calls that a "stateful merge".)
  */
 function takeSeat(state: State, view: View): void {
   const seat = memberOf(view, state.self.node)

@@ -113,7 +113,7 @@ class MembershipMachine implements Membership {
     if (started === undefined || started.life.ended || started.life.saidGoodbye) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
-    // A newer view is active that this process has not installed, so the newer view may be without it.
+    // A process may not act when it hears that a newer view is active, because that view may have evicted it.
     return started.activeEpoch <= epochOf(started)
   }
 

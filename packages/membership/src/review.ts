@@ -11,15 +11,15 @@ import { successor } from './succession.ts'
 import { isSameElectorate, isVoterOf, memberOf, type View } from './view.ts'
 
 /**
- * Lets the leader look for a reason to change the view. The first reason opens a batch window, in which
- * more may come.
+ * Lets the leader look for a reason to change the view. After the first reason the leader waits for `batchMs`, so that
+ * one view covers several changes.
  */
 export function review(state: State): void {
   if (state.timers.get('batch') !== undefined || planned(state) === undefined) return
   state.timers.set('batch', state.now + state.timing.batchMs)
 }
 
-/** Ends the batch window: proposes one view for all changes that are known by now. */
+/** Call this after `batchMs`. Proposes one view for all changes that are known by now. */
 export function onBatch(state: State): void {
   const { view } = state.memory
   const next = planned(state)

@@ -26,12 +26,15 @@ import { newStorageId } from './substitutes.ts'
 import { checkTiming, type MembershipTiming } from './timing.ts'
 import type { View } from './view.ts'
 
-/** A restart makes three views, and the eras must stay below the time of day. */
+/**
+ * How long an only voter waits before it leads. Its restart makes three views, whose eras must not pass the time of day
+ * (`era.ts`).
+ */
 const RESTART_MS = 4 * ERA_MS
 
 const FIRST_ROUNDS = 2 ** 30
 
-/** The state at the first input. The machine starts only then, because before it knows no instant. */
+/** Creates the state at the first input, because the machine knows no instant before that. */
 export function startState(options: MembershipOptions, now: number): State {
   const { node, incarnation } = options.self
   const loaded = loadRecord(options.record, options.cluster, node)

@@ -1,3 +1,4 @@
+/** The state of one membership machine, which all handlers share, and small functions that read it or send messages. */
 import {
   defined,
   type Epoch,

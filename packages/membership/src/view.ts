@@ -1,3 +1,4 @@
+/** The agreed view: its members, voters, ghosts and notes. */
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import type { MembershipTiming } from './timing.ts'
 
@@ -37,7 +38,7 @@ export interface ViewVoter {
   readonly address: string
 }
 
-/** A start of a process that was in a view since the last active one, and may still have a lease. */
+/** A process that was evicted since the last active view, and may still have a lease. */
 export interface Ghost {
   readonly node: NodeName
   readonly incarnation: Incarnation

@@ -14,7 +14,8 @@ import { isSameTiming, leaseMs, type MembershipTiming } from '../timing.ts'
  * a quorum QA of the same voters accept view e+1, which is without p. Some voter v is in both.
  *
  * - v stops its support in e when it accepts e+1, and reports how long its promise to p still runs.
- * - The leader that activates e+1 waits for that time. By the lease inequality p's lease is over first.
+ * - The leader that activates e+1 waits for that time. By the lease inequality (`leaseMs` in `timing.ts`) p's lease is
+ *   over first.
  * - To renew its lease, p would need another quorum, which also shares a voter with QA.
  *
  * Why the lease stays valid when p is a member of both views (`onInstall` keeps it): only a later view
@@ -23,8 +24,8 @@ import { isSameTiming, leaseMs, type MembershipTiming } from '../timing.ts'
  * - While the voters stay the same, the quorum that accepts such a view shares a voter with QL. Voters keep
  *   their promises across epochs, so the leader that activates the view learns of the old promise.
  * - When the voters change between e and e+1, no quorum of e's voters supports a member in e after the
- *   decision. So a lease from e ends within D of the decision. Every leader that activates a view waits for
- *   D, counted from when it learned of the change (the "full wait").
+ *   decision. So a lease from e ends within D, the length of a promise, after the decision. Every leader that activates
+ *   a view waits for D, counted from when it learned of the change (the "full wait").
  */
 export interface LeaseHolder {
   /** Notes that a heartbeat with this number leaves now. */

@@ -16,9 +16,8 @@ export interface Supporter {
 }
 
 /**
- * `quarantineUntil` ("restart quarantine") covers the promises of this voter's earlier start, which it has
- * forgotten. Any process may have had one, as long as the view on the disk allowed. Absent when there was
- * no earlier start.
+ * A restarted voter has forgotten the promises of its earlier start. So until `quarantineUntil` it reports a promise to
+ * every process. `undefined` when there was no earlier start.
  */
 export function createSupporter(quarantineUntil: Instant | undefined): Supporter {
   const promises = new Map<string, { readonly process: ProcessId; readonly until: Instant }>()

@@ -1,3 +1,8 @@
+/**
+ * The acceptor of Paxos: a voter's answers to `prepare`, `propose` and `commit`. One instance of Paxos decides one
+ * view, by the voters of the view before it. `promised` rises over all instances. `accepted` belongs to the running
+ * instance.
+ */
 import { type Ballot, compareBallots } from '../ballot.ts'
 import { isReplaced } from '../cluster-order.ts'
 import { learn } from '../installation.ts'
@@ -20,10 +25,7 @@ import {
 import { isSubstitute } from '../substitutes.ts'
 import { isVoterOf, type ProcessId, type View } from '../view.ts'
 
-/**
- * The acceptor of Paxos. One instance of Paxos decides one view. The voters of this voter's own view decide
- * the view after it. `promised` rises over all instances. `accepted` belongs to the running instance.
- */
+/** Answers `prepare`, the first step of a process that wants to lead. */
 export function onPrepare(state: State, from: ProcessId, message: MessageOf<'prepare'>): void {
   if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
   if (!hasVotingName(state)) return

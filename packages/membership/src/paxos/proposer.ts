@@ -1,3 +1,7 @@
+/**
+ * The proposer of Paxos. The leader proposes the next view, and decides it when a quorum of the voters has accepted.
+ * Then the leader sends `commit` to all, and starts the activation (`../activation.ts`).
+ */
 import type { NodeName } from '@holdfast/primitives'
 import { startActivation, tryActivate } from '../activation.ts'
 import { compareBallots } from '../ballot.ts'
@@ -89,7 +93,7 @@ export function repeatProposal(state: State): boolean {
   return true
 }
 
-/** Counts an acceptance. The voters of the present view decide the next one, never its own voters. */
+/** Counts an acceptance. The voters of the present view count, and not those of the proposed view. */
 export function onAccepted(state: State, from: ProcessId, message: MessageOf<'accepted'>): void {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal === undefined) return

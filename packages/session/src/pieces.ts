@@ -1,8 +1,7 @@
 /**
- * Splits long events. Two kinds of events have a list that may be longer than a frame. One is the list of
- * locks in a report. The other has the locks that an unlock or cancel ended with its own. Such an event is
- * sent in pieces. Each piece is an event with some items of the list, and the receiver joins the pieces before
- * anyone sees them.
+ * Splits long events. Two lists may be longer than a frame: the locks of a report, and `also` of a completion. The node
+ * sends such an event in pieces. Each piece is an event with some items of the list, and the receiver joins the pieces
+ * before anyone sees them.
  */
 import type { SessionEvent } from './messages.ts'
 

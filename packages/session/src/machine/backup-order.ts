@@ -6,7 +6,7 @@
  *
  * - B1: The program's call on a lock waits until the backups of that lock and of all below it have gone. So two locks of
  *   one program never have different modes, and after an unlock others find the lock free.
- * - B2: A backup goes after those below it, because the second node would refuse its unlock before that.
+ * - B2: The second session unlocks the backups of children first, because its node would refuse to unlock their parent.
  * - B3: The calls on one tree keep their order. Otherwise the unlock of a parent could pass that of its child.
  */
 import type { LockCall } from '../messages.ts'

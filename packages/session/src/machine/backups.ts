@@ -1,6 +1,6 @@
 /**
- * The backups of a second session. Each is a lock that the program also has in its first session, and which has no
- * listener here. When that session ends, its listeners come here, and the backups are ordinary locks.
+ * The backups that a second session holds. The program has each of these locks in its first session, too, and listens
+ * to the lock there. When the first session ends, the listeners move here, and the backups become ordinary locks.
  */
 import type { NumberMap } from '@holdfast/primitives'
 import { BACKUPS_MAX } from '../limits.ts'

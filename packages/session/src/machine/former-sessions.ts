@@ -1,13 +1,13 @@
 /**
- * The sessions that this one continues, until the node has answered for each of them.
+ * The sessions that this one continues, until the node has answered for each of them. After several broken connections
+ * there are several. The heir asks the newest first. In two cases it waits for that answer before it asks the older
+ * ones:
  *
- * A former session may have gone on with the backup of a lock, and the master may not have heard that yet. An older
- * session would then still pass that lock on, and the late message would take it away again. So this session asks
- * the older ones only after the answer for that session. By then the masters have heard all its messages.
- *
- * A former session may also have repeated a request that an older session still has. Then two locks have one number,
- * and only the newer one is the program's. So here, too, the older sessions are asked later. Their lock is refused,
- * unless the program still waits for the grant.
+ * - The newer session had backups, and may have begun to use one. The master may not have heard that yet. An older
+ *   session would still offer the first lock, and the late message would take that lock from the heir. After the
+ *   answer, the masters have heard all messages of the newer session.
+ * - The newer session has repeated a request that an older one still has. Then two locks have one number, and the newer
+ *   lock is the program's. The heir refuses the older lock, unless the program still waits for the grant.
  */
 import type { SentCall } from './outgoing.ts'
 import type { FormerSession, MovedLock } from './session-words.ts'

@@ -1,4 +1,7 @@
-/** A lock has come from a former session, with calls that have no answer. The state of the lock shows which were done. */
+/**
+ * Ends or repeats the unanswered calls on an inherited lock. The state of the lock shows which calls the former node
+ * carried out.
+ */
 import { type Claim, isSameRange, waitingTerms } from '@holdfast/lock-engine/rules'
 import type { LockCall, LockMode } from '../messages.ts'
 import { isNewLock, type NewLock } from './call-ends.ts'

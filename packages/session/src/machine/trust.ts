@@ -3,7 +3,7 @@ import type { SessionEnd } from '../ends.ts'
 import type { StandInNews, Trusted } from './session-words.ts'
 
 /**
- * How much the rates of two clocks may differ: one second in a hundred. Quartz clocks are better by more
+ * How much the rate of each clock may differ from real time: one second in a hundred. Quartz clocks are better by more
  * than a factor of ten. The rest is for time daemons that slew a clock.
  */
 const RHO = 0.01
@@ -24,8 +24,8 @@ interface Ping {
  *
  * The node read the ping no earlier than the client sent it. From then on it kept the session for
  * `leaseMs`, and had the right to act for `authorityMs`, both by its own clock. The node's clock may be the
- * fastest allowed and the client's the slowest. The result is the share of the shorter length that even such
- * clocks have in common (the lease inequality).
+ * fastest allowed and the client's the slowest. So the client trusts only that part of the shorter length which ends in
+ * time even then (the lease inequality).
  */
 export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
   return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)

@@ -1,9 +1,9 @@
 /**
- * Locks that come in a move although the program has lost them, or never heard of their grant. The node frees them as
- * at the end of a session.
+ * Inherited locks that the program does not want, because it has lost them or never heard of their grant. The heir
+ * sends `give-up` for each, and the node frees it as at the end of a session.
  *
- * The node frees only whole subtrees. So it may keep such a lock when the one below it has arrived in the meantime.
- * That would make it refuse the unlock of the parent. Therefore the session names them all again at the end of the move.
+ * The node frees only whole subtrees. So it keeps such a lock when a child has arrived in the meantime, and would
+ * refuse to unlock the lock's parent. Therefore the heir gives all of them up again, together, at the end of the move.
  */
 import { REVOKED_MAX } from '../limits.ts'
 import { isOfLock } from './call-ends.ts'

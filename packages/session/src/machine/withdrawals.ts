@@ -3,7 +3,7 @@
  * lock from a node that is about to stop.
  *
  * A request that waits stays in its queue, because the heir inherits its place. The program does not hear of
- * its grant here. When no heir comes soon, this one frees the request, so that it blocks nobody.
+ * its grant here. When no heir comes soon, this session unlocks the request, so that it blocks nobody.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'

@@ -8,7 +8,7 @@ export async function transfer(
   move: () => Promise<void>,
 ): Promise<void> {
   for (;;) {
-    // All locks of this transfer are one party, so they do not conflict with each other.
+    // All locks of this transfer have one owner, so they do not conflict with each other.
     const locks = cluster.lockspace('accounts').as(randomUUID())
     try {
       await using _from = await locks.acquire(accounts[0], { timeoutMs: 10_000 })

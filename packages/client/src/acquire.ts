@@ -1,10 +1,10 @@
 /**
- * Gets the lock for `acquire`, by the first of these ways that works:
+ * Gets the lock for `acquire`. The client takes the first of these ways that works:
  *
- * 1. the next use of a lock that this program keeps;
- * 2. in the node's own process, a grant within the call;
- * 3. a request in the present session, when its turn comes;
- * 4. a request in the next session, also when the present one ends before the grant.
+ * 1. The program keeps the lock from an earlier use (`keep`), so the client sends nothing.
+ * 2. The node runs in this process, and grants the lock within the call.
+ * 3. The client sends a request in the present session.
+ * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
 import type { Millis } from '@holdfast/primitives'
@@ -58,10 +58,12 @@ interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
   readonly timeoutMs: Millis
 }
 
-/** The client's own time limit ends so much later, in ms. So the node usually ends the wait, and can name the holder. */
+/**
+ * The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder.
+ */
 const LATER_MS = 100
 
-/** The node counts the time limit only while it can grant. A program wants its answer in any case. */
+/** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
 async function askInTime(
   place: Place,
   { name, options, timeoutMs }: Limited,

@@ -14,8 +14,8 @@ export interface Answered {
 const SESSIONS_MAX = 5
 
 /**
- * Makes a call, and repeats it when the session ends or the cluster changes before the answer. Rejects like
- * `any`, or like the call.
+ * Makes a call in the session that `any` returns. Repeats the call when that session ends or the view changes before
+ * the answer. Rejects like `any`, or like the call.
  */
 export async function inAny<Result>(
   any: () => Promise<Session>,

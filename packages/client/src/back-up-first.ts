@@ -1,4 +1,7 @@
-/** The option `backUpFirst`: a program that blocks its event loop needs the backup of a lock before it begins. */
+/**
+ * The option `backUpFirst`: a program that blocks its event loop cannot get a backup meanwhile, so `acquire` waits for
+ * the backup.
+ */
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
 import { BACK_UP_MS } from './back-up.ts'

@@ -1,4 +1,4 @@
-/** Waits for the backup of one lock: see `Lock.backUp`. `second-session.ts` takes it. */
+/** Waits for the backup of one lock: see `Lock.backUp`. `second-session.ts` asks the second node for the backup. */
 import { isShape, type Millis } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions, isTimeLeft } from './check-options.ts'

@@ -1,4 +1,4 @@
-/** The options of a cluster object, and its news of a node that leaves. */
+/** The options of a `Cluster`, and the event that tells a program that its node leaves. */
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { ClientLimits, SessionPort } from '@holdfast/session'
 import type { OtherNodes } from './follow.ts'

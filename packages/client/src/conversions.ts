@@ -1,9 +1,9 @@
 /**
  * The conversions of one lock that have no answer yet.
  *
- * A node answers a down-conversion at once, so a program may send the next conversion right behind it. But when the
- * lock moves to another session, its state tells the outcome of only one of them. So the next conversion waits here for
- * that answer, and so do all calls behind it.
+ * A node answers a down-conversion at once, so a program may send the next conversion right behind it. But if the lock
+ * moved to another session then, its state would tell the outcome of only one conversion. So the next conversion waits
+ * here for the answer to the down-conversion, and so do all calls behind it.
  */
 import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/rules'
 import type { CompletionEvent, LockCall } from '@holdfast/session'

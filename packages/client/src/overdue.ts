@@ -1,6 +1,7 @@
 /**
- * Ends calls whose time limit has passed although no node has ended them. 100,000 limits may pass at once. So the calls
- * share one question for the reason, and end in portions, between which the session sends its pings.
+ * Ends calls whose time limit has passed although no node has ended them. The client first asks a node for its status,
+ * so that the error can give a reason. 100,000 limits may pass at once. So the calls share one such question, and end
+ * in portions that leave time for pings.
  */
 import type { NodeStatus } from '@holdfast/session'
 import { delay, setImmediate } from '@holdfast/transport/timers'

@@ -1,7 +1,7 @@
-/** What each session of a program needs before the program may use it: its open lockspaces. */
+/** Opens the program's open lockspaces again in each new session, before the program uses that session. */
 import type { Session } from './session/session.ts'
 
-/** State that each new session needs before the program may use it. */
+/** An open lockspace, as a new session sees it. */
 export interface SessionTenant {
   /** Prepares the session. Rejects only when the session has ended. */
   moveInto(session: Session): Promise<void>

@@ -1,5 +1,5 @@
 /**
- * Runs a job on one machine that a clock starts on all machines.
+ * Runs a job on only one machine, when a timer starts it on all of them.
  *
  *     schedule('0 3 * * *', () => runOnce(lockspace, 'nightly', cleanUp, { atLeastMs: 60_000 }))
  *

@@ -1,6 +1,6 @@
 /**
- * Runs pure machines on a real clock. Also keeps the channels to the peers, and the durable record. The package
- * knows no certain machine: its caller carries out the outputs.
+ * Runs pure machines on a real clock. Also keeps the channels to the peers, and the durable record. The package works
+ * with any machine, because its caller carries out the outputs.
  */
 export type { Cancel, Clock, ClockReadings } from './clock.ts'
 export type { ClockGuard } from './clock-guard.ts'

@@ -1,4 +1,7 @@
-/** Checks for the options that programs give. Each has words for `optionFaults`. */
+/**
+ * Checks for the options that programs give. Each check describes the right value, for the error text of
+ * `optionFaults`.
+ */
 import { type Check, isFlag } from './check.ts'
 import { worded } from './shape.ts'
 

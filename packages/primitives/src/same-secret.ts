@@ -1,4 +1,7 @@
-/** Takes the same time for every wrong secret, so that an attacker cannot guess a secret piece by piece. */
+/**
+ * Compares two secrets. The time does not tell where they differ, so that an attacker cannot guess a secret piece by
+ * piece.
+ */
 export function isSameSecret(secret: string, given: string): boolean {
   if (secret.length !== given.length) return false
   let difference = 0

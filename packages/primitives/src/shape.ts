@@ -1,6 +1,6 @@
 /**
- * Checks of records that the compiler compares with their type. It reports a missing or unknown field, variant
- * or word, an optional field that the check requires, and the check of another type.
+ * Builds the checks of whole records, such as messages. The compiler compares each check with the type of its record.
+ * So a check with a missing, unknown or wrongly typed field does not compile.
  */
 import { type Check, hasFields, isOneOf, isOptional, isRecordOf, isVariantOf } from './check.ts'
 

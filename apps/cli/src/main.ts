@@ -3,7 +3,7 @@ import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { EXIT } from './exit-code.ts'
 
-// Reading the program takes half the time of a short command. The cache saves that.
+// Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()
 const { checkNodeVersion } = await import('@holdfast/primitives')
 const { createProgram, judgeError, wantsJson } = await import('./program.ts')

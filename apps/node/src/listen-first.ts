@@ -8,15 +8,14 @@ import type { NodeOptions } from './options.ts'
 /**
  * How long a node without a record listens before it may found a cluster. The node has two reasons to wait:
  *
- * - A cluster may count this node in. Its members then dial the node again and again, and one of them does so in
- *   the short time that even `quickStart` leaves.
- * - An earlier start of this node may have made promises that no record remembers. A node that hangs, or a client
- *   that is cut off, relies on them until they run out. An order may have changed the timing since the options
- *   were written, so the node expects the longest promise.
+ * - The node may belong to a cluster already. The members then dial it again and again, so it hears one even with
+ *   `quickStart`.
+ * - An earlier start of this node may have made promises that no record remembers. A node that hangs, or a client that
+ *   is cut off, relies on them until they run out. An order may have changed the timing since the options were written,
+ *   so the node expects the longest promise.
  *
- * A node that only programs of its own machine can reach, and no other node, does not wait. Its one promise that
- * outlasts it is that of saved locks, and a mark tells of those (`saved-mark.ts`). But a new container has no marks,
- * so the node waits there, too.
+ * A node without peers that serves only its own machine does not wait. Only saved locks outlast such a node, and a mark
+ * tells of those (`saved-mark.ts`). In a new container the marks are lost, so there the node waits all the same.
  */
 export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options

@@ -1,4 +1,4 @@
-/** The words of the calls that a node answers by itself; those on locks are of the lock engine. */
+/** The shell's words for the calls that a node answers by itself. The lock engine has the words for calls on locks. */
 import type { NumberlessCall } from '@holdfast/client'
 import {
   type CallKind,

@@ -1,3 +1,4 @@
+/** The node's end of the connections of clients: reads their calls from frames, and writes their events. */
 import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { createCallReader, createEventWriter } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'

@@ -1,6 +1,6 @@
 import type { Millis } from '@holdfast/primitives'
 
-/** The difference of clock rates that every client allows for: see `trust.ts` of the session. */
+/** Every client allows each clock to differ from real time by this much: see `trust.ts` of the session. */
 const CLIENT_RHO = 0.01
 
 /**

@@ -50,7 +50,7 @@ export interface LockLayerContext {
   isActing(): boolean
   /** Gives the engine the next call that had to wait. Returns false when there is none. */
   giveCall(now: Instant): boolean
-  /** Takes a message that is not for this layer. Returns false for any other. */
+  /** Takes an operator's question from another node, or its answer. Returns false for a message of the lock engine. */
   takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
   onSession(output: SessionOutput, now: Instant): void
   onHandedOver(): void
@@ -216,7 +216,10 @@ export class LockLayer {
     else this.#node.onSession(output, now)
   }
 
-  /** A link without room is broken for good, so one of the two nodes has to be evicted. */
+  /**
+   * A full link has dropped the message, so the peer is reported as unreachable. The cluster then evicts one of the two
+   * nodes.
+   */
   send(to: NodeId, message: unknown, now: Instant): void {
     // In a newer view the number may stand for another process.
     if (this.links.push(to, message) || this.#views.length > 0) return

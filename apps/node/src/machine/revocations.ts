@@ -1,6 +1,7 @@
 /**
- * Takes a session, or some of its locks, from its program. The program is notified at once. Single locks are free when
- * it answers `give-up`. The locks of a whole session are free when it answers `close`, or cannot trust them any more.
+ * Takes a session, or some of its locks, from its program. The node notifies the program at once, and frees single
+ * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
+ * `close`, or when its trust has expired.
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'

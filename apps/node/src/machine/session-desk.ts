@@ -2,9 +2,9 @@
  * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
  * the lock engine can take them.
  *
- * Each pong promises a program that its locks stay for a stated time. So the node does not free the locks of a session
- * that it ends at once. It waits until the program has confirmed the end, or until the last promise has expired. A
- * program that has not heard of the end stops trusting its locks before that, on any clock.
+ * Each pong promises a program that its locks stay for a stated time. So when the node ends a session, the locks stay
+ * until the program has confirmed the end, or the last promise has expired. A program that has not heard of the end
+ * stops trusting its locks before that, on any clock.
  */
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
@@ -286,7 +286,7 @@ export class SessionDesk {
     }
   }
 
-  /** A living client pings several times in this length. */
+  /** True after a quarter of the lease without a call. A living client pings more often. */
   #isSilent(session: SessionNumber, now: Instant): boolean {
     const { sessionLeaseMs } = this.#context.limits
     return now - (this.#sessions.get(session)?.at ?? now) > sessionLeaseMs / 4

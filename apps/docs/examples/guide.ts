@@ -109,7 +109,7 @@ export async function owners(orders: Lockspace): Promise<boolean> {
 }
 
 export async function deadlocks(transaction: Lockspace): Promise<void> {
-  await transaction.acquire('order/42', { priority: 10 }) // rather this one than others
+  await transaction.acquire('order/42', { priority: 10 }) // low: fails first in a deadlock
 }
 
 export async function timeLimit(orders: Lockspace): Promise<void> {

@@ -82,7 +82,7 @@ const bodies: Shapes<MessageBody> = {
   ],
   propose: [{ ballot: isBallot, view: isView }, {}],
   accepted: [{ ballot: isBallot, outstanding }, {}],
-  overtaken: [{ promised: isBallot }, {}],
+  preempted: [{ promised: isBallot }, {}],
   commit: [{ ballot: isBallot, view: isView }, {}],
   installed: [{ installed: isEpoch }, {}],
   activate: [{ active: isEpoch }, {}],

@@ -85,8 +85,8 @@ export type MessageBody =
     }
   | { readonly kind: 'propose'; readonly ballot: Ballot; readonly view: View }
   | { readonly kind: 'accepted'; readonly ballot: Ballot; readonly outstanding: Outstanding }
-  /** The ballot is preempted: the voter has promised a higher one. The kind keeps the name that released nodes send. */
-  | { readonly kind: 'overtaken'; readonly promised: Ballot }
+  /** The voter has promised a higher ballot. */
+  | { readonly kind: 'preempted'; readonly promised: Ballot }
   /** A decided view. For voters it is also a `prepare` with the same ballot for the next epoch. */
   | { readonly kind: 'commit'; readonly ballot: Ballot; readonly view: View }
   | { readonly kind: 'installed'; readonly installed: Epoch }

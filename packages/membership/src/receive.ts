@@ -151,7 +151,7 @@ type DecidingKind =
   | 'promise'
   | 'propose'
   | 'accepted'
-  | 'overtaken'
+  | 'preempted'
   | 'commit'
   | 'nominate'
 
@@ -176,7 +176,7 @@ function decideWith(state: State, from: ProcessId, message: MessageOf<DecidingKi
     case 'accepted':
       onAccepted(state, from, message)
       break
-    case 'overtaken':
+    case 'preempted':
       onPreempted(state, message)
       break
     case 'commit':

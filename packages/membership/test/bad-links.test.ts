@@ -33,7 +33,7 @@ describe('a bad link between two members', () => {
   it('costs nobody for what an earlier leader saw', () => {
     const voter = leadIn(equal)
     report(voter, { a: 'c', c: '' }, 2900)
-    voter.hear('a', { kind: 'overtaken', promised: { round: 50, node: 'a' } })
+    voter.hear('a', { kind: 'preempted', promised: { round: 50, node: 'a' } })
     expect(report(lead(voter), { a: 'c', c: '' }, 2900)).toBe('')
   })
 

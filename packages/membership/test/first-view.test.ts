@@ -224,7 +224,7 @@ describe('the founder', () => {
     const founder = startLoneVoter(undefined, 'a')
     const { ballot } = questionOf(founder)
     const promised = { round: 2 ** 31, node: 'c' }
-    const again = said(founder.hear('b', { kind: 'overtaken', promised }))
+    const again = said(founder.hear('b', { kind: 'preempted', promised }))
     expect(again).toMatchObject([
       ['c', { kind: 'prepare', ballot: { round: 2 ** 31 + 1, node: 'a' } }],
       ['b', { kind: 'prepare' }],

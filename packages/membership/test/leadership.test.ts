@@ -81,7 +81,7 @@ describe('a question whether somebody may stand', () => {
     const voter = createLoneVoter()
     const promised = { round: 7, node: 'b' }
     const answers = voter.hear('a', { ...question, ballot: promised })
-    expect(said(answers)).toEqual([['a', { kind: 'overtaken', promised }]])
+    expect(said(answers)).toEqual([['a', { kind: 'preempted', promised }]])
   })
 })
 
@@ -120,21 +120,21 @@ describe('a ballot', () => {
 
   it('is above every round that the voter has seen', () => {
     const seen = [
-      { kind: 'overtaken', promised: { round: 50, node: 'a' } },
+      { kind: 'preempted', promised: { round: 50, node: 'a' } },
       { kind: 'prepare', ballot: { round: 50, node: 'a' } },
       { ...leading(50), leading: { round: 50, node: 'a' } },
     ]
     for (const message of seen) {
       const voter = createLoneVoter()
       voter.hear('a', message)
-      voter.hear('a', { kind: 'overtaken', promised: { round: 3, node: 'a' } })
+      voter.hear('a', { kind: 'preempted', promised: { round: 3, node: 'a' } })
       expect(ballotOf(voter), message.kind).toEqual({ round: 51, ...processOf('b') })
     }
   })
 
   it('is not given up for the same one', () => {
     const voter = roles.candidate()
-    voter.hear('a', { kind: 'overtaken', promised: own })
+    voter.hear('a', { kind: 'preempted', promised: own })
     expect(voter.role).toBe('candidate')
   })
 
@@ -144,7 +144,7 @@ describe('a ballot', () => {
       [5, 'follower'],
     ] as const) {
       const voter = roles.leader()
-      voter.hear('a', { kind: 'overtaken', promised: { round: 50, node: 'c' } }, { epoch })
+      voter.hear('a', { kind: 'preempted', promised: { round: 50, node: 'c' } }, { epoch })
       expect(voter.role).toBe(role)
     }
   })

@@ -31,7 +31,7 @@ const otherEpochs: readonly Case[] = [
   { kind: 'prepare', ballot: high },
   { kind: 'propose', ballot: high, view: next },
   { kind: 'pre-vote', ballot: high },
-  { kind: 'overtaken', promised: { round: 1, node: 'a' } },
+  { kind: 'preempted', promised: { round: 1, node: 'a' } },
   { kind: 'nominate' },
   {
     kind: 'heartbeat',

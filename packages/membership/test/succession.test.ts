@@ -29,7 +29,7 @@ describe('a leader that leaves', () => {
     proposing.passAlone(101)
     expect(handOver(proposing)).toBe('')
     const replaced = leadWith('b')
-    replaced.hear('a', { kind: 'overtaken', promised: { round: 50, node: 'a' } })
+    replaced.hear('a', { kind: 'preempted', promised: { round: 50, node: 'a' } })
     expect(handOver(replaced)).toBe('')
   })
 

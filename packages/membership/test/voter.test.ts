@@ -44,7 +44,7 @@ describe('an acceptor', () => {
     ]) {
       const voter = createLoneVoter()
       const answers = said(voter.hear('a', { ...body, ballot: { round: 6, node: 'a' } }))
-      expect(answers).toEqual([['a', { kind: 'overtaken', promised }]])
+      expect(answers).toEqual([['a', { kind: 'preempted', promised }]])
       expect(voter.disk?.promised).toEqual(promised)
       expect(voter.disk?.accepted).toBeUndefined()
     }
@@ -62,7 +62,7 @@ describe('an acceptor', () => {
     expect(promiseFor(voter, higher)).toMatchObject({ kind: 'promise', accepted })
     // The leader that was preempted comes too late.
     expect(said(voter.hear('a', { kind: 'propose', ballot: high, view: viewOf(6) }))).toEqual([
-      ['a', { kind: 'overtaken', promised: higher }],
+      ['a', { kind: 'preempted', promised: higher }],
     ])
     expect(voter.disk?.accepted).toEqual(accepted)
   })
@@ -215,12 +215,12 @@ describe('a candidate', () => {
       const messages = [
         { kind: 'prepare', ballot: high },
         { kind: 'propose', ballot: high, view: next },
-        { kind: 'overtaken', promised: high },
+        { kind: 'preempted', promised: high },
       ]
       for (const message of messages) {
         const voter = roles[role]()
         voter.hear('a', { kind: 'prepare', ballot: { round: 5, node: 'a' } })
-        voter.hear('a', { kind: 'overtaken', promised: { round: 5, node: 'a' } })
+        voter.hear('a', { kind: 'preempted', promised: { round: 5, node: 'a' } })
         expect(voter.role).toBe(role === 'proposer' ? 'leader' : role)
         voter.hear('a', message)
         expect(voter.role, message.kind).toBe('follower')

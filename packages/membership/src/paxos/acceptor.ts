@@ -40,7 +40,7 @@ function promise(state: State, to: ProcessId, ballot: Ballot): void {
   const { memory } = state
   const order = compareBallots(ballot, memory.promised)
   if (order < 0 && memory.promised !== undefined) {
-    send(state, to.node, { kind: 'overtaken', promised: memory.promised })
+    send(state, to.node, { kind: 'preempted', promised: memory.promised })
     return
   }
   if (order > 0) {
@@ -70,7 +70,7 @@ export function onPropose(state: State, from: ProcessId, message: MessageOf<'pro
   if (!mayFollow(state, message.view)) return
   if (compareBallots(message.ballot, memory.promised) < 0) {
     if (memory.promised !== undefined) {
-      send(state, from.node, { kind: 'overtaken', promised: memory.promised })
+      send(state, from.node, { kind: 'preempted', promised: memory.promised })
     }
     return
   }

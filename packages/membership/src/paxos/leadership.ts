@@ -73,7 +73,7 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
   if (hearsLeader || compareBallots(message.ballot, state.memory.promised) <= 0) {
     const { promised } = state.memory
     if (!hearsLeader && promised !== undefined)
-      send(state, from.node, { kind: 'overtaken', promised })
+      send(state, from.node, { kind: 'preempted', promised })
     return
   }
   send(state, from.node, { kind: 'pre-vote-granted', ballot: message.ballot })
@@ -167,7 +167,7 @@ function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
   if (accepted !== undefined) propose(state, accepted)
 }
 
-export function onPreempted(state: State, message: MessageOf<'overtaken'>): void {
+export function onPreempted(state: State, message: MessageOf<'preempted'>): void {
   state.election.roundSeen = Math.max(state.election.roundSeen, message.promised.round)
   const { current } = state.role
   if (current.kind === 'follower' || message.epoch !== epochOf(state)) return

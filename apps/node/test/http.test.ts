@@ -109,10 +109,10 @@ test('a second process with the name of a member says so', async () => {
   const second = { peerToken, name: 'n2', peers: peers.slice(0, 1) }
   await using _member = await start({ ...second, listen: { port: 18_547 } })
   await expect.poll(async () => (await ask(first, '/readyz')).status).toBe(200)
-  await using twin = await start({ ...second, join: true })
+  await using duplicate = await start({ ...second, join: true })
   const words = 'another process is a member under the name n2'
   await expect
-    .poll(async () => (await ask(twin, '/readyz')).text, { timeout: 30_000 })
+    .poll(async () => (await ask(duplicate, '/readyz')).text, { timeout: 30_000 })
     .toContain(words)
 })
 

@@ -57,12 +57,12 @@ describe('a line of the log', () => {
     expect(JSON.parse(line)).toMatchObject({ node: 'n1', event: 'peer-gone', peer: 'n3' })
   })
 
-  test('names both addresses of twins, and says so once a minute', () => {
+  test('names both addresses of a duplicate name, and says so once a minute', () => {
     const addresses = ['ws://a', 'ws://b']
-    const twins: NodeEvent = { kind: 'twins', node: 'n2', addresses }
-    expect(linesOf([twins, twins, twins])).toEqual([
+    const found: NodeEvent = { kind: 'duplicate-name', node: 'n2', addresses }
+    expect(linesOf([found, found, found])).toEqual([
       expect.stringContaining('error n1 finds two nodes called n2, at ws://a and ws://b: stop one'),
-      expect.stringContaining('left out 2 more lines of the event twins'),
+      expect.stringContaining('left out 2 more lines of the event duplicate-name'),
     ])
   })
 

@@ -326,16 +326,16 @@ describe('a peer directory', () => {
 })
 
 it('a second process with the name of a peer takes no message away from the first', async () => {
-  const [a, b, twin] = [await createNode('a'), await createNode('b'), await createNode('b')]
+  const [a, b, duplicate] = [await createNode('a'), await createNode('b'), await createNode('b')]
   await beat([a, b], 2_000)
-  twin.directory.send(to(a), say('join'))
+  duplicate.directory.send(to(a), say('join'))
   await clock.advance(400)
   b.packets.length = 0
   for (let round = 0; round < 5; round += 1) {
-    for (const node of [b, twin]) node.directory.send(to(a), say('beat'))
+    for (const node of [b, duplicate]) node.directory.send(to(a), say('beat'))
     await clock.advance(100)
     a.directory.send(to(b), say('answer'))
     await clock.advance(100)
   }
-  expect([b.packets.length, twin.packets.length]).toEqual([5, 5])
+  expect([b.packets.length, duplicate.packets.length]).toEqual([5, 5])
 })

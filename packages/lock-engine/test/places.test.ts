@@ -119,9 +119,9 @@ test('a request in another mode gets no place', () => {
 test('of two sessions that continue one, only one gets the place', () => {
   for (let seed = 0; seed < 10; seed += 1) {
     const { world, ask, former, heir, holder, first, last } = queue(seed)
-    const twin = world.session(3)
-    const [moved, again] = [ask(heir, 'EX'), ask(twin, 'EX')]
-    for (const session of [heir, twin]) world.continue(session, former, TICKET)
+    const rival = world.session(3)
+    const [moved, again] = [ask(heir, 'EX'), ask(rival, 'EX')]
+    for (const session of [heir, rival]) world.continue(session, former, TICKET)
     expect(turns(world, { holder, first, moved, again, last }).indexOf('last')).toBe(3)
   }
 })

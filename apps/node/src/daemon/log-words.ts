@@ -67,7 +67,7 @@ const words: WordsByKind = {
   'bad-frame': warn(
     ({ node, reason }) => `got a bad frame from ${node} and ended the connection: ${reason}`,
   ),
-  twins: recurring(
+  'duplicate-name': recurring(
     error(
       ({ node, addresses }) =>
         `finds two nodes called ${node}, at ${addresses.join(' and ')}: stop one, or give it another name`,

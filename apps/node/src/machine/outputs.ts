@@ -56,7 +56,11 @@ export type NodeFact =
       readonly detail: string
     }
   /** Two processes, at these addresses, use the name of one node. */
-  | { readonly kind: 'twins'; readonly node: NodeName; readonly addresses: readonly string[] }
+  | {
+      readonly kind: 'duplicate-name'
+      readonly node: NodeName
+      readonly addresses: readonly string[]
+    }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
 
 /** How many locks survive a restart, and for how long the node keeps them. */

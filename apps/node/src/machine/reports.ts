@@ -126,7 +126,7 @@ export function told(fact: MembershipFact, membership: Membership, now: Instant)
   const seated = members.filter(({ node }) => node === fact.node)
   const others = [self, ...asking].filter(({ incarnation }) => incarnation === fact.incarnation)
   const addresses = new Set([...seated, ...others].map(({ address }) => address))
-  return [...facts, { kind: 'twins', node: fact.node, addresses: [...addresses] }]
+  return [...facts, { kind: 'duplicate-name', node: fact.node, addresses: [...addresses] }]
 }
 
 /** The locks that this node masters. */

@@ -97,7 +97,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     unlock: unlockInFlight(lock),
     orphan: survival?.orphan && true,
     adopted: survival?.adopted,
-    beside: partner,
+    partner,
     known: value.sequence,
     value: value.block,
   })

@@ -59,7 +59,7 @@ export function valueRecordsOf(
     // A queued conversion was not carried out, whatever number its last attempt has.
     const done = wanted === undefined ? ask : 0
     if (!canWriteValue(granted) || isAdopted(copy)) continue
-    const other = partner && { twin: { holder: partner.holder, lock: partner.lock } }
+    const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
     all.push({ holder, lock, done, ...other })
   }
   const transfers: Transfer[] = []

@@ -36,7 +36,7 @@ export function acceptLock(
   record: LockRecord,
 ): MasterCopy {
   const { resource } = rebuilt
-  const { queued, unlock, granted, conversion, value, known, beside: partner } = record
+  const { queued, unlock, granted, conversion, value, known, partner } = record
   const copy = newCopy(
     resource,
     from,
@@ -128,7 +128,7 @@ function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlig
   }
   const writer = handedOver.writers.find((one) => isSameLock(one, lock))
   if (writer === undefined) return
-  const { twin: partner } = writer
+  const { partner } = writer
   const isPartner = (copy: MasterCopy): boolean =>
     partner !== undefined && isSameLock(copy, partner)
   if (unlock.isBackup === true && [...resource.copies()].some(isPartner)) return

@@ -65,7 +65,7 @@ function handedOverValue(rebuilt: RebuiltResource, newest: ValueBlock): ValueBlo
   if (known > value.sequence) return { ...value, valid: false, sequence: known }
   const reported = new Set([...resource.allCopies()].map(lockKey))
   // A writer that nobody reports was lost, before or after the former master went.
-  const isThere = ({ twin: partner, ...writer }: WriterRecord): boolean =>
+  const isThere = ({ partner, ...writer }: WriterRecord): boolean =>
     reported.has(lockKey(writer)) || (partner !== undefined && reported.has(lockKey(partner)))
   return writers.every(isThere) ? value : invalidated(value)
 }

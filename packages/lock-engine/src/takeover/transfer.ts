@@ -1,8 +1,6 @@
 /**
  * The records that nodes send each other after a change of view. Recovery carries them, and gives them to
  * `accept`.
- *
- * Two fields name the partner of a lock, `beside` and `twin`. They keep these names, because released nodes send them.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { hasShape, isFlag, isListOf, isOpenUnion, isToken, isUint } from '@holdfast/primitives'
@@ -54,7 +52,7 @@ export type TransferRecord =
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
       /** For a backup: its partner. */
-      readonly beside?: LockId
+      readonly partner?: LockId
       /** The newest sequence number of the value block that the holder knows. */
       readonly known: number
       /** The value block as the holder last read or wrote it. */
@@ -105,7 +103,7 @@ export interface WriterRecord extends LockId {
   /** The newest attempt of its holder that the former master carried out; 0 while a conversion is queued. */
   readonly done: number
   /** The partner of the lock. The value stays valid when a holder reports one of the two. */
-  readonly twin?: LockId
+  readonly partner?: LockId
 }
 
 export interface QueuedRecord extends Terms {
@@ -172,7 +170,7 @@ const isValueBlock = hasShape<ValueBlock>({ bytes: isValue, sequence: number, va
 
 const isWriter = hasShape<WriterRecord>(
   { holder: number, lock: number, done: number },
-  { twin: isLockId },
+  { partner: isLockId },
 )
 
 const isUnlock = hasShape<UnlockInFlight>(
@@ -207,7 +205,7 @@ const isRecord = isOpenUnion<TransferRecord>({
       unlock: isUnlock,
       orphan: isFlag,
       adopted: isLockId,
-      beside: isLockId,
+      partner: isLockId,
       value: isValueBlock,
     },
   ],

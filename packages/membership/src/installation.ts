@@ -3,8 +3,8 @@ import { formerTimingOverAt, longestPromiseMs, waitOutMs } from './agreed-timing
 import { countEvictions } from './back-off.ts'
 import { givesWay } from './cluster-order.ts'
 import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
-import { settleNotes } from './notes.ts'
-import { settleOrders } from './orders/own-orders.ts'
+import { reviewNotes } from './notes.ts'
+import { answerOrders } from './orders/own-orders.ts'
 import { end, epochOf, hasPlace, isSelfMember, isWitness, type State, save } from './state.ts'
 import { isMember, isPeer, isSameElectorate, memberOf, processKey, type View } from './view.ts'
 
@@ -33,9 +33,9 @@ export function learn(state: State, view: View): void {
   state.timers.clear('batch')
   save(state)
   forgetServed(state, view)
-  settleNotes(state, view)
+  reviewNotes(state, view)
   state.pending.orders.clear()
-  settleOrders(state, view)
+  answerOrders(state, view)
   watchView(state)
   takeSeat(state, view)
   if (state.life.ended) return

@@ -64,7 +64,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
     reasons.push('notes')
-  if (isActive) tellWhoSettled(base, reasons)
+  if (isActive) addNewcomers(base, reasons)
   if (reasons.length === 0) return undefined
   return { ...view, reason: reasons.join('; ').slice(0, REASON_LENGTH_MAX) }
 }
@@ -73,10 +73,10 @@ export function nextView(state: State, base: View, change: Change): View | undef
  * Adds the newcomers to the reasons for a next view. Only in that view do they get their part of the work:
  * see `isNewcomer`.
  */
-function tellWhoSettled(base: View, reasons: string[]): void {
+function addNewcomers(base: View, reasons: string[]): void {
   const newcomers = base.members.filter((member) => isNewcomer(base, member))
   if (newcomers.length > 0)
-    reasons.push(`${newcomers.map(({ node }) => node).join(', ')} settled in`)
+    reasons.push(`${newcomers.map(({ node }) => node).join(', ')} got a share of the work`)
 }
 
 /** The members that stay. Those that asked to leave are marked as leaving. */

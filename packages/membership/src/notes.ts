@@ -49,7 +49,7 @@ export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes
  * Drops the proposals for this view, and proposes those of its own texts again that the view does not
  * bring.
  */
-export function settleNotes(state: State, view: View): void {
+export function reviewNotes(state: State, view: View): void {
   state.pending.notes.clear()
   if (bringsNotes(view)) state.notes.learnedAt = state.now
   const ownNotes = state.notes.own

@@ -11,7 +11,7 @@ import type { State } from '../src/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { started, type World } from './world/world.ts'
 
-const settled = (timing: MembershipTiming) => started({ seed: 3, timing }, 3 * timing.promiseMs)
+const running = (timing: MembershipTiming) => started({ seed: 3, timing }, 3 * timing.promiseMs)
 
 /** Asks `node` for another timing; returns when the view that brings it is active everywhere. */
 function change(world: World, node: string, order: string): void {
@@ -43,7 +43,7 @@ function overlapMs(world: World, lonely: string): number {
 
 describe('the timing of a cluster', () => {
   it('is that of the view: who was given none takes it', () => {
-    const world = settled(TIMING_WAN)
+    const world = running(TIMING_WAN)
     world.addHost('d', { votes: 1 })
     for (const node of ['d', 'c']) {
       world.crash(node)
@@ -55,7 +55,7 @@ describe('the timing of a cluster', () => {
   })
 
   it('lets a node in that was given the new one, although its disk has the old one', () => {
-    const world = settled(TIMING_DEFAULT)
+    const world = running(TIMING_DEFAULT)
     world.crash('c')
     change(world, 'a', 'fast')
     world.start('c', { timing: TIMING_FAST })
@@ -63,7 +63,7 @@ describe('the timing of a cluster', () => {
   })
 
   it('halts a node that was given another, with both names and what to do', () => {
-    const world = settled(TIMING_DEFAULT)
+    const world = running(TIMING_DEFAULT)
     world.addHost('d', { votes: 0 })
     world.crash('c')
     for (const node of ['c', 'd']) {
@@ -77,7 +77,7 @@ describe('the timing of a cluster', () => {
   })
 
   it('never lets two act when nodes are restarted with another, one after the other', () => {
-    const world = settled(TIMING_DEFAULT)
+    const world = running(TIMING_DEFAULT)
     for (const node of ['a', 'b']) {
       world.crash(node)
       world.run(300)
@@ -101,7 +101,7 @@ describe('an order to change the timing', () => {
       { ...TIMING_FAST, promiseMs: 1500, rho: 0.05 },
     ],
   ])('reaches everybody while locks are held', (from, order, to) => {
-    const world = settled(from)
+    const world = running(from)
     const processes = [...world.processes]
     change(world, 'b', order)
     world.run(20_000)
@@ -113,7 +113,7 @@ describe('an order to change the timing', () => {
   })
 
   it('that cannot be carried out says why', () => {
-    const world = settled(TIMING_DEFAULT)
+    const world = running(TIMING_DEFAULT)
     const orders = [
       'timing',
       'timing quick',
@@ -155,14 +155,14 @@ describe('an order to change the timing', () => {
   })
 
   it('is active at once, because no member has gone', () => {
-    const world = settled(TIMING_WAN)
+    const world = running(TIMING_WAN)
     change(world, 'a', 'fast')
     world.run(1000)
     expect(world.serves('a')).toBe(true)
   })
 
   it('waits until no lease rests on the timing before the last change', () => {
-    const world = settled(TIMING_WAN)
+    const world = running(TIMING_WAN)
     change(world, 'a', 'fast')
     const from = world.now
     world.input('b', { kind: 'order', number: 1, order: 'timing default' })
@@ -188,7 +188,7 @@ describe('the timing before the last change', () => {
 
 describe('a member that is cut off while the timing changes', () => {
   it('has stopped before anybody takes over, also when its voters restart and forget', () => {
-    const world = settled(TIMING_WAN)
+    const world = running(TIMING_WAN)
     const lonely = world.process('c')
     // Its last leases are of the long timing; all others go on with the short one.
     world.isolate('c')
@@ -206,7 +206,7 @@ describe('a member that is cut off while the timing changes', () => {
   })
 
   it('keeps its leases of the longer timing, and they are waited for', () => {
-    const world = settled(TIMING_WAN)
+    const world = running(TIMING_WAN)
     change(world, 'a', 'fast')
     world.run(400)
     expect(world.process('c').machine.timing).toEqual(TIMING_FAST)
@@ -214,7 +214,7 @@ describe('a member that is cut off while the timing changes', () => {
   })
 
   it('is promised nothing that a voter could not remember after a restart', () => {
-    const world = settled(TIMING_FAST)
+    const world = running(TIMING_FAST)
     world.setFaults({ storeMs: [300, 300] })
     world.input('a', { kind: 'order', number: 1, order: 'timing fast promiseMs=10000' })
     const isChanged = (): boolean => world.process('c').machine.timing.promiseMs > 1000

@@ -4,7 +4,7 @@ import { pauseMs, probationMs } from '../src/back-off.ts'
 import type { State } from '../src/state.ts'
 import { started, type World } from './world/world.ts'
 
-function settled(looping = { votes: 0 }): World {
+function running(looping = { votes: 0 }): World {
   const hosts = { x: looping, y: looping }
   return started({ seed: 8, hosts })
 }
@@ -46,7 +46,7 @@ it('a name waits for its vote as if it had never been evicted after 20 promises 
 })
 
 it('members that crash in a loop leave the others in peace most of the time', () => {
-  const world = settled()
+  const world = running()
   loop(world, ['x', 'y'], 15)
   expect(loop(world, ['x', 'y'], 30)).toBeGreaterThan(0.6)
   const epoch = world.process('a').machine.view?.epoch ?? 0
@@ -61,7 +61,7 @@ it('members that crash in a loop leave the others in peace most of the time', ()
 })
 
 it('members that crash in a loop get no vote, so the others never need them', () => {
-  const world = settled({ votes: 1 })
+  const world = running({ votes: 1 })
   loop(world, ['x', 'y'], 15)
   const voters = world.votersAt('a')
   expect(voters).toEqual(['a', 'b', 'c'])
@@ -72,7 +72,7 @@ it('members that crash in a loop get no vote, so the others never need them', ()
 })
 
 it('a member that dies just before its time has come gets no vote', () => {
-  const world = settled({ votes: 1 })
+  const world = running({ votes: 1 })
   for (const node of ['x', 'y']) world.start(node)
   world.run(2500)
   for (const node of ['x', 'y']) world.crash(node)
@@ -82,7 +82,7 @@ it('a member that dies just before its time has come gets no vote', () => {
 })
 
 it('a member that crashed again and again waits longer for its vote', () => {
-  const world = settled({ votes: 1 })
+  const world = running({ votes: 1 })
   loop(world, ['x', 'y'], 2)
   for (const node of ['x', 'y']) world.start(node)
   const votersCount = (): number => world.process('a').machine.view?.voters.length ?? 0
@@ -93,7 +93,7 @@ it('a member that crashed again and again waits longer for its vote', () => {
 })
 
 it('forgets what a name did after a time of peace', () => {
-  const world = settled()
+  const world = running()
   loop(world, ['x'], 15)
   world.run(30_000)
   world.start('x')
@@ -108,7 +108,7 @@ it('forgets what a name did after a time of peace', () => {
 })
 
 it('a record that is full of ghosts keeps no dead member in the view', () => {
-  const world = settled()
+  const world = running()
   const ghosts = Array.from({ length: 512 }, (_, index) => ({
     node: `g${index}`,
     incarnation: index.toString(16).padStart(16, '0'),

@@ -11,7 +11,7 @@ import type { Process } from './world/host.ts'
 import { started, type World, type WorldOptions } from './world/world.ts'
 
 /** Schedules that chance hardly ever makes: each is the one in which a single rule saves the day. */
-const settled = (options: Partial<WorldOptions>) => started({ seed: 11, ...options })
+const running = (options: Partial<WorldOptions>) => started({ seed: 11, ...options })
 
 function epochOf(process: Process): number {
   return process.machine.view?.epoch ?? 0
@@ -31,7 +31,7 @@ function hidesViewsFrom(node: string, to: string, message: MembershipMessage): '
 
 describe('the rules that keep an evicted member from acting', () => {
   it('a voter that accepted the next view supports nobody any more', () => {
-    const world = settled({})
+    const world = running({})
     const lonely = world.process('c')
     world.cutBoth('a', 'c')
     // The voter in the middle accepts, and learns only later that it was decided.
@@ -47,7 +47,7 @@ describe('the rules that keep an evicted member from acting', () => {
   })
 
   it('a voter supports only members of its own view, whatever else is lost', () => {
-    const world = settled({})
+    const world = running({})
     const lonely = world.process('c')
     world.cutBoth('a', 'c')
     world.rule = (_from, to, message) => hidesViewsFrom('c', to, message)
@@ -58,7 +58,7 @@ describe('the rules that keep an evicted member from acting', () => {
   })
 
   it('a restarted voter answers for promises that it forgot', () => {
-    const world = settled({ hosts: { b: { votes: 1, joinAs: 'witness' } } })
+    const world = running({ hosts: { b: { votes: 1, joinAs: 'witness' } } })
     const lonely = world.process('c')
     world.cutBoth('a', 'c')
     world.rule = (_from, to, message) => hidesViewsFrom('c', to, message)
@@ -72,7 +72,7 @@ describe('the rules that keep an evicted member from acting', () => {
   })
 
   it('after a change of voters all old promises are waited for', () => {
-    const world = settled({
+    const world = running({
       genesis: ['a', 'c'],
       votes: { a: 2, c: 3 },
       hosts: { p: { votes: 0 } },
@@ -184,7 +184,7 @@ describe('the rules that keep two views from being decided', () => {
   })
 
   it('a view is decided by the voters before it, not by its own', () => {
-    const world = settled({ genesis: ['a', 'b'], votes: { a: 2, b: 3 } })
+    const world = running({ genesis: ['a', 'b'], votes: { a: 2, b: 3 } })
     expect(world.process('a').machine.status(0).role).toBe('leader')
     world.input('b', { kind: 'leave', permanent: true })
     world.run(50)
@@ -195,7 +195,7 @@ describe('the rules that keep two views from being decided', () => {
   })
 
   it('a new leader finishes what the old one may have decided', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = world.process('b').machine.status(0).leader ?? 'a'
     const rest = ['a', 'b', 'c', 'd', 'e'].filter((node) => node !== leader)
     const [victim, witness1, witness2, other] = rest
@@ -217,7 +217,7 @@ describe('the rules that keep two views from being decided', () => {
   })
 
   it('a repeated answer is no second vote', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'], hosts: { f: { votes: 0 } } })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'], hosts: { f: { votes: 0 } } })
     const leader = world.process('b').machine.status(0).leader ?? 'a'
     const friend = leader === 'b' ? 'c' : 'b'
     world.setFaults({ repeatPercent: 100 })

@@ -5,7 +5,7 @@ import { introduction, joining, nobody, own, roles } from './world/roles.ts'
 import { started, World } from './world/world.ts'
 
 /** A cluster at rest, and the name of its leader. */
-function settled(genesis: readonly string[]): { readonly world: World; readonly leader: string } {
+function running(genesis: readonly string[]): { readonly world: World; readonly leader: string } {
   const world = started({ seed: 1, genesis }, 8000)
   return { world, leader: leaderOf(world, 'a') }
 }
@@ -65,7 +65,7 @@ describe('a disk that hangs', () => {
   })
 
   it.each([3, 5])('of the leader costs it the lead: %i nodes admit a newcomer', (size) => {
-    const { world, leader } = settled(['a', 'b', 'c', 'd', 'e'].slice(0, size))
+    const { world, leader } = running(['a', 'b', 'c', 'd', 'e'].slice(0, size))
     const watcher = leader === 'a' ? 'b' : 'a'
     world.hangDisk(leader)
     world.addHost('x', { votes: 0 })
@@ -76,7 +76,7 @@ describe('a disk that hangs', () => {
   })
 
   it('of a voter that hears nobody lets it ask for no votes', () => {
-    const { world, leader } = settled(['a', 'b', 'c'])
+    const { world, leader } = running(['a', 'b', 'c'])
     world.hangDisk(leader)
     world.addHost('x', { votes: 0 })
     world.start('x')
@@ -94,7 +94,7 @@ describe('a disk that hangs', () => {
   })
 
   it('of the leader does not keep what a dead member held', () => {
-    const { world, leader } = settled(['a', 'b', 'c', 'd', 'e'])
+    const { world, leader } = running(['a', 'b', 'c', 'd', 'e'])
     const [dead = '', watcher = ''] = ['a', 'b', 'c'].filter((node) => node !== leader)
     world.hangDisk(leader)
     world.crash(dead)
@@ -102,7 +102,7 @@ describe('a disk that hangs', () => {
   })
 
   it('of a member keeps it out until the disk is back, without a view for each try', () => {
-    const { world, leader } = settled(['a', 'b', 'c'])
+    const { world, leader } = running(['a', 'b', 'c'])
     const [sick = '', watcher = ''] = ['a', 'b', 'c'].filter((node) => node !== leader)
     world.hangDisk(sick)
     world.addHost('x', { votes: 0 })
@@ -132,7 +132,7 @@ describe('a disk that hangs', () => {
   })
 
   it('that comes back lets its node lead again', () => {
-    const { world } = settled(['a'])
+    const { world } = running(['a'])
     const isWriting = (): boolean => (world.host('a').unanswered ?? []).length > 0
     const diskFacts = (): readonly (readonly [string, number])[] =>
       world

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { started, type World, type WorldOptions } from './world/world.ts'
 
-const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 9, ...options })
+const running = (options: Partial<WorldOptions> = {}) => started({ seed: 9, ...options })
 
 function memberNames(world: World, node: string): readonly string[] {
   return world.process(node).machine.view?.members.map((member) => member.node) ?? []
@@ -33,7 +33,7 @@ function leave(
 
 describe('a member that leaves', () => {
   it('serves half a second after its next start when it is the only voter', () => {
-    const world = settled({ genesis: ['a'] })
+    const world = running({ genesis: ['a'] })
     leave(world, 'a')
     world.start('a')
     const ms = world.runUntil(() => world.serves('a'), 5000)
@@ -44,7 +44,7 @@ describe('a member that leaves', () => {
 
   for (const who of ['leader', 'follower']) {
     it(`is marked, then gone, each in less than 200 ms, as a ${who}`, () => {
-      const world = settled()
+      const world = running()
       const leader = world.process('a').machine.status(0).leader ?? 'a'
       const follower = leader === 'b' ? 'c' : 'b'
       const node = who === 'leader' ? leader : follower
@@ -60,7 +60,7 @@ describe('a member that leaves', () => {
   }
 
   it('hands on the lead as soon as it is marked, while it still has work', () => {
-    const world = settled()
+    const world = running()
     const leader = world.process('a').machine.status(0).leader ?? 'a'
     world.input(leader, { kind: 'leave' })
     world.run(400)
@@ -69,14 +69,14 @@ describe('a member that leaves', () => {
   })
 
   it('need not say so before it says goodbye, also when it is alone', () => {
-    const world = settled({ genesis: ['solo'] })
+    const world = running({ genesis: ['solo'] })
     world.input('solo', { kind: 'handed-over' })
     world.run(1000)
     expect(world.process('solo').ended).toBe('left')
   })
 
   it('keeps its votes, so that three upgraded in turn always need two', () => {
-    const world = settled()
+    const world = running()
     for (const node of ['a', 'b', 'c']) {
       leave(world, node)
       world.run(1000)
@@ -89,7 +89,7 @@ describe('a member that leaves', () => {
   })
 
   it('takes its votes along when it leaves for good', () => {
-    const world = settled({ votes: { a: 2, b: 2, c: 1 } })
+    const world = running({ votes: { a: 2, b: 2, c: 1 } })
     leave(world, 'c', true)
     world.run(1000)
     expect(world.votersAt('a')).toEqual(['a', 'b'])
@@ -100,7 +100,7 @@ describe('a member that leaves', () => {
   })
 
   it('comes to an end also when all voters leave for good', () => {
-    const world = settled()
+    const world = running()
     const processes = ['a', 'b', 'c'].map((node) => world.process(node))
     for (const { node } of processes) world.input(node, { kind: 'leave', permanent: true })
     world.run(500)
@@ -110,7 +110,7 @@ describe('a member that leaves', () => {
   })
 
   it('lets a cluster of one stop and start again at once', () => {
-    const world = settled({ genesis: ['solo'] })
+    const world = running({ genesis: ['solo'] })
     const { clusterId, epoch } = world.process('solo').machine.view ?? {}
     leave(world, 'solo')
     world.run(100)
@@ -122,7 +122,7 @@ describe('a member that leaves', () => {
   })
 
   it('stops acting before its goodbye is heard by anybody', () => {
-    const world = settled()
+    const world = running()
     world.input('b', { kind: 'leave' })
     world.runUntil(() => isMarked(world, 'b'), 5000)
     expect(world.mayContinue(world.process('b'))).toBe(true)

@@ -50,12 +50,15 @@ describe('a leader', () => {
   const newcomer = { ...seat, ...processOf('d'), id: 4, joined: 5 }
   const members = [...viewOf(6).members, newcomer]
 
-  it('says in a view of its own that newcomers have settled in, and take their part of the work', () => {
+  it('says in a view of its own that newcomers get a share of the work', () => {
     const voter = createLoneVoter()
     const later = { ...newcomer, joined: 6 }
     const seats = [...viewOf(6).members, later, { ...later, node: 'e', id: 5 }]
     voter.hear('a', { kind: 'view', view: viewOf(6, { members: seats }), active: 6 })
-    expect(proposalAfter(lead(voter), 150)).toMatchObject({ reason: 'd, e settled in', settled: 6 })
+    expect(proposalAfter(lead(voter), 150)).toMatchObject({
+      reason: 'd, e got a share of the work',
+      settled: 6,
+    })
   })
 
   /** It leads, and `d` has been a member for long enough to get a vote. */

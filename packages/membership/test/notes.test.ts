@@ -11,7 +11,7 @@ import {
 import { lead, roles } from './world/roles.ts'
 import { started, World, type WorldOptions } from './world/world.ts'
 
-const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 3, ...options })
+const running = (options: Partial<WorldOptions> = {}) => started({ seed: 3, ...options })
 
 function viewOf(process: Process) {
   const { view } = process.machine
@@ -44,7 +44,7 @@ const isNotes = (message: { readonly kind: string }): boolean => message.kind ==
 describe('notes of the layer above', () => {
   it('are agreed: one view brings them to every member, whoever proposed', () => {
     for (const node of ['a', 'b', 'c']) {
-      const world = settled()
+      const world = running()
       propose(world, node, 'first', 'second')
       reach(world, 2)
       for (const process of world.processes) {
@@ -58,7 +58,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are gone from the views that follow an active one', () => {
-    const world = settled({ hosts: { d: { votes: 0 } } })
+    const world = running({ hosts: { d: { votes: 0 } } })
     propose(world, 'b', 'once')
     reach(world, 2)
     world.start('d')
@@ -68,7 +68,7 @@ describe('notes of the layer above', () => {
   })
 
   it('make at most one view of their own in an interval, and more with other changes', () => {
-    const world = settled({ hosts: { d: { votes: 0 } } })
+    const world = running({ hosts: { d: { votes: 0 } } })
     propose(world, 'a', 'one')
     reach(world, 2)
     const from = world.now
@@ -88,7 +88,7 @@ describe('notes of the layer above', () => {
   })
 
   it('reach the leader although messages are lost, and a newer proposal replaces an older one', () => {
-    const world = settled()
+    const world = running()
     const leader = leaderOf(world)
     const [node = ''] = others(world, leader)
     world.rule = (_from, _to, message) => (isNotes(message) ? 'drop' : undefined)
@@ -103,7 +103,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are those of the last proposal, in whatever order the leader hears of them', () => {
-    const world = settled()
+    const world = running()
     const leader = leaderOf(world)
     const [node = ''] = others(world, leader)
     let sent = 0
@@ -119,7 +119,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are brought again although an unsettled view still has the same', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [victim = '', node = ''] = others(world, leader)
     world.rule = (from, _to, message) =>
@@ -139,7 +139,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are not brought twice by a late copy', () => {
-    const world = settled()
+    const world = running()
     const leader = leaderOf(world)
     const [node = ''] = others(world, leader)
     world.setFaults({ repeatPercent: 100 })
@@ -150,7 +150,7 @@ describe('notes of the layer above', () => {
   })
 
   it('that are proposed again in a later view are brought again', () => {
-    const world = settled()
+    const world = running()
     propose(world, 'a', 'same')
     reach(world, 2)
     propose(world, 'a', 'same')
@@ -159,7 +159,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are withdrawn by an empty proposal', () => {
-    const world = settled()
+    const world = running()
     propose(world, 'a', 'first')
     reach(world, 2)
     propose(world, 'a', 'unwanted')
@@ -170,7 +170,7 @@ describe('notes of the layer above', () => {
   })
 
   it('are not lost when the leader dies with a proposal pending', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [node = ''] = others(world, leader)
     propose(world, node, 'kept')
@@ -184,7 +184,7 @@ describe('notes of the layer above', () => {
   })
 
   it('of a proposal that a new leader finishes are there once', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [node = ''] = others(world, leader)
     // All accept, but only the leader learns that it is decided.
@@ -209,7 +209,7 @@ describe('notes of the layer above', () => {
   })
 
   it('stay until a view that has them was active, so that who skips the first still sees them', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [victim = '', skipper = '', node = ''] = others(world, leader)
     // One member misses the view that brings them; it is never active, because another one dies.
@@ -233,7 +233,7 @@ describe('notes of the layer above', () => {
   })
 
   it('wait while a member is silent: what they are about would stand still with it', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [silent = '', node = ''] = others(world, leader)
     world.pause(silent, 700)
@@ -246,7 +246,7 @@ describe('notes of the layer above', () => {
   })
 
   it('beyond the limits are refused, and what finds no room waits for a later view', () => {
-    const world = settled({
+    const world = running({
       timing: { ...TIMING_DEFAULT, notesMs: 1 },
     })
     const tooMany = Array.from({ length: 129 }, (_, index) => `note ${index}`)
@@ -371,7 +371,7 @@ describe('a leader brings notes', () => {
 describe('the weight of a member', () => {
   it('is in the view, for first members and those who join', () => {
     const hosts = { a: { weight: 3 }, d: { votes: 0, weight: 0 } }
-    const world = settled({ hosts: { b: {}, ...hosts } })
+    const world = running({ hosts: { b: {}, ...hosts } })
     world.start('d')
     reach(world, 2)
     const weights = viewOf(world.process('c')).members.map(({ node, weight }) => [node, weight])

@@ -12,7 +12,7 @@ import {
 } from './world/lone-voter.ts'
 import { started, type World, type WorldOptions } from './world/world.ts'
 
-const settled = (nodes: readonly string[], options: Partial<WorldOptions> = {}) =>
+const running = (nodes: readonly string[], options: Partial<WorldOptions> = {}) =>
   started({ seed: 11, genesis: nodes, ...options })
 
 /** What the process answered to its orders, in turn. */
@@ -22,7 +22,7 @@ function answers(world: World, node: string): readonly (string | undefined)[] {
 
 it('removes the vote of a node that is gone, whichever member is asked', () => {
   for (const asked of ['a', 'b', 'e']) {
-    const world = settled(['a', 'b', 'c', 'd', 'e'])
+    const world = running(['a', 'b', 'c', 'd', 'e'])
     world.crash('c')
     world.run(6000)
     expect(world.votersAt(asked)).toContain('c')
@@ -34,7 +34,7 @@ it('removes the vote of a node that is gone, whichever member is asked', () => {
 })
 
 it('keeps a vote for as long as the quorum needs it', () => {
-  const world = settled(['a', 'b', 'c', 'd', 'w'], { hosts: { w: { joinAs: 'witness' } } })
+  const world = running(['a', 'b', 'c', 'd', 'w'], { hosts: { w: { joinAs: 'witness' } } })
   for (const node of ['c', 'd']) world.crash(node)
   world.run(6000)
   world.input('a', { kind: 'order', number: 1, order: 'remove w' })
@@ -76,7 +76,7 @@ describe('an order changes', () => {
   })
 
   it('the view once, although the node that it names has to wait for its vote', () => {
-    const world = settled(['a', 'b', 'c'], { hosts: { d: { votes: 1 } } })
+    const world = running(['a', 'b', 'c'], { hosts: { d: { votes: 1 } } })
     world.start('d')
     world.run(1000)
     world.input('a', { kind: 'order', number: 1, order: 'tie-breaker d' })
@@ -88,7 +88,7 @@ describe('an order changes', () => {
 })
 
 it('forgets the tie breaker with the order that removes it, and with no other', () => {
-  const world = settled(['a', 'b', 'c', 'd', 'e'], { tieBreaker: 'c', votersMax: 3 })
+  const world = running(['a', 'b', 'c', 'd', 'e'], { tieBreaker: 'c', votersMax: 3 })
   const tieBreaker = (): string | undefined => world.process('a').machine.view?.tieBreaker
   for (const [gone, left] of [
     ['b', 'c'],
@@ -104,7 +104,7 @@ it('forgets the tie breaker with the order that removes it, and with no other', 
 })
 
 it('refuses an order that the cluster does not allow, and says what to do', () => {
-  const world = settled(['a', 'b', 'c'], { hosts: { x: { votes: 0 } } })
+  const world = running(['a', 'b', 'c'], { hosts: { x: { votes: 0 } } })
   world.start('x')
   world.run(1000)
   const orders = [
@@ -129,7 +129,7 @@ it('refuses an order that the cluster does not allow, and says what to do', () =
 })
 
 it('refuses an order at a node that hears no quorum', () => {
-  const world = settled(['a', 'b', 'c'])
+  const world = running(['a', 'b', 'c'])
   world.crash('b')
   world.crash('c')
   world.run(6000)
@@ -166,7 +166,7 @@ const SEVEN = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
 describe('an order to change how many nodes vote', () => {
   it('gives votes to members that stood by, and takes votes back', () => {
-    const world = settled(SEVEN)
+    const world = running(SEVEN)
     expect(world.votersAt('g')).toEqual(['a', 'b', 'c', 'd', 'e'])
     expect(order(world, 'g', 'voters 7')).toBeUndefined()
     world.run(1000)
@@ -179,7 +179,7 @@ describe('an order to change how many nodes vote', () => {
   })
 
   it('drops the voters that are gone first', () => {
-    const world = settled(['a', 'b', 'c', 'd', 'e'])
+    const world = running(['a', 'b', 'c', 'd', 'e'])
     for (const node of ['a', 'c']) world.crash(node)
     world.run(8000)
     expect(order(world, 'b', 'voters 3')).toBeUndefined()
@@ -187,7 +187,7 @@ describe('an order to change how many nodes vote', () => {
   })
 
   it('outlives a restart of all nodes, which were given another number', () => {
-    const world = settled(['a', 'b', 'c', 'd', 'e'], { votersMax: 3 })
+    const world = running(['a', 'b', 'c', 'd', 'e'], { votersMax: 3 })
     expect(order(world, 'a', 'voters 5')).toBeUndefined()
     world.run(1000)
     for (const node of ['a', 'b', 'c', 'd', 'e']) {
@@ -209,7 +209,7 @@ describe('an order to change how many nodes vote', () => {
     ['voters 0', 'a cluster has 1 to 32 voters, not 0'],
     ['voters 33', 'a cluster has 1 to 32 voters, not 33'],
   ])('that says "%s" is answered rightly', (text, fault) => {
-    expect(order(settled(['a']), 'a', text)).toBe(fault)
+    expect(order(running(['a']), 'a', text)).toBe(fault)
   })
 })
 
@@ -220,7 +220,7 @@ describe('an order to drain a member', () => {
       .map(({ node }) => node)
 
   it('leaves it its vote, and holds until it is resumed or starts again', () => {
-    const world = settled(['a', 'b', 'c'])
+    const world = running(['a', 'b', 'c'])
     expect(order(world, 'a', 'drain c')).toBeUndefined()
     expect(drained(world)).toEqual(['c'])
     expect(order(world, 'a', 'resume c')).toBeUndefined()
@@ -236,7 +236,7 @@ describe('an order to drain a member', () => {
   })
 
   it('leaves one member that takes work, also when all are to be drained at once', () => {
-    const world = settled(['a', 'b'])
+    const world = running(['a', 'b'])
     for (const node of ['a', 'b']) {
       world.input(node, { kind: 'order', number: 1, order: `drain ${node}` })
     }
@@ -248,7 +248,7 @@ describe('an order to drain a member', () => {
   })
 
   it('is refused when it names no member, or the last one that takes work', () => {
-    const world = settled(['a', 'b', 'c'])
+    const world = running(['a', 'b', 'c'])
     expect(order(world, 'a', 'drain')).toBe('"drain" is not right: write "drain NODE"')
     expect(order(world, 'a', 'drain b c')).toBe('"drain b c" is not right: write "drain NODE"')
     expect(order(world, 'a', 'resume b c')).toBe('"resume b c" is not right: write "resume NODE"')
@@ -266,7 +266,7 @@ describe('an order to drain a member', () => {
 
 describe('an order to change the tie breaker', () => {
   it('lets the node that it names go on alone, and stops the one before', () => {
-    const world = settled(['a', 'b'], { tieBreaker: 'a' })
+    const world = running(['a', 'b'], { tieBreaker: 'a' })
     expect(order(world, 'a', 'tie-breaker b')).toBeUndefined()
     world.run(5000)
     world.cutBoth('a', 'b')
@@ -276,7 +276,7 @@ describe('an order to change the tie breaker', () => {
   })
 
   it('gives that node a vote if it has none', () => {
-    const world = settled(SEVEN)
+    const world = running(SEVEN)
     expect(order(world, 'a', 'tie-breaker g')).toBeUndefined()
     expect(world.votersAt('a')).toEqual(['a', 'b', 'c', 'd', 'g'])
     expect(reasonsAt(world, 'a').slice(-2)).toEqual([
@@ -286,7 +286,7 @@ describe('an order to change the tie breaker', () => {
   })
 
   it('leaves a choice that a restart does not undo, until the node is removed', () => {
-    const world = settled(['a', 'b', 'c'], { tieBreaker: 'c' })
+    const world = running(['a', 'b', 'c'], { tieBreaker: 'c' })
     world.crash('c')
     world.run(8000)
     const tieBreaker = (): string | undefined => world.process('a').machine.view?.tieBreaker
@@ -299,13 +299,13 @@ describe('an order to change the tie breaker', () => {
   })
 
   it('may name a witness', () => {
-    const world = settled(['a', 'b', 'w'], { hosts: { w: { joinAs: 'witness' } } })
+    const world = running(['a', 'b', 'w'], { hosts: { w: { joinAs: 'witness' } } })
     expect(order(world, 'a', 'tie-breaker w')).toBeUndefined()
     expect(world.process('a').machine.view?.tieBreaker).toBe('w')
   })
 
   it('is refused when no tie can go to that node', () => {
-    const world = settled(['a', 'b'], { hosts: { x: { votes: 0 } } })
+    const world = running(['a', 'b'], { hosts: { x: { votes: 0 } } })
     world.start('x')
     world.run(1000)
     expect(order(world, 'a', 'tie-breaker x')).toBe(

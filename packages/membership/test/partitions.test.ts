@@ -3,7 +3,7 @@ import { isServedBy } from './world/served.ts'
 import { World, type WorldOptions } from './world/world.ts'
 
 /** Networks that fail in part, nodes that stop for a while, and clusters of two. */
-function settled(options: Partial<WorldOptions> = {}): World {
+function running(options: Partial<WorldOptions> = {}): World {
   const world = new World({ seed: 7, genesis: ['a', 'b', 'c'], ...options })
   for (const node of world.options.genesis) world.start(node)
   expect(world.runUntil(() => isServedBy(world, world.options.genesis), 10_000)).toBeDefined()
@@ -24,7 +24,7 @@ function factsOf(world: World, node: string): readonly string[] {
 
 describe('a split network', () => {
   it('lets the majority go on and stops the minority first', () => {
-    const world = settled()
+    const world = running()
     const lonely = world.process('c')
     world.isolate('c')
     let stoppedAt: number | undefined
@@ -42,7 +42,7 @@ describe('a split network', () => {
   })
 
   it('tells the evicted node as soon as it can be told', () => {
-    const world = settled()
+    const world = running()
     const lonely = world.process('c')
     world.isolate('c')
     expectServedBy(world, ['a', 'b'])
@@ -54,7 +54,7 @@ describe('a split network', () => {
   })
 
   it('stops both halves of an even split without a tie breaker, and resumes them unharmed', () => {
-    const world = settled({ genesis: ['a', 'b'], votes: { a: 2, b: 2 } })
+    const world = running({ genesis: ['a', 'b'], votes: { a: 2, b: 2 } })
     world.cutBoth('a', 'b')
     world.run(10_000)
     for (const node of ['a', 'b']) expect(world.mayContinue(world.process(node))).toBe(false)
@@ -64,7 +64,7 @@ describe('a split network', () => {
   })
 
   it('lets the tie breaker of two go on alone, and never the other', () => {
-    const world = settled({ genesis: ['a', 'b'], tieBreaker: 'b' })
+    const world = running({ genesis: ['a', 'b'], tieBreaker: 'b' })
     const other = world.process('a')
     world.cutBoth('a', 'b')
     expectServedBy(world, ['b'])
@@ -74,7 +74,7 @@ describe('a split network', () => {
   })
 
   it('counts votes, not nodes', () => {
-    const world = settled({ votes: { a: 3, b: 1, c: 1 } })
+    const world = running({ votes: { a: 3, b: 1, c: 1 } })
     world.isolate('a')
     expectServedBy(world, ['a'])
     world.run(5000)
@@ -84,13 +84,13 @@ describe('a split network', () => {
   })
 
   it('removes only the node that can send but not hear', () => {
-    const world = settled()
+    const world = running()
     for (const other of ['a', 'b']) world.cut(other, 'c')
     expectServedBy(world, ['a', 'b'])
   })
 
   it('removes only the node that can hear but not send', () => {
-    const world = settled()
+    const world = running()
     const leader = world.process('a').machine.status(0).leader ?? 'a'
     const rest = ['a', 'b', 'c'].filter((node) => node !== leader)
     for (const other of rest) world.cut(leader, other)
@@ -98,7 +98,7 @@ describe('a split network', () => {
   })
 
   it('removes the member that a leading witness cannot hear', () => {
-    const world = settled({ hosts: { w: { votes: 2, joinAs: 'witness' } } })
+    const world = running({ hosts: { w: { votes: 2, joinAs: 'witness' } } })
     world.start('w')
     world.run(5000)
     const leader = world.process('w').machine.status(0).leader ?? 'a'
@@ -114,7 +114,7 @@ describe('a split network', () => {
   })
 
   it('cuts a triangle with one bad link with a single eviction', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd'] })
     const leader = world.process('a').machine.status(0).leader ?? 'a'
     const [x, y] = ['a', 'b', 'c', 'd'].filter((node) => node !== leader)
     if (x === undefined || y === undefined) throw new Error('four nodes have two followers')
@@ -134,7 +134,7 @@ describe('a split network', () => {
   })
 
   it('evicts nobody on a network that loses every hundredth message', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'], faults: { lossPercent: 1 } })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'], faults: { lossPercent: 1 } })
     world.run(120_000)
     expect(world.process('a').machine.view?.epoch).toBe(1)
   })
@@ -142,7 +142,7 @@ describe('a split network', () => {
 
 describe('a process that was stopped', () => {
   it('knows that it was away, and judges nobody for it', () => {
-    const world = settled()
+    const world = running()
     world.pause('b', 900)
     world.run(5000)
     expect(factsOf(world, 'b')).toContain('away')
@@ -151,7 +151,7 @@ describe('a process that was stopped', () => {
   })
 
   it('still notices who died while it was away', () => {
-    const world = settled()
+    const world = running()
     world.pause('a', 1400)
     world.run(1300)
     world.crash('c')
@@ -161,7 +161,7 @@ describe('a process that was stopped', () => {
   })
 
   it('finds its lease over after a long stop, and learns that it was evicted', () => {
-    const world = settled()
+    const world = running()
     const sleeper = world.process('b')
     world.pause('b', 9000)
     expectServedBy(world, ['a', 'c'])
@@ -171,7 +171,7 @@ describe('a process that was stopped', () => {
   })
 
   it('gives up its lease when its clock stood still', () => {
-    const world = settled()
+    const world = running()
     const sleeper = world.process('b')
     let trusted = true
     world.pause('b', 900, 'suspend')
@@ -186,7 +186,7 @@ describe('a process that was stopped', () => {
   })
 
   it('is not evicted for stalls of 300 ms', () => {
-    const world = settled()
+    const world = running()
     for (let round = 0; round < 60; round += 1) {
       world.pause(world.random.pick(['a', 'b', 'c']), 300)
       world.run(1000)

@@ -25,7 +25,7 @@ function kindsOf(process: Process): readonly string[] {
 }
 
 /** A founded cluster at rest, past the first full wait. */
-function settled(options: Partial<WorldOptions> = {}): World {
+function running(options: Partial<WorldOptions> = {}): World {
   const world = found(options)
   const isWitness = (node: string): boolean => options.hosts?.[node]?.joinAs === 'witness'
   waitFor(
@@ -65,7 +65,7 @@ describe('the first start', () => {
   })
 
   it('is not repeated by a node that lost its disk while the others live', () => {
-    const world = settled()
+    const world = running()
     const { clusterId } = world.process('b').views[0] ?? {}
     world.crash('a')
     world.run(6000)
@@ -111,7 +111,7 @@ describe('a member that dies', () => {
     for (const victim of ['follower', 'leader']) {
       const times: number[] = []
       for (let seed = 1; seed <= 15; seed += 1) {
-        const world = settled({ seed: `${victim} ${seed}` })
+        const world = running({ seed: `${victim} ${seed}` })
         world.run(world.random.below(500))
         const leader = leaderOf(world, 'b')
         const follower = leader === 'c' ? 'b' : 'c'
@@ -131,7 +131,7 @@ describe('a member that dies', () => {
   })
 
   it('leaves in one view together with all that died with it', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd', 'e'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const before = world.process('a').machine.view?.epoch ?? 0
     world.crash('d')
     world.run(120)
@@ -141,7 +141,7 @@ describe('a member that dies', () => {
   })
 
   it('comes back with its disk as a new start of the same name and number', () => {
-    const world = settled()
+    const world = running()
     world.crash('b')
     waitFor(world, ['a', 'c'])
     world.start('b')
@@ -152,7 +152,7 @@ describe('a member that dies', () => {
   })
 
   it('votes again without its disk only once a view has let the new disk in', () => {
-    const world = settled()
+    const world = running()
     const before = world.process('a').machine.view?.voters.find(({ node }) => node === 'b')
     world.crash('b')
     waitFor(world, ['a', 'c'])
@@ -167,7 +167,7 @@ describe('a member that dies', () => {
   })
 
   it('does not end a cluster whose nodes all stop and start again', () => {
-    const world = settled()
+    const world = running()
     for (const node of ['a', 'b', 'c']) world.crash(node)
     for (const node of ['a', 'b', 'c']) world.start(node)
     expect(waitFor(world, ['a', 'b', 'c'])).toBeLessThan(6000)
@@ -176,7 +176,7 @@ describe('a member that dies', () => {
 
 describe('a node that joins', () => {
   it('is active in less than 200 ms, and votes 3 s later when it has a disk', () => {
-    const world = settled({ hosts: { d: { votes: 0 }, e: { votes: 2 } } })
+    const world = running({ hosts: { d: { votes: 0 }, e: { votes: 2 } } })
     world.start('d')
     expect(waitFor(world, ['a', 'b', 'c', 'd'])).toBeLessThan(200)
     world.start('e')
@@ -189,7 +189,7 @@ describe('a node that joins', () => {
   })
 
   it('with a witness between them, keeps the survivor of two going', () => {
-    const world = settled({
+    const world = running({
       genesis: ['a', 'b', 'w'],
       hosts: { w: { votes: 1, joinAs: 'witness' } },
     })

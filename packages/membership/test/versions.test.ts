@@ -16,7 +16,7 @@ const OLD = { oldest: 1, newest: 1 }
 const NEW = { oldest: 1, newest: 2 }
 const NEXT = { oldest: 2, newest: 3 }
 
-function settled(): World {
+function running(): World {
   const world = new World({ seed: 5, genesis: NAMES })
   for (const node of NAMES) world.start(node, { protocols: OLD })
   world.run(8000)
@@ -56,7 +56,7 @@ describe('the version of a view', () => {
 
 describe('the version of the protocol', () => {
   it('rises by itself when all members speak a newer one, and not before', () => {
-    const world = settled()
+    const world = running()
     for (const node of NAMES) {
       expect(protocolOf(world.process('a'))).toBe(1)
       expect(replace(world, node, NEW).ended).toBeUndefined()
@@ -71,7 +71,7 @@ describe('the version of the protocol', () => {
   })
 
   it('stays while a node that may come back as it was is away', () => {
-    const world = settled()
+    const world = running()
     for (const node of ['a', 'b']) replace(world, node, NEW)
     world.crash('c')
     world.run(10_000)
@@ -80,7 +80,7 @@ describe('the version of the protocol', () => {
   })
 
   it('refuses a release that is two steps ahead', () => {
-    const process = replace(settled(), 'c', NEXT)
+    const process = replace(running(), 'c', NEXT)
     expect(process.endedReason).toBe(
       'the cluster speaks version 1 of the protocol, and this release only from 2 on: ' +
         'upgrade all nodes to the release before this one first',
@@ -88,7 +88,7 @@ describe('the version of the protocol', () => {
   })
 
   it('is judged by the newest view, so not before a leader is heard', () => {
-    const world = settled()
+    const world = running()
     for (const node of NAMES) world.crash(node)
     const process = world.start('c', { protocols: NEXT })
     world.run(10_000)
@@ -119,7 +119,7 @@ function fromNextRelease(message: MembershipMessage): unknown {
 
 describe('a message of another release', () => {
   it('is understood in spite of the fields that are new, and a view keeps them', () => {
-    const world = settled()
+    const world = running()
     const seen = new Set<string>()
     world.rule = (_from, _to, message) => {
       const { kind } = message
@@ -138,7 +138,7 @@ describe('a message of another release', () => {
   })
 
   it('of an unknown kind is told once, and changes nothing', () => {
-    const world = settled()
+    const world = running()
     const a = world.process('a')
     const from = { node: 'b', incarnation: world.process('b').incarnation }
     const before = a.machine.view
@@ -153,7 +153,7 @@ describe('a message of another release', () => {
 })
 
 it('the record of another release is read, and its views stay whole', () => {
-  const world = settled()
+  const world = running()
   const record = world.host('a').sim.disk.record as DurableRecord
   const random = createRandom('later')
   const machine = createMembership({

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { started, World, type WorldOptions } from './world/world.ts'
 
 /** How a cluster keeps its voters while its operators replace, add and remove machines. */
-const settled = (options: Partial<WorldOptions> = {}) => started({ seed: 6, ...options })
+const running = (options: Partial<WorldOptions> = {}) => started({ seed: 6, ...options })
 
 const votersOf = (world: World, node: string): string => world.votersAt(node).join('')
 
@@ -29,7 +29,7 @@ const late = { votes: 1 }
 
 describe('the vote of a voter that is gone', () => {
   it('passes to the machine that replaces it, whatever its name', () => {
-    const world = settled({ hosts: { d: late } })
+    const world = running({ hosts: { d: late } })
     world.crash('c')
     world.run(6000)
     expect(votersOf(world, 'a')).toBe('abc')
@@ -44,7 +44,7 @@ describe('the vote of a voter that is gone', () => {
   })
 
   it('passes to a member that stands by, and is not given back', () => {
-    const world = settled({ genesis: ['a', 'b', 'c', 'd'] })
+    const world = running({ genesis: ['a', 'b', 'c', 'd'] })
     expect(votersOf(world, 'a')).toBe('abc')
     world.crash('b')
     world.run(6000)
@@ -55,7 +55,7 @@ describe('the vote of a voter that is gone', () => {
   })
 
   it('stays with its disk when nobody can take it: a crash never lowers the quorum', () => {
-    const world = settled()
+    const world = running()
     world.crash('c')
     world.run(60_000)
     expect(votersOf(world, 'a')).toBe('abc')
@@ -68,7 +68,7 @@ describe('the vote of a voter that is gone', () => {
 })
 
 it('five nodes go on as two when three are stopped quickly, one after the other', () => {
-  const world = settled({ genesis: [...'abcde'] })
+  const world = running({ genesis: [...'abcde'] })
   for (const node of 'edc') {
     world.input(node, { kind: 'leave' })
     world.runUntil(() => world.process(node).machine.view?.members.at(-1)?.leaving === true, 2000)
@@ -81,7 +81,7 @@ it('five nodes go on as two when three are stopped quickly, one after the other'
 
 describe('a member that has died, and is not suspected yet,', () => {
   it('is not left as the only voter when another one leaves for good', () => {
-    const world = settled({ genesis: ['a', 'b'] })
+    const world = running({ genesis: ['a', 'b'] })
     world.crash('b')
     world.input('a', { kind: 'leave', permanent: true })
     world.run(6000)
@@ -90,7 +90,7 @@ describe('a member that has died, and is not suspected yet,', () => {
   })
 
   it('does not become the tie breaker that each quorum would need', () => {
-    const world = settled({ genesis: ['a', 'b'], tieBreaker: 'a' })
+    const world = running({ genesis: ['a', 'b'], tieBreaker: 'a' })
     world.crash('b')
     world.input('a', { kind: 'order', number: 1, order: 'tie-breaker b' })
     world.run(10_000)
@@ -102,7 +102,7 @@ describe('a witness that starts beside a cluster', () => {
   const witness = { votes: 1, joinAs: 'witness' } as const
 
   it('that has died gives its vote to a member', () => {
-    const world = settled({ genesis: ['a', 'b', 'w'], hosts: { w: witness, d: late } })
+    const world = running({ genesis: ['a', 'b', 'w'], hosts: { w: witness, d: late } })
     world.crash('w')
     world.start('d')
     world.run(8000)
@@ -110,7 +110,7 @@ describe('a witness that starts beside a cluster', () => {
   })
 
   it('can be removed', () => {
-    const world = settled({ genesis: ['a', 'b', 'w'], hosts: { w: witness } })
+    const world = running({ genesis: ['a', 'b', 'w'], hosts: { w: witness } })
     world.crash('w')
     world.input('a', { kind: 'order', number: 1, order: 'remove w' })
     world.run(3000)
@@ -118,7 +118,7 @@ describe('a witness that starts beside a cluster', () => {
   })
 
   it('gets a vote when it has asked for one long enough, and lets the others bear a crash', () => {
-    const world = settled({ genesis: ['a', 'b'], hosts: { w: witness } })
+    const world = running({ genesis: ['a', 'b'], hosts: { w: witness } })
     world.start('w')
     world.run(2500)
     expect(votersOf(world, 'a')).toBe('a')
@@ -145,7 +145,7 @@ describe('a witness that starts beside a cluster', () => {
   })
 
   it('asks again when the cluster has taken its vote', () => {
-    const world = settled({ genesis: ['a', 'b'], hosts: { w: witness } })
+    const world = running({ genesis: ['a', 'b'], hosts: { w: witness } })
     world.start('w')
     world.run(5000)
     for (const [order, voters] of [
@@ -161,7 +161,7 @@ describe('a witness that starts beside a cluster', () => {
 
 describe('a cluster that shrinks in order', () => {
   it('leaves its only vote to a member, and not to a node that is just coming back', () => {
-    const world = settled()
+    const world = running()
     world.crash('c')
     world.run(6000)
     world.start('c')
@@ -172,7 +172,7 @@ describe('a cluster that shrinks in order', () => {
 
   it('goes on with one node of five, and grows again', () => {
     const names = ['a', 'b', 'c', 'd', 'e']
-    const world = settled({ genesis: names })
+    const world = running({ genesis: names })
     const electorates = ['e', 'd', 'c', 'b'].map((node) => {
       stop(world, node)
       expect(world.serves('a')).toBe(true)
@@ -190,14 +190,14 @@ describe('a cluster that shrinks in order', () => {
       ['a', 'b'],
       ['b', 'a'],
     ] as const) {
-      const world = settled({ genesis: ['a', 'b'] })
+      const world = running({ genesis: ['a', 'b'] })
       stop(world, leaver)
       expect(world.serves(other)).toBe(true)
     }
   })
 
   it('gives no vote up when all stop at once, so any two disks of three start it again', () => {
-    const world = settled()
+    const world = running()
     stop(world, 'a', 'b', 'c')
     world.start('b')
     world.start('c')
@@ -207,7 +207,7 @@ describe('a cluster that shrinks in order', () => {
 })
 
 it('goes on when a removal leaves two of three nodes and one of them loses its disk at once', () => {
-  const world = settled()
+  const world = running()
   world.crash('c')
   world.run(6000)
   world.input('a', { kind: 'order', number: 1, order: 'remove c' })
@@ -223,15 +223,15 @@ it('goes on when a removal leaves two of three nodes and one of them loses its d
 describe('the number of voters', () => {
   it('is kept to the limit of the cluster, the longest members first', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
-    expect(votersOf(settled({ genesis: names }), 'a')).toBe('abcde')
-    expect(votersOf(settled({ genesis: names, votersMax: 3 }), 'a')).toBe('abc')
-    expect(votersOf(settled({ genesis: names, votersMax: 7 }), 'a')).toBe('abcdefg')
+    expect(votersOf(running({ genesis: names }), 'a')).toBe('abcde')
+    expect(votersOf(running({ genesis: names, votersMax: 3 }), 'a')).toBe('abc')
+    expect(votersOf(running({ genesis: names, votersMax: 7 }), 'a')).toBe('abcdefg')
   })
 
   it('is no obstacle for new disks, however many members ask for a vote', () => {
     const names = ['d', 'e', 'f', 'g', 'h']
     const hosts = Object.fromEntries(names.map((node) => [node, late]))
-    const world = settled({ hosts })
+    const world = running({ hosts })
     for (const node of names) world.start(node)
     world.run(3000)
     for (const node of ['a', 'b', 'c']) {

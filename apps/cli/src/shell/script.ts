@@ -56,7 +56,7 @@ export async function runScript(
         await shell.assertNotStuck()
         return EXIT.ok
       }
-      if (isTelling && line.command.isOfSession) await shell.settled()
+      if (isTelling && line.command.isOfSession) await shell.caughtUp()
     }
     await shell.answered(WITHIN_MS)
     await shell.assertNotStuck()

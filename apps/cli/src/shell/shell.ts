@@ -14,6 +14,7 @@ import type { Access } from '../access.ts'
 import { wordsOfTrouble } from '../commands/trouble.ts'
 import { EXIT } from '../exit-code.ts'
 import { after } from '../timer.ts'
+import { catchUp, type Report } from './catch-up.ts'
 import type { Step } from './commands.ts'
 import { eventTable, type HeardEvent } from './event-words.ts'
 import { Ear, type Heard } from './heard.ts'
@@ -23,7 +24,6 @@ import { callOf, type Line, stepOf } from './interpret.ts'
 import { type ListenStep, listen, Unmet } from './listen.ts'
 import { memberNames, openSession } from './open-session.ts'
 import type { Output } from './output.ts'
-import { type Report, settle } from './settle.ts'
 import { type SessionEntry, World } from './world.ts'
 
 export interface ShellOptions {
@@ -101,10 +101,10 @@ export class Shell {
   }
 
   /** Resolves when the cluster has handled the last call as far as possible. */
-  async settled(): Promise<void> {
+  async caughtUp(): Promise<void> {
     if (this.#caller === undefined) return
     const living = [...this.world.sessions.values()].filter(({ raw }) => raw.ended === undefined)
-    await settle(this.#caller, living, (session, query) => this.#ask(session, query))
+    await catchUp(this.#caller, living, (session, query) => this.#ask(session, query))
   }
 
   /** Asks a question of the shell itself, without showing the answer. */

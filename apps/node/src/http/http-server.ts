@@ -126,7 +126,7 @@ async function readiness(measured: Measured): Promise<Answer> {
     const help = `restart it, or run holdfast resume ${node}`
     return { status: 503, text: `not ready: ${node} is drained; to help: ${help}\n` }
   }
-  if (measured.tally.isSettled || state === 'witness') return { status: 200, text: 'ready\n' }
+  if (measured.tally.wasActive || state === 'witness') return { status: 200, text: 'ready\n' }
   const why = `${node} has just been let in, and its view is not active yet`
   return { status: 503, text: `not ready: ${why}; to help: wait a few seconds\n` }
 }

@@ -26,7 +26,7 @@ export class Tally {
   /** From the last new view to each stage of its recovery. */
   readonly recoverySeconds = { activated: 0, recovered: 0 }
   /** True once a view was active in which this start of the node was a member. */
-  isSettled = false
+  wasActive = false
   #installedAt: Instant = 0
   /** The numbers of the pending conversions of each session. */
   readonly #converting = new Map<number, Set<number>>()
@@ -67,9 +67,9 @@ export class Tally {
   }
 
   onNodeEvent(event: NodeEvent): void {
-    if (event.kind === 'started') this.isSettled = false
+    if (event.kind === 'started') this.wasActive = false
     if (event.kind === 'installed') this.#installedAt = performance.now()
-    if (event.kind === 'activated') this.isSettled = true
+    if (event.kind === 'activated') this.wasActive = true
     if (event.kind === 'recovered') this.recoveries += 1
     if (event.kind === 'activated' || event.kind === 'recovered') {
       this.recoverySeconds[event.kind] = (performance.now() - this.#installedAt) / 1_000

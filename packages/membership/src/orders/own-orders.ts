@@ -18,7 +18,7 @@ export function onOrder(state: State, number: number, text: string): void {
     return
   }
   state.life.orders.set(number, text)
-  settleOrders(state, view)
+  answerOrders(state, view)
   sendOrders(state)
 }
 
@@ -36,7 +36,7 @@ function orderFault(state: State, text: string): string | undefined {
 }
 
 /** Answers the orders that the view fulfils, and those that it does not allow. */
-export function settleOrders(state: State, view: View): void {
+export function answerOrders(state: State, view: View): void {
   for (const [number, text] of state.life.orders) {
     const order = readOrder(text)
     if (typeof order === 'string') continue

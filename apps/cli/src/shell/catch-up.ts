@@ -11,7 +11,7 @@ export type Ask = (session: SessionEntry, call: NumberlessCall) => Promise<Repor
  * Resolves when the cluster has handled the last calls of this session as far as possible. A call that has to
  * wait then has its place in the queue. So a script runs in the same order each time.
  */
-export async function settle(
+export async function catchUp(
   session: SessionEntry,
   others: readonly SessionEntry[],
   ask: Ask,

@@ -22,7 +22,7 @@ export class LoneNode {
     const limits = { locksPerSessionMax: locksMax, locksMax }
     this.#engine = createLockEngine({ limits })
     const self = { id: 1, joined: 1, eligible: true, weight: 1 }
-    this.#engine.install({ epoch: 1, settled: 0, self: self.id, members: [self], notes: [] }, 0)
+    this.#engine.install({ epoch: 1, lastActive: 0, self: self.id, members: [self], notes: [] }, 0)
     this.#engine.resume()
     this.#engine.activate(0)
     this.#engine.open(0)

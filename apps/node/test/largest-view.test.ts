@@ -21,7 +21,7 @@ const largest: View = {
   clusterId: 'f'.repeat(64),
   founded: 2 ** 34,
   epoch: 2 ** 48,
-  settled: 2 ** 48 - 2,
+  lastActive: 2 ** 48 - 2,
   members: listOf(128, (index) => {
     const member = { node: nameOf(index), id: 2 ** 50 + index, incarnation, joined: 2 ** 48 }
     return { ...member, ...seat, weight: 10, leaving: false, speaks: 1000 }

@@ -39,7 +39,7 @@ export function createEngineNode(seed = 1): EngineNode {
 
   const engine = createLockEngine()
   const self = { id: 1, joined: 1, eligible: true, weight: 1 }
-  engine.install({ epoch: 1, settled: 0, self: self.id, members: [self], notes: [] }, 0)
+  engine.install({ epoch: 1, lastActive: 0, self: self.id, members: [self], notes: [] }, 0)
   engine.resume()
   engine.activate(0)
   engine.open(0)

@@ -50,7 +50,10 @@ export class SeveralNodes {
   constructor(next: readonly string[]) {
     this.next = [...next]
     const self = { id: 1, joined: 1, eligible: true, weight: 1, name: 'engine' }
-    this.#engine.install({ epoch: 1, settled: 0, self: 1, members: [self], notes: [] } as never, 0)
+    this.#engine.install(
+      { epoch: 1, lastActive: 0, self: 1, members: [self], notes: [] } as never,
+      0,
+    )
     this.#engine.resume()
     this.#engine.activate(0)
     this.#engine.open(0)

@@ -7,7 +7,7 @@ import type { EngineEvent } from '@holdfast/lock-engine/messages'
 function startAlone(): LockEngine {
   const engine = createLockEngine()
   const self = { id: 1, joined: 1, eligible: true, weight: 1 }
-  engine.install({ epoch: 1, settled: 0, self: self.id, members: [self], notes: [] }, 0)
+  engine.install({ epoch: 1, lastActive: 0, self: self.id, members: [self], notes: [] }, 0)
   engine.resume()
   engine.activate(0)
   engine.open(0)

@@ -38,7 +38,7 @@ import type { MovedTrees } from './takeover/moved-trees.ts'
 import type { EngineView } from './view.ts'
 
 /** The view of an engine that has not joined a cluster yet. */
-export const noView: EngineView = { epoch: 0, settled: 0, self: 0, members: [], notes: [] }
+export const noView: EngineView = { epoch: 0, lastActive: 0, self: 0, members: [], notes: [] }
 
 const noOutputs: readonly EngineOutput[] = []
 

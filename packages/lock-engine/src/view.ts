@@ -8,17 +8,17 @@ export interface EngineView {
    * Fencing tokens begin there. Default 0.
    */
   readonly founded?: number
-  /** `epoch - 1` when that view was known to be active, otherwise the `settled` of that view. */
-  readonly settled: Epoch
+  /** `epoch - 1` when that view was known to be active, otherwise the `lastActive` of that view. */
+  readonly lastActive: Epoch
   readonly self: NodeId
   readonly members: readonly EngineMember[]
   /**
-   * The notes of the views after `settled` up to this one, oldest first. So a member that skipped views misses
+   * The notes of the views after `lastActive` up to this one, oldest first. So a member that skipped views misses
    * no note. Some notes say which trees move.
    */
   readonly notes: readonly string[]
   /**
-   * Members that the views after `settled` removed, although they had not finished leaving. Only members that
+   * Members that the views after `lastActive` removed, although they had not finished leaving. Only members that
    * were handing over need this: all other missing members count as lost anyway.
    */
   readonly evicted?: readonly NodeId[]

@@ -211,12 +211,15 @@ describe('a tree that is given away', () => {
       engine.handle({ kind: 'received', from: 2, epoch: 1, message }, 0)
       engine.drain()
     }
-    engine.install({ epoch: 2, settled: 1, self: 1, members: [member(1), member(3)], notes: [] }, 0)
+    engine.install(
+      { epoch: 2, lastActive: 1, self: 1, members: [member(1), member(3)], notes: [] },
+      0,
+    )
     engine.resume()
     engine.drain()
     const without = [member(1, false), member(3)]
     return visitsOf(() => {
-      engine.install({ epoch: 3, settled: 1, self: 1, members: without, notes: [] }, 0)
+      engine.install({ epoch: 3, lastActive: 1, self: 1, members: without, notes: [] }, 0)
     })
   }
 

@@ -16,7 +16,10 @@ function counted(engine: LockEngine, what: 'waited' | 'held'): Readonly<Record<s
 function started(loneLocks: boolean): LockEngine {
   const engine = createLockEngine({ loneLocks })
   const members = [{ id: 1, joined: 1, eligible: true, weight: 1, name: 'n1' }]
-  engine.install({ epoch: 1, founded: 1, settled: 0, self: 1, members, notes: [], evicted: [] }, 0)
+  engine.install(
+    { epoch: 1, founded: 1, lastActive: 0, self: 1, members, notes: [], evicted: [] },
+    0,
+  )
   engine.transfers()
   engine.resume()
   engine.activate(0)

@@ -7,8 +7,8 @@ import type { EngineMember, EngineView } from '../src/view.ts'
 
 const keys = Array.from({ length: 50 }, (_, name) => keyOf({ space: 's', name: `n${name}` }))
 
-function view(epoch: number, settled: number, members: readonly EngineMember[]): EngineView {
-  return { epoch, settled, self: 1, members, notes: [] }
+function view(epoch: number, lastActive: number, members: readonly EngineMember[]): EngineView {
+  return { epoch, lastActive, self: 1, members, notes: [] }
 }
 
 test('a change that moves nothing keeps the master and the directory node of every name', () => {

@@ -24,7 +24,7 @@ test('a master can leave with it, and its locks can be unlocked by one call', ()
     give({ kind: 'call', session: 1, call })
   }
   Array.from(
-    engine.install({ epoch: 2, settled: 1, self: 1, members: members(1), notes: [] }, 0) ?? [],
+    engine.install({ epoch: 2, lastActive: 1, self: 1, members: members(1), notes: [] }, 0) ?? [],
   )
   const portions = [engine.transfers()]
   while (portions.at(-1)?.isOver === false) portions.push(engine.transfers())

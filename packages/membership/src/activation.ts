@@ -66,7 +66,7 @@ export function tryActivate(state: State): void {
     harmlessFrom(state, key, until),
   )
   // A cluster that was founded anew may not know all members of the old one. No fence covers those.
-  const unknownUntil = view.settled === 0 ? state.waits.formerTimingUntil : state.now
+  const unknownUntil = view.lastActive === 0 ? state.waits.formerTimingUntil : state.now
   const ghostsOverAt = Math.max(state.now, unknownUntil, ...harmless)
   if (ghostsOverAt > state.now) {
     state.timers.set('ghosts', ghostsOverAt)

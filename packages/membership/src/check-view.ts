@@ -134,9 +134,9 @@ function isListOfNodes<Item extends { readonly node: string }>(
   )
 }
 
-/** True when every note is from a view after `settled`, and the oldest comes first. */
-function hasItsNotes({ epoch, settled, notes }: View): boolean {
-  let least = settled + 1
+/** True when every note is from a view after `lastActive`, and the oldest comes first. */
+function hasItsNotes({ epoch, lastActive, notes }: View): boolean {
+  let least = lastActive + 1
   for (const note of notes) {
     if (note.epoch < least || note.epoch > epoch) return false
     least = note.epoch
@@ -150,7 +150,7 @@ export const isView: Check<View> = keeping(
       clusterId: isId,
       epoch: isCount(ROUND_MAX),
       founded: isUint(FOUNDED_MAX),
-      settled: isEpoch,
+      lastActive: isEpoch,
       members: isListOfNodes(isMember, MEMBERS_MAX),
       voters: isListOfNodes(isVoter, VOTERS_MAX),
       protocol: isProtocol,

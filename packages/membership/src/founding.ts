@@ -96,7 +96,7 @@ function foundingView(state: State, latest: ReadonlyMap<NodeName, Reply>): View 
     clusterId: newClusterId(state),
     epoch: 1,
     founded: eraNow(state),
-    settled: 0,
+    lastActive: 0,
     members,
     voters,
     ...(votersMax === undefined ? {} : { votersMax }),

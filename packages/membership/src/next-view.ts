@@ -40,13 +40,13 @@ export function nextView(state: State, base: View, change: Change): View | undef
   const reasons: string[] = []
   const stay = remaining(state, base, change, reasons)
   // All views in a row of inactive ones have the same value. The lock layer relies on that.
-  const settled = isActive ? base.epoch : base.settled
+  const lastActive = isActive ? base.epoch : base.lastActive
   const mayChangeVoters = isActive && change.evict.size === 0
   const plain: View = {
     clusterId: base.clusterId,
     epoch: base.epoch + 1,
     founded: foundedAfter(state, base, stay.length),
-    settled,
+    lastActive,
     ...withNewcomers(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
@@ -54,7 +54,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
     protocol: base.protocol,
     ...keptTiming(state, base),
     ghosts: ghosts(base, change, isActive),
-    notes: notesAfter(state, base, settled),
+    notes: notesAfter(state, base, lastActive),
     replaces: base.replaces,
     reason: '',
   }

@@ -67,8 +67,8 @@ export function bringsNotes({ epoch, notes }: View): boolean {
  * The notes of the view after `base`: those of views that a member may have skipped, and new ones. New
  * notes that find no room wait for a later view.
  */
-export function notesAfter(state: State, base: View, settled: number): readonly ViewNote[] {
-  const notes = base.notes.filter(({ epoch }) => epoch > settled)
+export function notesAfter(state: State, base: View, lastActive: number): readonly ViewNote[] {
+  const notes = base.notes.filter(({ epoch }) => epoch > lastActive)
   let room = NOTES_LENGTH_MAX - notes.reduce((sum, { text }) => sum + text.length, 0)
   for (const text of inTurn(state)) {
     if (notes.length >= NOTES_MAX || text.length > room) continue

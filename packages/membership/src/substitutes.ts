@@ -110,7 +110,7 @@ export function successorOf(view: View, { clusterId, voters, founded }: Successo
     clusterId,
     epoch,
     founded: Math.max(0, era - epoch),
-    settled: 0,
+    lastActive: 0,
     members: [],
     voters,
     // All ghosts have the same wait, so ghosts beyond the limit may be left out.

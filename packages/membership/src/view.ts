@@ -74,10 +74,10 @@ export interface View {
   readonly founded: number
   /**
    * The epoch of an earlier view that was active. It is `epoch - 1` when the proposer knew that view to be
-   * active, and that view's own `settled` otherwise. So all views in a row of inactive ones have the same
+   * active, and that view's own `lastActive` otherwise. So all views in a row of inactive ones have the same
    * value. A layer above may rely on that, because a member may have skipped a part of such a row.
    */
-  readonly settled: Epoch
+  readonly lastActive: Epoch
   readonly members: readonly ViewMember[]
   readonly voters: readonly ViewVoter[]
   /** How many voters the cluster chooses at most. Absent: `VOTERS_DEFAULT`. */
@@ -104,8 +104,8 @@ export interface View {
   /** The largest small number ever given. No number is used twice. */
   readonly lastId: NodeId
   /**
-   * The notes of all views after `settled` up to this one, in that order. A process can have skipped only
-   * views after `settled`, so each process that installs this view has every note. It may have seen some of
+   * The notes of all views after `lastActive` up to this one, in that order. A process can have skipped only
+   * views after `lastActive`, so each process that installs this view has every note. It may have seen some of
    * them before.
    */
   readonly notes: readonly ViewNote[]
@@ -143,8 +143,8 @@ export function isMember(view: View, process: ProcessId): boolean {
  * layer above gives a newcomer no work that others would miss, because a process may die again and again
  * right after its start.
  */
-export function isNewcomer({ members, settled }: View, member: ViewMember): boolean {
-  return member.joined > settled && members.some(({ joined }) => joined <= settled)
+export function isNewcomer({ members, lastActive }: View, member: ViewMember): boolean {
+  return member.joined > lastActive && members.some(({ joined }) => joined <= lastActive)
 }
 
 export function isVoterOf(view: View, node: NodeName, storageId: string | undefined): boolean {

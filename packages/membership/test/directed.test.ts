@@ -123,7 +123,7 @@ function viewOf(epoch: number, joined: number): View {
     clusterId: 'x',
     epoch,
     founded: 0,
-    settled: 0,
+    lastActive: 0,
     members: [{ ...member, weight: 1, speaks: 1, leaving: false }],
     voters: [{ node: 'b', storageId: 's', votes: 1, address: 'y' }],
     protocol: 1,

@@ -108,7 +108,7 @@ function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
 
 describe('a voter of a cluster that lost its disks', () => {
   const record = { format: 1, cluster: 'test', node: 'b', view: viewOf(5) } as const
-  const inPlaceOfX = { clusterId: 'y', epoch: 1005, settled: 1004, replaces: ['x'] }
+  const inPlaceOfX = { clusterId: 'y', epoch: 1005, lastActive: 1004, replaces: ['x'] }
   const substitute = (): LoneVoter => startLoneVoter({ ...record, storageId: 'disk-new' })
 
   it('accepts a cluster in the place of its own, unless it still has its disk', () => {
@@ -167,7 +167,7 @@ describe('the founder', () => {
       ballot,
       view: {
         epoch: 1,
-        settled: 0,
+        lastActive: 0,
         protocol: 1,
         members: [
           { node: 'a', id: 1, joined: 1, leaving: false, weight: 1 },

@@ -86,8 +86,8 @@ describe('a message from outside', () => {
     const commit = genuine.find(({ kind }) => kind === 'commit')
     const view = commit?.['view'] as object
     const withNotes = (notes: unknown) => parseMessage({ ...message, notes })
-    const inView = (notes: unknown, epoch = 9, settled = 5) =>
-      parseMessage({ ...commit, view: { ...view, epoch, settled, notes } })
+    const inView = (notes: unknown, epoch = 9, lastActive = 5) =>
+      parseMessage({ ...commit, view: { ...view, epoch, lastActive, notes } })
     expect(withNotes(['x'.repeat(640)])).toBeDefined()
     expect(inView([{ epoch: 9, text: 'x' }])).toBeDefined()
     const texts = [[''], ['\ud800'], ['x'.repeat(641)], Array.from({ length: 129 }, () => 'x')]

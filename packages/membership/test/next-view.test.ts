@@ -57,7 +57,7 @@ describe('a leader', () => {
     voter.hear('a', { kind: 'view', view: viewOf(6, { members: seats }), active: 6 })
     expect(proposalAfter(lead(voter), 150)).toMatchObject({
       reason: 'd, e got a share of the work',
-      settled: 6,
+      lastActive: 6,
     })
   })
 

@@ -118,7 +118,7 @@ describe('notes of the layer above', () => {
     expect(viewOf(world.process(node)).notes).toEqual([{ epoch: 2, text: 'new' }])
   })
 
-  it('are brought again although an unsettled view still has the same', () => {
+  it('are brought again although a view that was never active still has the same', () => {
     const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
     const leader = leaderOf(world)
     const [victim = '', node = ''] = others(world, leader)
@@ -332,7 +332,7 @@ describe('a proposal of notes', () => {
 
   it('does not wait after a view that brought no new ones', () => {
     const voter = createLoneVoter()
-    const view = viewWith(6, { settled: 4, notes: [{ epoch: 5, text: 'of the view before' }] })
+    const view = viewWith(6, { lastActive: 4, notes: [{ epoch: 5, text: 'of the view before' }] })
     voter.hear('a', { kind: 'view', view, active: 6 })
     lead(voter).hear('c', { kind: 'notes', number: 1, notes: ['news'] })
     expect(said(voter.pass(150)).some(([, body]) => 'view' in body)).toBe(true)

@@ -43,7 +43,7 @@ it('a view may be as large as its limits, and its lists name nobody twice', () =
   expect(isFine({ notes: [...notes, { epoch: 5, text: 'x' }] })).toBe(false)
   expect(isFine({ voters: [a, b, { ...c, node: 'a' }] })).toBe(false)
   expect(isFine({ timing: { ...TIMING_DEFAULT, suspectMs: 1 } })).toBe(false)
-  expect([0, 1].map((epoch) => isFine({ epoch, settled: 0 }))).toEqual([false, true])
+  expect([0, 1].map((epoch) => isFine({ epoch, lastActive: 0 }))).toEqual([false, true])
 })
 
 it('a newcomer is a member that no active view had, unless that holds for all', () => {
@@ -52,7 +52,7 @@ it('a newcomer is a member that no active view had, unless that holds for all', 
       ...seat,
       joined: joined[index] ?? 0,
     }))
-    const view = viewOf(6, { members, settled: 4 })
+    const view = viewOf(6, { members, lastActive: 4 })
     return view.members.flatMap((member) => (isNewcomer(view, member) ? [member.joined] : []))
   }
   expect(newcomersIn([3, 4, 5])).toEqual([5])

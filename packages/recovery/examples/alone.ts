@@ -37,7 +37,7 @@ export function rebuildTogether(): readonly string[] {
   const members = nodes.map(({ id }) => ({ id, joined: 1, eligible: true, weight: 1 }))
 
   for (const { id, recovery } of nodes) {
-    const view = { epoch: 2, settled: 1, self: id, members, notes: [] }
+    const view = { epoch: 2, lastActive: 1, self: id, members, notes: [] }
     recovery.handle({ kind: 'view-installed', view }, 0)
   }
   for (const { recovery } of nodes) recovery.handle({ kind: 'view-activated', epoch: 2 }, 0)

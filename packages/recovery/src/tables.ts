@@ -6,12 +6,12 @@ export interface RecoveryView {
   /** Higher in a cluster that was founded later. Only the tables use it. */
   readonly founded?: number
   /** The newest epoch that was known to be active when this view was proposed. */
-  readonly settled: Epoch
+  readonly lastActive: Epoch
   readonly self: NodeId
   readonly members: readonly RecoveryMember[]
   /** Texts of the layers above that were agreed with the view. Only the tables use them. */
   readonly notes: readonly string[]
-  /** Members that were evicted after `settled`. Only the tables use them. */
+  /** Members that were evicted after `lastActive`. Only the tables use them. */
   readonly evicted?: readonly NodeId[]
 }
 

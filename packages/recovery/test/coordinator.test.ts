@@ -15,7 +15,7 @@ function view(
   leaving: readonly number[] = [],
 ): RecoveryView {
   const members = ids.map((id) => member(id, !leaving.includes(id)))
-  return { epoch, settled: epoch - 1, self: 1, members, notes: [] }
+  return { epoch, lastActive: epoch - 1, self: 1, members, notes: [] }
 }
 
 function node(transfers: readonly TableTransfer[] = []) {

@@ -268,6 +268,6 @@ function viewText(view: View): string {
   )
   const voters = view.voters.map(({ node, storageId, votes }) => `${node}/${storageId}:${votes}`)
   const ghosts = view.ghosts.map(({ node, incarnation }) => `${node}#${incarnation}`)
-  const head = `${view.clusterId} settled ${view.settled} tie breaker ${view.tieBreaker ?? 'none'}`
+  const head = `${view.clusterId} last active ${view.lastActive} tie breaker ${view.tieBreaker ?? 'none'}`
   return `${head} [${members.join(', ')}] voters [${voters.join(', ')}] ghosts [${ghosts.join(', ')}]`
 }

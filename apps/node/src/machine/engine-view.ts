@@ -9,7 +9,7 @@ export function toRecoveryView(view: View, self: NodeName): RecoveryView | undef
   return {
     epoch: view.epoch,
     founded: view.founded,
-    settled: view.settled,
+    lastActive: view.lastActive,
     self: own.id,
     members: view.members.map((member) => ({
       id: member.id,

@@ -16,12 +16,12 @@ export class CurrentTakeovers {
   readonly #takenAway = new Map<ResourceKey, Epoch>()
 
   install(change: ViewChange): void {
-    const { epoch, settled } = change.view
+    const { epoch, lastActive } = change.view
     this.#change = change
-    // The new view supersedes each takeover after `settled`, even one that this node has opened.
-    this.#opened = Math.min(this.#opened, settled)
+    // The new view supersedes each takeover after `lastActive`, even one that this node has opened.
+    this.#opened = Math.min(this.#opened, lastActive)
     for (const view of this.#views) {
-      if (view > settled || view <= this.#opened) this.#views.delete(view)
+      if (view > lastActive || view <= this.#opened) this.#views.delete(view)
     }
     this.#views.add(epoch)
     for (const root of change.takenAway) this.#takenAway.set(root, epoch)

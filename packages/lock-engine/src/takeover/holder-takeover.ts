@@ -19,7 +19,7 @@ export class HolderTakeover {
   readonly #table: HolderTable
   /** Resources that got a new master in the installed view. */
   #moved: KnownTree[] = []
-  /** The holder repeats these records in each view, until their takeover is settled. */
+  /** The holder repeats these records in each view, until `lastActive` reaches their takeover. */
   #finalWrites: readonly Transfer[] = []
 
   constructor(engine: Services, table: HolderTable) {

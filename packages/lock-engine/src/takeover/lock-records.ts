@@ -55,7 +55,7 @@ export function finalWritesAgain(
   { view, goal }: ViewChange,
 ): readonly Transfer[] {
   return writes
-    .filter(({ record }) => record.takenOver > view.settled)
+    .filter(({ record }) => record.takenOver > view.lastActive)
     .map(({ record }) => ({ to: goal(record.key), record: { ...record, takenOver: view.epoch } }))
 }
 

@@ -31,9 +31,9 @@ export class LoneTakeover {
     for (const root of takenAway) table.unfoldKey(root)
     const isStaying = view.members.some(({ id, eligible }) => id === view.self && eligible)
     if (!isStaying) yield* this.#unfoldAll()
-    else if (table.names.newestTakeover > view.settled) {
+    else if (table.names.newestTakeover > view.lastActive) {
       for (const lone of table.names) {
-        if (lone.common.takenOver > view.settled) table.unfold(lone)
+        if (lone.common.takenOver > view.lastActive) table.unfold(lone)
         yield
       }
     }

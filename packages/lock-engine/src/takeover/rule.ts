@@ -4,7 +4,7 @@
  *
  * A resource moves in view v when one of these conditions holds:
  *   - Its master is no eligible member of v, or has restarted (`joined`).
- *   - Its master took it over in a view that is not known to have been active (`takenOver > v.settled`).
+ *   - Its master took it over in a view that is not known to have been active (`takenOver > v.lastActive`).
  *   - A note of v moves its tree away from that master.
  *
  * It moves to the node that the newest note of v names for its tree, if that node may take it over. Otherwise it
@@ -57,7 +57,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
     return candidates.some(({ id }) => id === to) && to !== undefined ? to : directory(key)
   }
   // Every member has installed the view before this one, so no member has skipped a view.
-  const followsActive = view.settled === view.epoch - 1 && before?.epoch === view.epoch - 1
+  const followsActive = view.lastActive === view.epoch - 1 && before?.epoch === view.epoch - 1
   const mastersStay =
     lost.size === 0 &&
     before !== undefined &&
@@ -74,8 +74,8 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
     apply(key, mastery) {
       const { master, takenOver } = mastery
       const stays = isStaying.has(master) && !lost.has(master) && !leaves(key, master)
-      const settled = takenOver <= view.settled
-      if (stays && settled) return mastery
+      const isFinal = takenOver <= view.lastActive
+      if (stays && isFinal) return mastery
       return { master: goal(key), takenOver: view.epoch }
     },
   }

@@ -156,7 +156,7 @@ describe('a message fits into a frame', () => {
       observe: () => undefined,
     })
     const members = [1, 2].map((id) => ({ id, joined: 1, eligible: true, weight: 1 }))
-    search.install({ epoch: 1, settled: 0, self: 2, members, notes: [] })
+    search.install({ epoch: 1, lastActive: 0, self: 2, members, notes: [] })
     const ask = 2 ** 40
     const waits = Array.from({ length: 200 }, (_, lock) => ({ holder: 1, lock }))
     const parties = Array.from({ length: 200 }, (_, index) => owner(index))

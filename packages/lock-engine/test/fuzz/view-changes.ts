@@ -267,7 +267,9 @@ class Run {
     const names = view.members.map(
       ({ id, serial, eligible }) => `${id}.${serial}${eligible ? '' : '-'}`,
     )
-    this.trace.push(`view ${view.epoch} settled ${view.settled}: ${[...names, ...moves].join(' ')}`)
+    this.trace.push(
+      `view ${view.epoch} last active ${view.lastActive}: ${[...names, ...moves].join(' ')}`,
+    )
     this.#mark('view')
     return view
   }

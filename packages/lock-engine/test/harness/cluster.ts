@@ -344,7 +344,7 @@ function engineViewOf(view: View, process: Process): Parameters<LockEngine['inst
   return {
     epoch: view.epoch,
     founded: view.founded,
-    settled: view.settled,
+    lastActive: view.lastActive,
     self: process.id,
     members: view.members.map(toMember),
     notes: view.notes.map(({ text }) => text),

@@ -4,7 +4,7 @@ const alone: readonly EngineMember[] = [{ id: 1, joined: 1, eligible: true, weig
 
 /** Makes the engine node 1 of an open first view, for tests that drive one engine by hand. */
 export function openFirstView(engine: LockEngine, members = alone): void {
-  engine.install({ epoch: 1, settled: 0, self: 1, members, notes: [] }, 0)
+  engine.install({ epoch: 1, lastActive: 0, self: 1, members, notes: [] }, 0)
   engine.resume()
   engine.activate(0)
   engine.open(0)

@@ -13,9 +13,9 @@ export interface Member {
 export interface View {
   readonly epoch: number
   readonly founded: number
-  readonly settled: number
+  readonly lastActive: number
   readonly members: readonly Member[]
-  /** The notes of the views after `settled`, with the epoch of the view that brought each. */
+  /** The notes of the views after `lastActive`, with the epoch of the view that brought each. */
   readonly notes: readonly { readonly epoch: number; readonly text: string }[]
   /** As in the engine's view. */
   readonly evicted?: readonly NodeId[]
@@ -31,8 +31,8 @@ export interface Candidate {
 }
 
 /**
- * The agreed sequence of views. `settled` is a chain: the view before when its proposer knew that
- * one to be active, otherwise what the view before had. Notes stay until they are settled.
+ * The agreed sequence of views. `lastActive` is a chain: the view before when its proposer knew that
+ * one to be active, otherwise what the view before had. Notes stay until `lastActive` reaches them.
  */
 export class ViewChain {
   readonly views: View[] = []
@@ -57,10 +57,10 @@ export class ViewChain {
         return { id, joined, eligible: !leaving, weight, serial }
       })
       .sort((a, b) => a.id - b.id)
-    const settled = (knowsLastActive ? last?.epoch : last?.settled) ?? 0
-    const kept = (last?.notes ?? []).filter((note) => note.epoch > settled)
+    const lastActive = (knowsLastActive ? last?.epoch : last?.lastActive) ?? 0
+    const kept = (last?.notes ?? []).filter((note) => note.epoch > lastActive)
     const notes = [...kept, ...brings.map((text) => ({ epoch, text }))]
-    const view = { epoch, founded: this.#founded, settled, members, notes }
+    const view = { epoch, founded: this.#founded, lastActive, members, notes }
     this.views.push(view)
     return view
   }

@@ -17,7 +17,7 @@ function viewOf({ self = 1, weights = {}, leaving = [], notes = [] }: Given): En
   const members = [1, 2, 3].map((id) => {
     return { id, joined: 1, eligible: !leaving.includes(id), weight: weights[id] ?? 1 }
   })
-  return { epoch: 1, settled: 0, self, members, notes }
+  return { epoch: 1, lastActive: 0, self, members, notes }
 }
 
 function activityOf(given: Given = {}, tuning: Partial<MasteryTuning> = {}): Activity {

@@ -21,7 +21,7 @@ test('what is looked at of a tree does not grow without bound', () => {
   const cluster = { attributesOf: () => ({ mastering: 'directory' }) } as unknown as ClusterView
   const activity = new Activity()
   const members = [1, 2].map((id) => ({ id, joined: 1, eligible: true, weight: 1 }))
-  activity.install({ epoch: 1, settled: 0, self: 1, members, notes: [] }, 0)
+  activity.install({ epoch: 1, lastActive: 0, self: 1, members, notes: [] }, 0)
   for (let period = 0; period < 3; period += 1) {
     for (let count = 0; count < 200; count += 1) activity.count(resource.key, 2, period * 8_000)
     activity.propose((period + 1) * 8_000, (_root, locksMax) => interestIn(cluster, tree, locksMax))

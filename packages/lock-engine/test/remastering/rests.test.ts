@@ -21,7 +21,7 @@ test('a node that no other node uses keeps nothing of trees that moved between o
     const notes = Array.from({ length: 100 }, (_, tree) =>
       noteOf({ key: `tree-${minute}-${tree}`, from: 2, to: 3 }),
     )
-    const view = { epoch: minute, settled: minute - 1, self: 1, members, notes }
+    const view = { epoch: minute, lastActive: minute - 1, self: 1, members, notes }
     activity.install(view, minute * 60_000)
     const due = activity.deadline()
     if (due !== undefined) activity.propose(due, () => undefined)

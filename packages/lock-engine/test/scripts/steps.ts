@@ -165,7 +165,7 @@ class StepPlayer {
       leaving: remark.takeNodes('leaving') ?? [],
       weights: Object.fromEntries((remark.takeNodes('weightless') ?? []).map((id) => [id, 0])),
       notes: to === undefined ? [] : [moveNote(this.#actual(resource), Number(from), Number(to))],
-      knowsLastActive: !remark.plain.includes('unsettled'),
+      knowsLastActive: !remark.plain.includes('unaware'),
     }
   }
 

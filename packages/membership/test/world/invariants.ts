@@ -72,7 +72,7 @@ export function createInvariants(world: World): Invariants {
       if (view.epoch <= before) fail(world, 'I2 epochs rise', `${process.node} ${view.epoch}`)
       // So the view has every note of the views between, for a process that was a member of them.
       const isMember = joinedOf(view, process) !== undefined
-      if (isMember && before > 0 && view.settled > before) {
+      if (isMember && before > 0 && view.lastActive > before) {
         fail(world, 'I10 nobody skips an active view', `${process.node} ${before} to ${view.epoch}`)
       }
       installedEpoch.set(keyOf(process), view.epoch)
@@ -118,12 +118,12 @@ export function createInvariants(world: World): Invariants {
   }
 }
 
-/** I11: a view has the notes of the view before it that are not settled, and then its own. */
+/** I11: a view has the notes of the view before it that came after `lastActive`, and then its own. */
 function checkNotes(world: World, base: View, view: View): void {
-  const kept = base.notes.filter(({ epoch }) => epoch > view.settled)
+  const kept = base.notes.filter(({ epoch }) => epoch > view.lastActive)
   const own = view.notes.filter(({ epoch }) => epoch === view.epoch)
   if (textOf([...kept, ...own]) === textOf(view.notes)) return
-  fail(world, 'I11 notes are kept until they are settled', `view ${view.epoch}`)
+  fail(world, 'I11 notes are kept until a view with them was active', `view ${view.epoch}`)
 }
 
 /**

@@ -55,7 +55,7 @@ export function viewOf(epoch: number, change: Partial<View> = {}): View {
     protocol: 1,
     replaces: [],
     epoch,
-    settled: epoch - 1,
+    lastActive: epoch - 1,
     members: nodes.map((node, index) => ({
       ...processOf(node),
       id: index + 1,

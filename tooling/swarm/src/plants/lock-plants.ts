@@ -118,10 +118,10 @@ export const lockPlants: readonly Bug[] = [
     note: 'locks of a lost member are free before it has stopped',
   },
   {
-    name: 'unsettled-takeover-stands',
+    name: 'superseded-takeover-stands',
     file: 'packages/lock-engine/src/takeover/rule.ts',
-    find: 'const settled = takenOver <= view.settled',
-    replace: 'const settled = true',
+    find: 'const isFinal = takenOver <= view.lastActive',
+    replace: 'const isFinal = true',
     note: 'who skipped the view of a takeover believes in another master',
     schedule: 'skipped-view',
   },

@@ -9,7 +9,7 @@ export interface Word {
 
 interface ObjectType {
   readonly text: string
-  /** The type whose fields are added to it by `&`. */
+  /** The type whose fields are added to it by `&`, or by `extends Partial`. */
   readonly added: string
 }
 
@@ -17,7 +17,7 @@ interface ObjectType {
 const declaration =
   /^export (?:interface|type) (\w+)([\s\S]*?)(?=^(?:export|function|import)\b|$(?![\s\S]))/gm
 /** Object types that hold no others. */
-const objectType = /\{([^{}]*)\}(?:\s*&\s*(\w+))?/g
+const objectType = /(?:extends Partial<(\w+)> )?\{([^{}]*)\}(?:\s*&\s*(\w+))?/g
 
 /** Calls and events are named by their `kind`, interfaces and unions of words by their name. */
 export function readVocabulary(source: string): readonly Word[] {
@@ -49,7 +49,10 @@ function wordsOf(name: string, body: string, types: ReadonlyMap<string, string>)
 function objectsOf(body: string): readonly ObjectType[] {
   const rest = body.replace(objectType, '')
   if (fieldsOf(rest).length > 0) throw new Error(`fields that this reader does not see: ${rest}`)
-  return [...body.matchAll(objectType)].map(([, text = '', added = '']) => ({ text, added }))
+  return [...body.matchAll(objectType)].map(([, base, text = '', added = base ?? '']) => ({
+    text,
+    added,
+  }))
 }
 
 function fieldsOf(text: string): readonly Word[] {

@@ -160,7 +160,7 @@ export type EngineEvent =
     }
 
 /** One lock at its master: number `lock` of session `session` on `node`. */
-export interface LockReport {
+export interface LockReport extends Partial<LockDetails> {
   readonly resource: ResourceName
   readonly node: NodeName
   readonly session: string
@@ -188,14 +188,18 @@ export interface LockReport {
   readonly orphan?: boolean
   /** The session's number of the parent lock, as it was in the request. */
   readonly parent?: number
-  /** The value block of the resource. This field and all that follow come only with `details`. */
-  readonly value?: ValueBlock
-  readonly counts?: LockCounts
+}
+
+/** What a report has only when its query asks for `details`. */
+export interface LockDetails {
+  /** The value block of the resource. */
+  readonly value: ValueBlock
+  readonly counts: LockCounts
   /** The locks that block this one, up to 64: first by their granted mode, then by their earlier place. */
-  readonly blockedBy?: readonly LockName[]
+  readonly blockedBy: readonly LockName[]
   readonly moreBlockedBy?: boolean
   /** The queued calls that this lock blocks, up to 64. */
-  readonly blocks?: readonly LockName[]
+  readonly blocks: readonly LockName[]
   readonly moreBlocks?: boolean
 }
 

@@ -13,6 +13,7 @@ export type {
 export type {
   EngineEvent,
   LockCounts,
+  LockDetails,
   LockName,
   LockReport,
   Outcome,

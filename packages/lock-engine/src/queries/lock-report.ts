@@ -1,5 +1,5 @@
 import type { NodeName } from '@holdfast/primitives'
-import type { LockName, LockReport } from '../messages.ts'
+import type { LockDetails, LockName, LockReport } from '../messages.ts'
 import { ownRange } from '../ranges/range.ts'
 import { nameOf } from '../resource-key.ts'
 import { ownBytes } from '../value-block.ts'
@@ -25,7 +25,7 @@ export function reportOf(
   }
 }
 
-function detailsOf(details: ToldDetails, names: NodeNames): Partial<LockReport> {
+function detailsOf(details: ToldDetails, names: NodeNames): LockDetails {
   const { value, blockedBy, blocks, moreBlockedBy, moreBlocks, ...counts } = details
   return {
     value: { ...value, bytes: ownBytes(value.bytes) },

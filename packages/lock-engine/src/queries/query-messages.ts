@@ -21,7 +21,7 @@ import {
 import { nameBytesMax } from '../limits.ts'
 import { isMode, isOwner, isPriority, isValue } from '../lock-messages.ts'
 import type { LockMode } from '../lock-mode.ts'
-import type { LockRange, ValueBlock } from '../messages.ts'
+import type { LockCounts, LockRange, ValueBlock } from '../messages.ts'
 import { isRange } from '../ranges/range.ts'
 import { isKey, type ResourceKey } from '../resource-key.ts'
 
@@ -71,13 +71,8 @@ export interface ToldLock extends LockFacts {
   readonly details?: ToldDetails
 }
 
-export interface ToldDetails {
+export interface ToldDetails extends LockCounts {
   readonly value: ValueBlock
-  readonly granted: number
-  readonly converting: number
-  readonly waiting: number
-  readonly resourcesBelow: number
-  readonly locksBelow: number
   readonly blockedBy: readonly ToldName[]
   readonly moreBlockedBy: boolean
   readonly blocks: readonly ToldName[]

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { findWideStates } from '../src/fields.ts'
+import { readFiles } from '../src/tree.ts'
+
+test('no object with state has more than 25 fields', () => {
+  const sources = readFiles((path) => /\/src\/.*\.ts$/.test(path))
+  expect(sources.length).toBeGreaterThan(500)
+  expect(findWideStates(sources)).toEqual([])
+})
+
+test.each([
+  ['class A', '#last = 0', 1],
+  ['export class A extends B', 'readonly last: number', 1],
+  ['class A', 'last(): void {}', 0],
+  ['export interface A', 'last?: number', 1],
+  ['interface A', 'readonly last: number', 0],
+])('`%s` with 25 fields and `%s` has %d faults', (head, last, faults) => {
+  const fields = Array.from({ length: 25 }, (_, at) => `  readonly field${at}: number\n`)
+  const text = `${head} {\n${fields.join('')}  ${last}\n}\n`
+  expect(findWideStates([{ path: 'a.ts', text }])).toHaveLength(faults)
+})

@@ -56,7 +56,7 @@ describe('acquire', () => {
     expect(await trying).toBeUndefined()
   })
 
-  test('an abort rejects at once with its reason and cancels', async () => {
+  test('an abort rejects at once with its reason and cancels; a grant that crosses it is given back', async () => {
     const { node, cluster } = await setting()
     const stop = new AbortController()
     const acquiring = cluster.lockspace('a').acquire('b', { signal: stop.signal })
@@ -64,16 +64,6 @@ describe('acquire', () => {
     stop.abort(new Error('enough'))
     await expect(acquiring).rejects.toThrow('enough')
     expect(await node.next('cancel')).toMatchObject({ lock: request.lock })
-  })
-
-  test('a grant that crosses an abort is given back', async () => {
-    const { node, cluster } = await setting()
-    const stop = new AbortController()
-    const acquiring = cluster.lockspace('a').acquire('b', { signal: stop.signal })
-    const request = await node.next('request')
-    stop.abort(new Error('enough'))
-    await expect(acquiring).rejects.toThrow('enough')
-    await node.next('cancel')
     node.settle(request, 'granted', 'EX')
     expect(await node.next('unlock')).toMatchObject({ lock: request.lock })
   })

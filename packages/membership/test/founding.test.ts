@@ -91,28 +91,18 @@ describe('a node whose disk is lost', () => {
     expect(serving(world)).toEqual(['a b c d e f g'])
   })
 
-  it('gives up the cluster that it founded while it was cut off, and joins the old one', () => {
+  it('gives up the cluster that it founded while it was cut off, and joins the old one with higher fencing tokens', () => {
     const world = grown(['a', 'b', 'c'], true)
     world.crash('a')
     world.isolate('a')
     world.start('a', { disk: 'lost' })
     runOn(world, 10_000)
     expect(serving(world)).toEqual(['a', 'b c'])
-    world.healAll()
-    runOn(world, 10_000)
-    expect(serving(world)).toEqual(['a b c'])
-  })
-
-  it('raises the fencing tokens of the old cluster above those of its second one', () => {
-    const world = grown(['a', 'b', 'c'], true)
-    world.crash('a')
-    world.isolate('a')
-    world.start('a', { disk: 'lost' })
-    runOn(world, 10_000)
     const second = eraAt(world)
     expect(second).toBeGreaterThan(eraAt(world, 'b') + 50)
     world.healAll()
     runOn(world, 10_000)
+    expect(serving(world)).toEqual(['a b c'])
     const [first] = world.process('a').views
     expect((first?.founded ?? 0) + (first?.epoch ?? 0)).toBe(second + 1)
     expect(eraAt(world, 'b')).toBeGreaterThan(second + 1)

@@ -40,13 +40,13 @@ export function nextView(state: State, base: View, change: Change): View | undef
   const reasons: string[] = []
   const stay = remaining(state, base, change, reasons)
   // All views in a row of inactive ones have the same value. The lock layer relies on that.
-  const settled = isActive ? base.epoch : base.settled
+  const lastActive = isActive ? base.epoch : base.lastActive
   const mayChangeVoters = isActive && change.evict.size === 0
   const plain: View = {
     clusterId: base.clusterId,
     epoch: base.epoch + 1,
     founded: foundedAfter(state, base, stay.length),
-    settled,
+    lastActive,
     ...withNewcomers(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
@@ -54,7 +54,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
     protocol: base.protocol,
     ...keptTiming(state, base),
     ghosts: ghosts(base, change, isActive),
-    notes: notesAfter(state, base, settled),
+    notes: notesAfter(state, base, lastActive),
     replaces: base.replaces,
     reason: '',
   }
@@ -64,7 +64,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
     reasons.push('notes')
-  if (isActive) tellWhoSettled(base, reasons)
+  if (isActive) addNewcomers(base, reasons)
   if (reasons.length === 0) return undefined
   return { ...view, reason: reasons.join('; ').slice(0, REASON_LENGTH_MAX) }
 }
@@ -73,10 +73,10 @@ export function nextView(state: State, base: View, change: Change): View | undef
  * Adds the newcomers to the reasons for a next view. Only in that view do they get their part of the work:
  * see `isNewcomer`.
  */
-function tellWhoSettled(base: View, reasons: string[]): void {
+function addNewcomers(base: View, reasons: string[]): void {
   const newcomers = base.members.filter((member) => isNewcomer(base, member))
   if (newcomers.length > 0)
-    reasons.push(`${newcomers.map(({ node }) => node).join(', ')} settled in`)
+    reasons.push(`${newcomers.map(({ node }) => node).join(', ')} got a share of the work`)
 }
 
 /** The members that stay. Those that asked to leave are marked as leaving. */

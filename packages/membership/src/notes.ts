@@ -49,7 +49,7 @@ export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes
  * Drops the proposals for this view, and proposes those of its own texts again that the view does not
  * bring.
  */
-export function settleNotes(state: State, view: View): void {
+export function reviewNotes(state: State, view: View): void {
   state.pending.notes.clear()
   if (bringsNotes(view)) state.notes.learnedAt = state.now
   const ownNotes = state.notes.own
@@ -67,8 +67,8 @@ export function bringsNotes({ epoch, notes }: View): boolean {
  * The notes of the view after `base`: those of views that a member may have skipped, and new ones. New
  * notes that find no room wait for a later view.
  */
-export function notesAfter(state: State, base: View, settled: number): readonly ViewNote[] {
-  const notes = base.notes.filter(({ epoch }) => epoch > settled)
+export function notesAfter(state: State, base: View, lastActive: number): readonly ViewNote[] {
+  const notes = base.notes.filter(({ epoch }) => epoch > lastActive)
   let room = NOTES_LENGTH_MAX - notes.reduce((sum, { text }) => sum + text.length, 0)
   for (const text of inTurn(state)) {
     if (notes.length >= NOTES_MAX || text.length > room) continue

@@ -58,7 +58,7 @@ export function finalWritesAgain(
   { view, goal }: ViewChange,
 ): readonly Transfer[] {
   return writes
-    .filter(({ record }) => record.takenOver > view.settled)
+    .filter(({ record }) => record.takenOver > view.lastActive)
     .map(({ record }) => ({ to: goal(record.key), record: { ...record, takenOver: view.epoch } }))
 }
 
@@ -100,7 +100,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     unlock: unlockInFlight(lock),
     orphan: survival?.orphan && true,
     adopted: survival?.adopted,
-    beside: partner,
+    partner,
     known: value.sequence,
     value: value.block,
   })

@@ -119,6 +119,10 @@ export class Tables implements MasterServices, LockTables {
     this.holders.openSession(internalSession, 'lockspaces')
   }
 
+  put(output: EngineOutput): void {
+    this.#outputs.push(output)
+  }
+
   setView(view: EngineView): void {
     this.view = view
     this.#candidates = candidatesOf(view)

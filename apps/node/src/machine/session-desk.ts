@@ -263,9 +263,13 @@ export class SessionDesk {
   }
 
   /** Keeps the locks of a session that an earlier start has saved, so that its program can continue it. */
-  keep(session: SessionNumber, until: Instant, program?: Program): void {
-    if (program !== undefined) this.#sessions.remember(session, program)
+  keep(session: SessionNumber, until: Instant): void {
     this.#free(session, until, true)
+  }
+
+  /** Notes the program of a session that was on an earlier start, or on a node that has left. */
+  remember(session: SessionNumber, program: Program): void {
+    this.#sessions.remember(session, program)
   }
 
   expire(now: Instant): void {

@@ -104,7 +104,6 @@ export class Sessions {
     return this.#sessions.delete(session)
   }
 
-  /** Notes the program of a session that an earlier start has saved. */
   remember(session: SessionNumber, program: Program): void {
     this.#ended.set(session, program)
   }

@@ -67,11 +67,12 @@ export class HolderTable {
     return this.registry.lockCount
   }
 
-  /** True when all locks keep lockspaces open, and no call on them is pending. */
+  /** True when all locks keep lockspaces open or are orphans, and no call on them is pending. */
   get isQuiet(): boolean {
-    const open = this.registry.sessions.get(internalSession)?.locks
-    if (this.lockCount !== (open?.size ?? 0)) return false
-    return [...(open?.values() ?? [])].every(({ pending, unlock }) => !(pending ?? unlock))
+    const { sessions, orphans, locks } = this.registry
+    const open = sessions.get(internalSession)?.locks.size ?? 0
+    if (this.lockCount !== open + orphans.size) return false
+    return locks.values().every(({ pending, unlock }) => !(pending ?? unlock))
   }
 
   get locks(): Iterable<HeldLock> {

@@ -58,6 +58,17 @@ export class LockRegistry {
 
   add(entry: SessionLocks, lock: HeldLock): void {
     entry.locks.set(lock.sessionLock, lock)
+    this.#add(lock)
+  }
+
+  /** Adds the orphan of a node that has left. */
+  addOrphan(lock: HeldLock): void {
+    this.orphans.add(lock)
+    this.leftBy.set(lock.session, (this.leftBy.get(lock.session) ?? 0) + 1)
+    this.#add(lock)
+  }
+
+  #add(lock: HeldLock): void {
     this.locks.set(lock.number, lock)
     lock.tree.locks.add(lock)
     this.#index(lock)

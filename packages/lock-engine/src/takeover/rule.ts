@@ -104,8 +104,8 @@ function lostMembers(view: EngineView, before: EngineView | undefined): Readonly
 }
 
 /**
- * The members that were lost, without those that left in an orderly way. A node that has left had no locks, and
- * nobody waited for it.
+ * The members that were lost, without those that left in an orderly way. A node that has left had no locks but
+ * orphans, and nobody waited for it.
  */
 export function lostWithoutLeaving(
   lost: ReadonlySet<NodeId>,

@@ -12,6 +12,7 @@ import type { Portion, Rest } from '../lock-engine.ts'
 import type { Job } from '../long-work.ts'
 import { noView, type Tables } from '../tables.ts'
 import type { EngineView } from '../view.ts'
+import { LeftOrphans } from './left-orphans.ts'
 import { changeTo, lostWithoutLeaving } from './rule.ts'
 import { isTransferRecord, type Transfer } from './transfer.ts'
 
@@ -21,6 +22,7 @@ const pieceWeight = 4
 export class TakeoverSteps {
   readonly #tables: Tables
   readonly #portion: number
+  readonly #orphans: LeftOrphans
   #lost: ReadonlySet<NodeId> = new Set()
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
   #locks: Transfer[] = []
@@ -30,6 +32,7 @@ export class TakeoverSteps {
 
   constructor(tables: Tables) {
     this.#tables = tables
+    this.#orphans = new LeftOrphans(tables)
     this.#portion = Math.ceil(tables.limits.portion / pieceWeight)
   }
 
@@ -42,7 +45,9 @@ export class TakeoverSteps {
     const tables = this.#tables
     const { view: before, takeover } = tables
     const change = changeTo(view, before === noView ? undefined : before)
+    const died = lostWithoutLeaving(change.lost, view, before)
     tables.holders.pause()
+    for (const node of change.lost) if (!died.includes(node)) yield* this.#orphans.take(node)
     yield* takeover.lone.install(change)
     takeover.current.install(change)
     tables.setView(view)
@@ -55,7 +60,7 @@ export class TakeoverSteps {
     tables.spaces.onInstalled({
       epoch: view.epoch,
       members: view.members.map(({ id }) => id),
-      lost: lostWithoutLeaving(change.lost, view, before),
+      lost: died,
     })
     this.#lost = change.lost
     this.#locks = values.concat(locks).reverse()

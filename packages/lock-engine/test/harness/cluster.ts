@@ -293,6 +293,8 @@ export class Cluster {
       case 'session-taken':
         this.give(process, { kind: 'session-closed', session: output.session })
         break
+      case 'orphans-taken':
+        break
       case 'propose':
         this.#options.onPropose?.(process, output.notes)
         break

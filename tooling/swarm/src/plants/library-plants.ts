@@ -119,9 +119,9 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'blocked-program-left-behind',
-    file: 'apps/node/src/machine/departure.ts',
-    find: 'return held + waiting > 0',
-    replace: 'return false',
+    file: 'apps/node/src/machine/departure/departure.ts',
+    find: 'if (held + waiting > 0) this.times.awaitProgram(now)',
+    replace: '',
     note: 'a node leaves while a program with locks blocks its event loop',
     schedule: 'rolling-restarts',
   },
@@ -140,6 +140,14 @@ const bugs: readonly Bug[] = [
     replace: 'continue',
     note: 'a node that restarts alone forgets its orphans',
     schedule: 'upgraded-alone',
+  },
+  {
+    name: 'orphans-leave-with-their-node',
+    file: 'packages/lock-engine/src/takeover/left-orphans.ts',
+    find: 'return isOrphan(copy) || has(traits, flag.persistent)',
+    replace: 'return false',
+    note: 'the masters free the orphans of a node that has left in order',
+    schedule: 'rolling-restarts',
   },
   {
     name: 'shortcut-lock-unknown',

@@ -1,11 +1,5 @@
 /** Checks the locks of all programs by what the client library shows, and by nothing else. */
-import {
-  type Lock,
-  type LockHandle,
-  LockLostError,
-  OrphanNotFoundError,
-  SessionClosedError,
-} from '@holdfast/client'
+import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
 import type { World } from '../world.ts'
@@ -23,7 +17,6 @@ export interface Entry<Kind extends Held = Held> {
   readonly owner?: string | undefined
   /** True for a lock that the program leaves as it is, so that its backup stays. */
   readonly isSteady?: boolean
-  readonly isPersistent?: boolean
   /** True when `backUp` has said that the lock has its backup. */
   isBackedUp?: boolean
 }
@@ -32,6 +25,8 @@ export interface Entry<Kind extends Held = Held> {
 const BACKED_UP_MS = 3_000
 
 export class Ledger {
+  /** The names of persistent locks that no program unlocks, adopts or purges. */
+  readonly bequests: string[] = []
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -41,8 +36,6 @@ export class Ledger {
   readonly #passed = new Map<string, string>()
   #written = 0
   #requests = 0
-  /** How many calls are under way that may free orphans. */
-  #touching = 0
 
   constructor(world: World) {
     this.#world = world
@@ -119,35 +112,6 @@ export class Ledger {
     const [read, confirmed] = [Number(Buffer.from(value.bytes)), this.#confirmed.get(key) ?? 0]
     if (read >= confirmed) return
     throw new Violation('programs', `${program} read ${read} from ${key} after ${confirmed}`)
-  }
-
-  /** Runs a call that may free orphans. Only its `OrphanNotFoundError` shows that it has freed none. */
-  async touchOrphans<Result>(call: () => Promise<Result>): Promise<Result> {
-    let isTouched = true
-    this.#touching += 1
-    try {
-      return await call()
-    } catch (error) {
-      isTouched = !OrphanNotFoundError.is(error)
-      throw error
-    } finally {
-      this.#touching -= 1
-      for (const entry of isTouched ? this.#orphans() : []) this.#entries.delete(entry)
-    }
-  }
-
-  /** Call this for the grant of a new lock in EX. */
-  assertNoOrphan({ process: { program }, key }: Entry): void {
-    const orphan = this.#orphans().find((entry) => entry.key === key)
-    if (orphan === undefined || this.#touching > 0 || this.#world.options.mayLose !== 'nothing')
-      return
-    throw new Violation('programs', `${program} got ${key}, an orphan of ${orphan.process.program}`)
-  }
-
-  #orphans(): readonly Entry[] {
-    return [...this.#entries].filter(
-      ({ isPersistent, process }) => isPersistent && process.isKilled,
-    )
   }
 
   /** A name for one request, by which lists of locks show it. */

@@ -3,6 +3,7 @@
  * the world stops after each event that ran code of a program, until all promises have settled.
  */
 import { setImmediate as settle } from 'node:timers/promises'
+import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
 import { Violation } from '../checkers/checker.ts'
@@ -36,7 +37,8 @@ export async function liveWithPrograms(world: World): Promise<void> {
     dial: (address, signal) => sockets.dial(address, signal),
   })
   await loop.run(options.warmUpMs)
-  const programs = createPrograms(world, sockets, loop.after)
+  const ledger = new Ledger(world)
+  const programs = createPrograms(ledger, world, sockets, loop.after)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -54,6 +56,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], loop.after).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
+    await assertOrphans(cluster, ledger.bequests)
     // The cluster refuses a purge that meets a change of view.
     await cluster.purge().catch(() => cluster.purge())
   })
@@ -62,13 +65,27 @@ export async function liveWithPrograms(world: World): Promise<void> {
   world.inspect()
 }
 
+/** No orderly stop frees an orphan, or makes the lists forget its program. */
+async function assertOrphans(cluster: Cluster, names: readonly string[]): Promise<void> {
+  const missing = new Set(names)
+  for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
+    if (resource.name.endsWith(` of ${program?.name}`)) missing.delete(resource.name)
+  }
+  if (missing.size === 0) return
+  throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)
+}
+
 function membersOf({ options }: World): readonly string[] {
   return options.nodes.filter(({ witness }) => !witness).map(({ name }) => name)
 }
 
 /** Some programs know one node, and ask it for the others. Some share a machine with one node, or with all. */
-function createPrograms(world: World, sockets: Sockets, after: After): readonly Program[] {
-  const ledger = new Ledger(world)
+function createPrograms(
+  ledger: Ledger,
+  world: World,
+  sockets: Sockets,
+  after: After,
+): readonly Program[] {
   const members = membersOf(world)
   const all = members.map(sockets.addressOf)
   const shared = world.simulation.random('programs')
@@ -89,6 +106,7 @@ function createPrograms(world: World, sockets: Sockets, after: After): readonly 
       name,
       jobs: menu,
       fate: random.pick(fates),
+      bequeaths: mayLose === 'nothing' && at === 0,
       ledger,
       random,
       start: () => new Process(name, neighbours, after),

@@ -21,6 +21,8 @@ export interface ProgramSetup {
   readonly fate: Fate
   readonly ledger: Ledger
   readonly random: Random
+  /** True when each process takes a persistent lock, and leaves it as an orphan. */
+  readonly bequeaths: boolean
   start(): Process
   connect(options: ConnectOptions): Promise<Cluster>
   kill(process: Process): void
@@ -61,6 +63,11 @@ export class Program {
       onCallbackError: this.#judge,
     })
     const desk = { process, cluster, ledger, random, judge: this.#judge }
+    if (this.#setup.bequeaths) {
+      const name = `${ledger.bequests.length} of ${process.program}`
+      await cluster.lockspace('bequests').acquire(name, { persistent: true })
+      ledger.bequests.push(name)
+    }
     const isBrief = fate !== 'stays' && random.chance(1, 3)
     const until = performance.now() + (isBrief ? 3_000 : 100_000)
     const work = Promise.all(

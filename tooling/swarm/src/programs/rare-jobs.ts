@@ -133,22 +133,17 @@ export const heir: Job = async (desk) => {
   const { cluster, ledger, process, random } = desk
   const [space, name] = [cluster.lockspace('estate'), random.pick(NAMES)]
   if (random.chance(1, 10)) {
-    await ledger
-      .touchOrphans(() => space.purge())
-      .catch((error: unknown) => {
-        // A purge ends without its count when the cluster changes, or when the session moves.
-        if (!/the cluster has changed|session closed: continued/.test(String(error))) throw error
-      })
+    await space.purge().catch((error: unknown) => {
+      // A purge ends without its count when the cluster changes, or when the session moves.
+      if (!/the cluster has changed|session closed: continued/.test(String(error))) throw error
+    })
   }
   const options = { persistent: true, useValue: true, timeoutMs: 1 + random.below(3_000) }
-  const adopted = await ledger
-    .touchOrphans(() => space.acquireOrphan(name, options))
-    .catch((error: unknown) => {
-      if (!OrphanNotFoundError.is(error)) throw error
-    })
-  const lock = adopted ?? (await space.acquire(name, options))
-  const entry = { process, key: `estate/${name}`, lock, isPersistent: true }
-  if (adopted === undefined) ledger.assertNoOrphan(entry)
+  const lock = await space.acquireOrphan(name, options).catch((error: unknown) => {
+    if (!OrphanNotFoundError.is(error)) throw error
+    return space.acquire(name, options)
+  })
+  const entry = { process, key: `estate/${name}`, lock }
   ledger.enter(entry)
   ledger.assertNewest(entry)
   await holding(desk, entry, () => delay(drawHoldMs(random)))

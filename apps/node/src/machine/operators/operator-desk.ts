@@ -7,7 +7,7 @@
  *   sessions                each member in turn, page by page
  *   revoke n1/3             the node of that session, which also writes it into its log
  */
-import type { LockEngine } from '@holdfast/lock-engine'
+import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
 import {
@@ -24,6 +24,7 @@ import { lockReports } from '../reports.ts'
 import type { Revocation } from '../revocations.ts'
 import type { SessionDesk, SessionOrder, SessionQuery } from '../session-desk.ts'
 import type { ClusterOrders } from './cluster-orders.ts'
+import { inPortions, LeftPrograms } from './left-programs.ts'
 import { portionsOf, programOf, withPrograms } from './lock-programs.ts'
 import {
   type Answer,
@@ -34,6 +35,7 @@ import {
   type SessionFacts,
 } from './questions.ts'
 
+type Asking = Exclude<Question, { readonly kind: 'leaving' }>
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
@@ -55,12 +57,17 @@ export interface OperatorDeskContext {
 export class OperatorDesk {
   readonly questions: Questions
   readonly #context: OperatorDeskContext
+  readonly #left = new LeftPrograms()
 
   constructor(context: OperatorDeskContext) {
     this.#context = context
     this.questions = new Questions({
       send: (to, message, now) => context.send(to, message, now),
-      answer: (question, now) => this.#answer(question, now),
+      answer: (question, from, now) => {
+        if (question.kind !== 'leaving') return this.#answer(question, now)
+        this.#left.note(from, question)
+        return {}
+      },
     })
   }
 
@@ -169,7 +176,7 @@ export class OperatorDesk {
 
   #ask(
     node: NodeName,
-    question: Question,
+    question: Asking,
     now: Instant,
     heard: (answer: Answer | undefined) => void,
   ): void {
@@ -188,9 +195,33 @@ export class OperatorDesk {
     return program === undefined ? 'somebody' : wordsOfProgram(program)
   }
 
+  // --- orphans of nodes that leave -------------------------------------------------------------------
+
+  /** Call this when the node begins to leave. */
+  namePrograms(now: Instant): void {
+    const { self, engine } = this.#context
+    const { programs = [] } = this.#answer(
+      { kind: 'programs', sessions: engine.sessionsWithLocks() },
+      now,
+    )
+    for (const { id } of this.#members().filter(({ node }) => node !== self)) {
+      for (const question of inPortions(programs))
+        this.questions.ask(id, question, () => undefined, now)
+    }
+  }
+
+  onOrphansTaken({
+    session,
+    from,
+    former,
+  }: Extract<EngineOutput, { kind: 'orphans-taken' }>): void {
+    const program = this.#left.get(from, former)
+    if (program !== undefined) this.#context.desk.remember(session, program)
+  }
+
   // --- answering -------------------------------------------------------------------------------------
 
-  #answer(question: Question, now: Instant): Answer {
+  #answer(question: Asking, now: Instant): Answer {
     const { desk } = this.#context
     switch (question.kind) {
       case 'programs':

@@ -12,6 +12,7 @@ import {
   type Check,
   hasShape,
   type Instant,
+  isFlag,
   isListOf,
   isOpenUnion,
   isText,
@@ -30,6 +31,12 @@ export type Question =
   | { readonly kind: 'programs'; readonly sessions: readonly SessionNumber[] }
   /** Asks for a page of sessions: those with a higher number than this one. */
   | { readonly kind: 'sessions'; readonly after: SessionNumber }
+  /** The asker leaves, and names the programs of its sessions with locks. It needs no answer. */
+  | {
+      readonly kind: 'leaving'
+      readonly isFirst: boolean
+      readonly programs: readonly SessionProgram[]
+    }
   /** Revokes a session, or one of its locks. */
   | {
       readonly kind: 'revoke'
@@ -72,7 +79,7 @@ const PENDING_MAX = 10_000
 
 export interface QuestionsContext {
   send(to: NodeId, message: QuestionMessage, now: Instant): void
-  answer(question: Question, now: Instant): Answer
+  answer(question: Question, from: NodeId, now: Instant): Answer
 }
 
 export class Questions {
@@ -99,7 +106,7 @@ export class Questions {
   receive(from: NodeId, message: unknown, now: Instant): boolean {
     if (!isQuestionMessage(message)) return false
     if (message.kind === 'node-question') {
-      const answer = this.#context.answer(message.question, now)
+      const answer = this.#context.answer(message.question, from, now)
       this.#context.send(from, { kind: 'node-answer', ask: message.ask, answer }, now)
     } else if (this.#pending.get(message.ask)?.to === from) {
       this.#end(message.ask, message.answer, now)
@@ -135,14 +142,16 @@ export const isProgram: Check<Program> = hasShape<Program>(
   { host: isText(64), pid: number, from: isText(64) },
 )
 
+const sessionProgram = { session: number, program: isProgram }
+const isSessionProgram = hasShape<SessionProgram>(sessionProgram, {})
+
 const isQuestion = isOpenUnion<Question>({
   programs: [{ sessions: isListOf(number, SESSIONS_TOLD_MAX) }, {}],
   sessions: [{ after: number }, {}],
+  leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_TOLD_MAX) }, {}],
   revoke: [{ session: number, detail: isWords }, { lock: number }],
 })
 
-const sessionProgram = { session: number, program: isProgram }
-const isSessionProgram = hasShape<SessionProgram>(sessionProgram, {})
 const isSessionFacts = hasShape<SessionFacts>(
   { ...sessionProgram, forMs: number, silentMs: number, held: number, waiting: number },
   {},

@@ -90,8 +90,11 @@ export class Restoring {
     const now = yield
     engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, now)
     engine.handle({ kind: 'session-ticket', session, ticket }, now)
-    desk.keep(session, ticket === undefined ? now : this.#keptUntil(now), program)
-    if (ticket !== undefined) this.#restored.add(session)
+    if (program !== undefined) desk.remember(session, program)
+    if (ticket !== undefined) {
+      desk.keep(session, this.#keptUntil(now))
+      this.#restored.add(session)
+    }
     for (const space of spaces) {
       engine.handle(
         { kind: 'call', session, call: { kind: 'open-space', call: 0, ...space } },

@@ -1,5 +1,5 @@
 /**
- * The departure of a node: it hands its resources over, lets its sessions finish, and leaves.
+ * The times of a departure.
  *
  * The node leaves when the other members have opened its trees, and its sessions have no locks. It waits at most twice
  * the time to drain. In the first half, sessions finish or move. In the second half, the programs' trust in the remaining
@@ -11,11 +11,8 @@
  * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
  */
 
-import type { LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { STAND_IN_CALL } from '@holdfast/session'
-import { MOVE_MS_MAX } from './endings.ts'
-import type { NodeInput } from './inputs.ts'
+import { MOVE_MS_MAX } from '../endings.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
 const DRAIN_PART = 7 / 12
@@ -28,7 +25,7 @@ const STAND_IN_PAUSE_MS: Millis = 1_000
 /** From this many locks on, a node whose move is slow makes longer promises. With fewer, its machine is merely busy. */
 const MANY_LOCKS = 1_000
 
-export class Departure {
+export class DepartureTimes {
   readonly #givenDrainMs: Millis | undefined
   #drainMs: Millis = 0
   readonly #promiseMs: () => Millis
@@ -86,7 +83,7 @@ export class Departure {
 
   /** Call this for each sign of life of a program that has locks and stands still. */
   awaitProgram(now: Instant): void {
-    if (this.underWay) this.#awaitedUntil = now + STAND_IN_PAUSE_MS
+    this.#awaitedUntil = now + STAND_IN_PAUSE_MS
   }
 
   /**
@@ -109,10 +106,10 @@ export class Departure {
     return true
   }
 
-  /** True once: when the node may leave. `quiet`: the node masters nothing, and its sessions have no locks. */
-  mayGo(quiet: boolean, now: Instant): boolean {
+  /** True once: when the node may leave. `isDone`: the node masters nothing, and its sessions have no locks. */
+  mayGo(isDone: boolean, now: Instant): boolean {
     if (this.#startedAt === undefined || this.isGone) return false
-    this.isGone = (this.isHandedOver && quiet) || now >= this.#startedAt + this.#boundMs
+    this.isGone = isDone || now >= this.#startedAt + this.#boundMs
     return this.isGone
   }
 
@@ -124,14 +121,4 @@ export class Departure {
   get #boundMs(): Millis {
     return this.#drainMs + Math.max(this.#drainMs, this.#promiseMs())
   }
-}
-
-/** True for the sign of life of a program that blocks its event loop while it holds or awaits locks. */
-export function standsStill(
-  { session, call }: Extract<NodeInput, { readonly kind: 'session-call' }>,
-  engine: LockEngine,
-): boolean {
-  if (call.kind !== 'ping' || call.call !== STAND_IN_CALL) return false
-  const { held, waiting } = engine.countsOf(session)
-  return held + waiting > 0
 }

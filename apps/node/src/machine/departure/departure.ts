@@ -1,0 +1,99 @@
+/**
+ * The orderly stop of a node, step by step. `departure-times.ts` says how long each step may take.
+ *
+ *     begin ──► the sessions hear `leaving`, and the resources move to other nodes
+ *     the time to drain ends ──► the remaining sessions end, or a node that is alone saves them (`../restart/`)
+ *     no locks but orphans are left, or the time is over ──► the membership hears `handed-over`
+ */
+import type { Membership } from '@holdfast/membership'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { type SessionCall, STAND_IN_CALL } from '@holdfast/session'
+import { isAlone, othersStay } from '../engine-view.ts'
+import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { LockLayer } from '../lock-layer.ts'
+import type { OperatorDesk } from '../operators/operator-desk.ts'
+import type { Outbox } from '../outbox.ts'
+import type { Saving } from '../restart/saving.ts'
+import type { SessionDesk } from '../session-desk.ts'
+import { DepartureTimes } from './departure-times.ts'
+
+/** The parts of the node that a departure uses. */
+export interface DepartureContext {
+  readonly self: NodeName
+  readonly membership: Membership
+  readonly locks: LockLayer
+  readonly desk: SessionDesk
+  readonly operators: OperatorDesk
+  readonly saving: Saving
+  readonly outbox: Outbox
+  isActing(): boolean
+}
+
+export class Departure {
+  readonly times: DepartureTimes
+  readonly #node: DepartureContext
+
+  constructor(node: DepartureContext, drainMs: Millis | undefined) {
+    this.#node = node
+    this.times = new DepartureTimes(drainMs, () => node.membership.timing.promiseMs)
+  }
+
+  /** True when the node leaves, and means to save its sessions for its next start. */
+  get willSave(): boolean {
+    const { self, membership, locks, saving } = this.#node
+    if (!this.times.underWay || !saving.isPossible) return false
+    return locks.isRecovered && isAlone(membership.view, self)
+  }
+
+  begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
+    const { membership, locks, desk, operators, saving } = this.#node
+    saving.onLeave(input, now)
+    if (this.times.start(locks.engine.lockCount, now)) {
+      desk.leave(this.times.leavesIn(now) ?? 0)
+      operators.namePrograms(now)
+    }
+    membership.handle(input, now)
+  }
+
+  /** Call this with each call of a session. The node waits for a program with locks that blocks its event loop. */
+  onCall(session: SessionNumber, call: SessionCall, now: Instant): void {
+    if (call.kind !== 'ping' || call.call !== STAND_IN_CALL || !this.times.underWay) return
+    const { held, waiting } = this.#node.locks.engine.countsOf(session)
+    if (held + waiting > 0) this.times.awaitProgram(now)
+  }
+
+  /** The longest promise that the node may make to a session now, in ms. */
+  mayPromiseFor(now: Instant, isMoving: boolean): Millis {
+    // A program must still trust its locks when it hears that they are saved.
+    return this.times.mayPromiseFor(now, isMoving || this.willSave)
+  }
+
+  /** Takes the steps that are due. Call this after each input. */
+  watch(now: Instant): void {
+    const { times } = this
+    if (!times.underWay) return
+    const { self, membership, locks, desk, outbox, isActing } = this.#node
+    // A session must hear the answer to its last unlock before its end.
+    locks.drain(now)
+    const movesResources = !times.isHandedOver && othersStay(membership.view, self)
+    if (times.prolong(isActing() && (movesResources || desk.hasMovingLocks), now)) {
+      outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
+    }
+    if (times.drainIsOver(now)) this.#endSessions(now)
+    if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
+    desk.closeAll('node-stopped', now)
+    membership.handle({ kind: 'handed-over' }, now)
+  }
+
+  #endSessions(now: Instant): void {
+    const { desk, saving } = this.#node
+    if (this.willSave) saving.begin(now)
+    else desk.closeAll('node-stopped', now)
+  }
+
+  /** A node that is alone stays the master of its orphans, also after it has saved them. */
+  get #isQuiet(): boolean {
+    const { desk, locks, saving } = this.#node
+    return desk.quiet && (saving.phase === 'over' || locks.engine.quiet)
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * The programs of sessions on nodes that leave. Such a node names them to all members, because the masters keep its
+ * orphans, and a list of locks must still say whose they were.
+ */
+import type { NodeId } from '@holdfast/primitives'
+import type { Program } from '@holdfast/session'
+import type { SessionNumber } from '../inputs.ts'
+import { programOf } from './lock-programs.ts'
+import { type Question, SESSIONS_TOLD_MAX, type SessionProgram } from './questions.ts'
+
+type Leaving = Extract<Question, { readonly kind: 'leaving' }>
+
+/** How many programs a node names. The orphans of further sessions have none in lists. */
+const PROGRAMS_MAX = 10_000
+
+export function* inPortions(all: readonly SessionProgram[]): Iterable<Leaving> {
+  for (let at = 0; at < Math.min(all.length, PROGRAMS_MAX); at += SESSIONS_TOLD_MAX) {
+    yield { kind: 'leaving', isFirst: at === 0, programs: all.slice(at, at + SESSIONS_TOLD_MAX) }
+  }
+}
+
+export class LeftPrograms {
+  /** The programs of each node's last departure. */
+  readonly #byNode = new Map<NodeId, Map<SessionNumber, Program>>()
+
+  note(from: NodeId, { isFirst, programs }: Leaving): void {
+    if (isFirst) this.#byNode.set(from, new Map())
+    const known = this.#byNode.get(from)
+    if (known === undefined || known.size >= PROGRAMS_MAX) return
+    for (const { session, program } of programs) known.set(session, programOf(program))
+  }
+
+  get(node: NodeId, session: SessionNumber): Program | undefined {
+    return this.#byNode.get(node)?.get(session)
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * The orphans of a node that has left in order. Each master becomes the holder of those on its own resources, so that an
+ * upgrade frees none of them. The master needs no message for that, and a program can adopt such an orphan at any moment.
+ *
+ * All sessions of the node that has left have ended. So a persistent lock is an orphan, also when the news has not come.
+ */
+import type { NodeId } from '@holdfast/primitives'
+import { flag, has } from '../flags.ts'
+import type { HeldLock } from '../holder/lock.ts'
+import type { Job } from '../long-work.ts'
+import { newCopy } from '../master/new-copy.ts'
+import type { MasterCopy } from '../master/resource.ts'
+import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
+import { rootOf } from '../resource-key.ts'
+import type { Tables } from '../tables.ts'
+
+/** The sessions of such orphans get numbers from here on, far above those of the node's own sessions. */
+const firstSession = 2_000_000_000
+
+/** The part of the tables that this step changes. */
+type OrphanTables = Pick<Tables, 'masters' | 'holders' | 'view' | 'put'>
+
+/** A session of the node that has left: its number here, and its orphans by their numbers in the session. */
+interface TakenSession {
+  readonly session: number
+  readonly locks: Map<number, HeldLock>
+}
+
+export class LeftOrphans {
+  readonly #tables: OrphanTables
+  #sessions = 0
+
+  constructor(tables: OrphanTables) {
+    this.#tables = tables
+  }
+
+  /** Call this first in `install`. The other steps then treat these orphans like all locks of this node. */
+  *take(from: NodeId): Job {
+    const taken = new Map<number, TakenSession>()
+    for (const copy of this.#tables.masters.copies.ofHolder(from)) {
+      if (this.#isLeftOrphan(copy)) {
+        const into = taken.get(copy.session) ?? this.#newSession(copy)
+        taken.set(copy.session, into)
+        this.#replace(copy, this.#hold(copy, into))
+      }
+      yield
+    }
+  }
+
+  /** A lock with an adopter or a partner lives on in that one. */
+  #isLeftOrphan(copy: MasterCopy): boolean {
+    const { resource, placed, granted, traits, survival } = copy
+    if (!placed || granted === undefined || resource.tree.state !== 'open') return false
+    const isPaired = survival?.adopted?.from !== undefined || partnerOf(copy) !== undefined
+    if (isPaired || this.#tables.masters.adoptions.isAdopted(copy)) return false
+    return isOrphan(copy) || has(traits, flag.persistent)
+  }
+
+  #newSession({ holder: from, session: former }: MasterCopy): TakenSession {
+    this.#sessions += 1
+    const session = firstSession + this.#sessions
+    this.#tables.put({ kind: 'orphans-taken', session, from, former })
+    return { session, locks: new Map() }
+  }
+
+  #hold(copy: MasterCopy, { session, locks }: TakenSession): HeldLock {
+    const { holders, view } = this.#tables
+    const { sessionLock, owner, priority, granted, range, token, since, resource } = copy
+    const { key, value } = resource
+    const { takenOver } = resource.tree
+    const tree = holders.registry.treeFor(rootOf(key))
+    tree.mastery = { master: view.self, takenOver }
+    const lock: HeldLock = {
+      number: holders.registry.nextNumber(),
+      session,
+      sessionLock,
+      key,
+      tree,
+      parent: copy.parent === undefined ? undefined : locks.get(copy.parent),
+      below: undefined,
+      owner,
+      priority,
+      traits: copy.traits & ~flag.notify,
+      granted,
+      grantedAt: since,
+      range,
+      token,
+      sentTo: view.self,
+      sentFor: takenOver,
+      asked: true,
+      pending: undefined,
+      demoted: false,
+      asks: 1,
+      cancel: undefined,
+      unlock: undefined,
+      survival: { orphan: 'sent', adopted: undefined },
+      partner: undefined,
+      value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
+    }
+    holders.registry.addOrphan(lock)
+    locks.set(sessionLock, lock)
+    return lock
+  }
+
+  /** The new copy has no pending conversion, so other calls may be grantable now. */
+  #replace(former: MasterCopy, held: HeldLock): void {
+    const { masters, view } = this.#tables
+    const { resource, since } = former
+    const { number: lock, session, sessionLock, owner, parent, traits: flags, priority } = held
+    const fields = { lock, ask: 1, session, sessionLock, flags, priority }
+    const named = { ...(owner && { owner }), ...(parent && { parent: parent.sessionLock }) }
+    const copy = newCopy(resource, view.self, { ...fields, ...named }, since)
+    copy.queue = 'granted'
+    copy.granted = former.granted
+    copy.range = former.range
+    copy.token = former.token
+    noteSurvival(copy, { orphan: true })
+    resource.remove(former)
+    masters.copies.delete(former)
+    resource.insert(copy)
+    masters.copies.add(copy)
+    if (former.wanted !== undefined) masters.passes.add(resource, [])
+  }
+}

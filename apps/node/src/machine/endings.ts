@@ -9,6 +9,8 @@ interface Ending {
   until: Instant
   /** True when the program may live on after the end of its connection, and continue the session elsewhere. */
   readonly outlives: boolean
+  /** True when another session has all the locks that the program wants. */
+  isTaken?: boolean
 }
 
 /** The sessions that have ended and whose locks the lock engine has not freed yet. */
@@ -60,12 +62,23 @@ export class Endings {
   /** The connection of the session has ended. */
   gone(session: SessionNumber): void {
     this.#moving.delete(session)
-    if (this.#trusted.get(session)?.outlives === false) this.confirm(session)
+    const { outlives, isTaken } = this.#trusted.get(session) ?? {}
+    if (outlives === false || isTaken === true) this.confirm(session)
+  }
+
+  /**
+   * Another session has all locks of this one. The program may block before it has read that, and then still needs the promises
+   * of this node. So the move lasts until the program ends the connection.
+   */
+  taken(session: SessionNumber): void {
+    const ending = this.#trusted.get(session)
+    if (ending !== undefined && this.#moving.has(session)) ending.isTaken = true
+    else this.confirm(session)
   }
 
   /** The program has sent `close`. Locks that move stay for their next session. */
   closed(session: SessionNumber): void {
-    if (!this.#moving.has(session)) this.confirm(session)
+    if (!this.#moving.has(session) || this.#trusted.get(session)?.isTaken) this.confirm(session)
   }
 
   /** The program does not trust the remaining locks of the session any more. */

@@ -223,7 +223,7 @@ export class SessionDesk {
 
   /** The other session has all locks of this one. */
   taken(session: SessionNumber): void {
-    this.#endings.confirm(session)
+    this.#endings.taken(session)
   }
 
   /** The open sessions, by rising number. */

@@ -69,8 +69,14 @@ test('a node leaves as soon as its sessions are continued, and no lock is lost',
   const { cluster, holder, isGivenOn } = held(2_000)
   cluster.give('n1', { kind: 'leave' })
   const heir = continueOn(cluster, 'n2', holder)
+  const movedMs = cluster.runUntil(() => cluster.kindsHeard('n2', heir).includes('continued'))
+  cluster.run(100)
+  // The program may not have read that yet, so its former session still gets promises.
+  const call = cluster.call('n1', holder, { kind: 'ping', sent: 0 })
+  expect(cluster.answer('n1', holder, call)).toMatchObject({ kind: 'pong' })
+  cluster.call('n1', holder, { kind: 'close' })
   const leftMs = cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true)
-  expect(leftMs).toBeLessThan(1_000)
+  expect(movedMs + leftMs).toBeLessThan(900)
   expect(cluster.kindsHeard('n1', holder)).toContain('closed')
   cluster.run(1_000)
   expect([cluster.kindsHeard('n2', heir).includes('inherited'), isGivenOn()]).toEqual([true, false])
@@ -130,6 +136,7 @@ test('a node stays, and answers pings, for as long as locks move to the next ses
   expect(movedMs).toBeGreaterThan(5_000)
   expect(cluster.kindsHeard('n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(15)
   expect(cluster.nodes.get('n1')?.facts.map(({ fact }) => fact.kind)).toContain('handing-over')
+  cluster.give('n1', { kind: 'session-gone', session: holder })
   cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 3_000)
 })
 

@@ -38,8 +38,14 @@ export function keptAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> 
   const kept = new Set<HeldLock>()
   for (const lock of locks) {
     const { traits, granted, unlock } = lock
-    if (!has(traits, flag.persistent) || granted === undefined || unlock !== undefined) continue
+    const isHeld = granted !== undefined || isBeingInherited(lock)
+    if (!has(traits, flag.persistent) || !isHeld || unlock !== undefined) continue
     for (let one: HeldLock | undefined = lock; one !== undefined; one = one.parent) kept.add(one)
   }
   return kept
+}
+
+/** The master may have given the lock of a former session to this one already. Then the former session leaves no orphan. */
+function isBeingInherited({ pending }: HeldLock): boolean {
+  return pending?.former !== undefined && has(pending.flags, flag.adopt)
 }

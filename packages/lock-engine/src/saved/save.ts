@@ -110,7 +110,11 @@ function orphansOf(
   const bySession = new Map<number, HeldLock[]>()
   for (const [session, { locks, isContinued }] of registry.sessions) {
     if (chosen.has(session) || isContinued === true) continue
-    bySession.set(session, [...keptAsOrphans(locks.values())])
+    const kept = [...keptAsOrphans(locks.values())]
+    bySession.set(
+      session,
+      kept.filter(({ granted }) => granted !== undefined),
+    )
   }
   for (const orphan of registry.orphans) {
     if (orphan.unlock !== undefined) continue

@@ -36,7 +36,7 @@ function heldOn({ id, engine }: Process): readonly Held[] {
  */
 export function leftBehind(
   processes: readonly Process[],
-  known: readonly KnownLock[],
+  { orphans: known, mayBeKept }: Record<'orphans' | 'mayBeKept', readonly KnownLock[]>,
 ): readonly HeldReport[] {
   const left = processes.flatMap(({ engine }) =>
     engine.held().filter(({ orphan, unlocking }) => orphan && !unlocking),
@@ -45,6 +45,10 @@ export function leftBehind(
     one.session === session && one.lock === lock
   for (const report of left) {
     if (known.some((one) => isOf(one, report))) continue
+    // A master gives the session of such an orphan a number of its own.
+    const isKept = ({ lock, resource }: KnownLock): boolean =>
+      lock === report.lock && resource.endsWith(report.resource.name)
+    if (report.session > 2_000_000_000 && mayBeKept.some(isKept)) continue
     throw new Error(`an orphan of session ${report.session} lock ${report.lock} is back`)
   }
   for (const one of known) {

@@ -47,6 +47,7 @@ export class Promises {
   readonly #unheard: KnownLock[] = []
   /** Orphans on processes that have stopped: until others know, they can be adopted. */
   readonly #dead: KnownLock[] = []
+  readonly mayBeKept: KnownLock[] = []
   readonly #adopted: { readonly adopter: KnownLock; readonly former: KnownLock }[] = []
   /** Rises with everything that happens. */
   #at = 1
@@ -232,8 +233,8 @@ export class Promises {
     }
   }
 
-  /** After the process has stopped. */
-  onHalt(process: Process): void {
+  /** After the process has stopped. The masters may keep the orphans of a process that has left in order. */
+  onHalt(process: Process, hasLeft: boolean): void {
     for (const { adopter, former } of this.#adopted) {
       if (adopter.process === process && !adopter.isGone) this.#comesBack(former)
     }
@@ -241,6 +242,7 @@ export class Promises {
       if (lock.process !== process) continue
       this.locks.delete(key)
       if (lock.orphan !== undefined) this.#dead.push(lock)
+      if (lock.orphan !== undefined && hasLeft) this.mayBeKept.push(lock)
       this.#end(lock)
     }
   }

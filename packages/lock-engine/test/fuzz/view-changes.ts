@@ -56,6 +56,7 @@ class Run {
   readonly #installed = new Map<number, Set<number>>()
   readonly #active = new Set<number>()
   readonly #leaving = new Set<number>()
+  readonly #left = new Set<number>()
   /** Thrown out by a view: they live until they are halted, and are never taken in again. */
   readonly #evicted = new Set<number>()
   /** Calls that have not ended, by session and call. */
@@ -191,7 +192,7 @@ class Run {
 
   /** All that was left behind is there, once, and nothing else is. */
   #adoptAll(): void {
-    const left = leftBehind(this.#members(), this.#promises.orphans)
+    const left = leftBehind(this.#members(), this.#promises)
     const session = this.#openSession()
     if (session === undefined) return
     for (const report of left) {
@@ -257,7 +258,7 @@ class Run {
       running: this.#ups(),
     })
     for (const _ of moves) this.#mark('move')
-    const view = this.#world.chain.next(candidates, knowsLastActive, moves)
+    const view = this.#world.chain.next(candidates, knowsLastActive, moves, this.#left)
     this.#installed.set(view.epoch, new Set())
     for (const { serial, view: own } of this.#members()) {
       if (own !== undefined || this.#wasMember(serial, view)) {
@@ -378,10 +379,8 @@ class Run {
   #halt(process: Process, lose = false): void {
     this.trace.push(`halt ${process.id}.${process.serial}${lose ? ' and lose' : ''}`)
     this.#world.cluster.halt(process, { lose })
-    this.#promises.onHalt(process)
-    for (const session of this.#world.sessions) {
-      if (session.process === process) this.#forget(session)
-    }
+    this.#promises.onHalt(process, this.#left.has(process.serial))
+    for (const one of this.#world.sessions) if (one.process === process) this.#forget(one)
   }
 
   #boot(): void {
@@ -420,6 +419,7 @@ class Run {
       })
       if (!haveOpened) continue
       this.#mark('handed over')
+      this.#left.add(process.serial)
       this.#halt(process)
     }
   }

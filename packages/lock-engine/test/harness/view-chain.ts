@@ -43,10 +43,12 @@ export class ViewChain {
     this.#founded = founded
   }
 
+  /** `left`: the processes that have left in order. With it, the view names the other missing members as evicted. */
   next(
     candidates: readonly Candidate[],
     knowsLastActive: boolean,
     brings: readonly string[] = [],
+    left?: ReadonlySet<number>,
   ): View {
     const last = this.views.at(-1)
     const epoch = (last?.epoch ?? 0) + 1
@@ -60,7 +62,11 @@ export class ViewChain {
     const lastActive = (knowsLastActive ? last?.epoch : last?.lastActive) ?? 0
     const kept = (last?.notes ?? []).filter((note) => note.epoch > lastActive)
     const notes = [...kept, ...brings.map((text) => ({ epoch, text }))]
-    const view = { epoch, founded: this.#founded, lastActive, members, notes }
+    const isEvicted = ({ serial }: Member): boolean =>
+      left?.has(serial) === false && !members.some((one) => one.serial === serial)
+    const earlier = this.views.filter((one) => one.epoch >= lastActive)
+    const evicted = earlier.flatMap((one) => one.members.filter(isEvicted).map(({ id }) => id))
+    const view = { epoch, founded: this.#founded, lastActive, members, notes, evicted }
     this.views.push(view)
     return view
   }

@@ -1,0 +1,78 @@
+/** An orphan survives each orderly stop. */
+import { expect, test } from 'vitest'
+import { MachineCluster } from './cluster.ts'
+
+const names = ['n1', 'n2', 'n3']
+const ticket = 'a-secret-of-this-program'
+const bytes = Uint8Array.of(7)
+const how = {
+  lock: 1,
+  resource: { space: 's', name: 'r' },
+  mode: 'EX',
+  useValue: true,
+  notify: false,
+  persistent: true,
+} as const
+
+/** A program on n2 holds a persistent lock, and has written its value. */
+function held(): { readonly cluster: MachineCluster; readonly holder: number } {
+  const cluster = new MachineCluster(names).ready()
+  const holder = cluster.session('n2')
+  cluster.call('n2', holder, { kind: 'introduce', name: 'migration', pid: 7 })
+  cluster.call('n2', holder, { kind: 'ticket', ticket, outliveMs: 0 })
+  const asked = cluster.call('n2', holder, { kind: 'request', noQueue: false, ...how })
+  cluster.runUntil(() => cluster.completion('n2', holder, asked)?.outcome === 'granted')
+  const terms = { mode: 'EX', noQueue: false, queueFair: false, useValue: true } as const
+  cluster.call('n2', holder, { kind: 'convert', lock: 1, ...terms, value: bytes })
+  return { cluster, holder }
+}
+
+function answerTo(cluster: MachineCluster, call: Parameters<MachineCluster['call']>[2]): unknown {
+  const session = cluster.session('n1')
+  const number = cluster.call('n1', session, call)
+  cluster.runUntil(() => cluster.answer('n1', session, number) !== undefined)
+  return cluster.answer('n1', session, number)
+}
+
+test('an orphan keeps its value and its program over an upgrade, and delays no stop', () => {
+  const { cluster, holder } = held()
+  cluster.call('n2', holder, { kind: 'close' })
+  for (const name of ['n2', 'n3', 'n1', 'n2', 'n3']) {
+    cluster.give(name, { kind: 'leave' })
+    expect(cluster.runUntil(() => cluster.nodes.get(name)?.machine.stopped === true)).toBeLessThan(
+      500,
+    )
+    cluster.start(name, { record: cluster.records.get(name) })
+    cluster.run(2_000)
+  }
+  expect(answerTo(cluster, { kind: 'query', what: 'locks', scope: 'cluster' })).toMatchObject({
+    locks: [{ granted: 'EX', orphan: true, program: { name: 'migration', pid: 7 } }],
+  })
+  expect(answerTo(cluster, { kind: 'adopt', ...how })).toMatchObject({
+    outcome: 'granted',
+    value: { bytes, valid: true },
+  })
+})
+
+test.each([0, 1, 2, 3, 4, 5, 6, 7])(
+  'a program that dies %i messages into a move leaves its orphan',
+  (messages) => {
+    const { cluster, holder } = held()
+    cluster.latencyMs = 10
+    const heir = cluster.session('n3')
+    cluster.call('n3', heir, { kind: 'continue', session: `n2/${holder}`, ticket })
+    cluster.run(10 * messages + 5)
+    cluster.give('n3', { kind: 'session-gone', session: heir })
+    cluster.give('n2', { kind: 'session-gone', session: holder })
+    cluster.run(4_000)
+    expect(answerTo(cluster, { kind: 'adopt', ...how })).toMatchObject({ outcome: 'granted' })
+  },
+)
+
+test('a node that leaves adopts no orphan, because the program could not keep the lock there', () => {
+  const { cluster, holder } = held()
+  cluster.call('n2', holder, { kind: 'close' })
+  cluster.run(100)
+  cluster.give('n1', { kind: 'leave' })
+  expect(answerTo(cluster, { kind: 'adopt', ...how })).toMatchObject({ outcome: 'refused' })
+})

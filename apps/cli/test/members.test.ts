@@ -17,6 +17,7 @@ test('members shows who leads, who is away, and why nothing is granted', async (
   expect(well.code).toBe(0)
   expect(well.stdout).toMatch(/^n1#1 +1 +member, leads +1 +ws:/m)
   expect(well.stdout).toMatch(/asked n1, which is member and runs release \d+\.\d+/)
+  await membersSay(/RELEASE(\nn\d#.* \d+\.\d+\.\d+\S*){3}\n/)
   expect(well.stdout).not.toMatch(/granted|spared/)
 
   const orders = [

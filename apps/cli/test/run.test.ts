@@ -219,7 +219,7 @@ describe('the cluster seen from the command line', () => {
     await holder.said('held')
     const people = await cluster.holdfast(['members']).ended
     expect(people.stdout).toMatch(
-      /^NODE +ID +STATE +VOTES +ADDRESS\nn1#1 +1 +member, leads +1 +ws:/,
+      /^NODE +ID +STATE +VOTES +ADDRESS +RELEASE\nn1#1 +1 +member, leads +1 +ws:/,
     )
     const shown = await cluster.holdfast(['locks', '--space', 'test']).ended
     expect(shown.stdout).toMatch(/test\/seen +n1 +granted +EX +n1\/\d+#\d+ /)

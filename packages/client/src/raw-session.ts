@@ -129,6 +129,7 @@ class ToolSession extends SessionDriver implements RawSession {
       case 'unlocked':
       case 'moved':
       case 'adrift':
+      case 'second-session':
       case 'back-up':
       case 'drop-backups':
       case 'no-backups':

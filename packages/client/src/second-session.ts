@@ -53,16 +53,20 @@ export class SecondSession {
       this.#wake()
       return
     }
-    if (news.locks.length === 0) {
-      this.close()
+    if (news.kind === 'second-session') {
+      if (from === this.#first) this.#onWish(from, news.wish)
       return
     }
     const second = from === this.#first ? this.#second : undefined
-    if (second === undefined) {
-      if (news.kind === 'drop-backups') from.hearBackups({ kind: 'no-backups', locks: news.locks })
-      else if (from === this.#first) void this.#open(from)
-    } else if (news.kind === 'drop-backups') second.hearBackups(news)
-    else second.hearBackups({ ...news, former: from.asFormer })
+    if (news.kind === 'back-up') second?.hearBackups({ ...news, former: from.asFormer })
+    else if (second === undefined) from.hearBackups({ kind: 'no-backups', locks: news.locks })
+    else second.hearBackups(news)
+  }
+
+  #onWish(first: Session, wish: 'open' | 'close' | 'find'): void {
+    if (wish === 'close') this.close()
+    else if (wish === 'find') this.#options.countAddresses(first).catch(() => undefined)
+    else if (this.#second === undefined) void this.#open(first)
   }
 
   /** Gets a backup of a lock now. Resolves with false when there is none to be had. */

@@ -56,7 +56,7 @@ const isMember = isShape<MemberReport>(
       drained: true,
     }),
   },
-  { silentMs: isMillis },
+  { silentMs: isMillis, release: isName },
 )
 
 const isVoteCount = isShape<VoteCount>(

@@ -45,6 +45,8 @@ export interface MemberReport {
    * the member.
    */
   readonly state: 'member' | 'suspect' | 'leaving' | 'drained'
+  /** The member's `release`. Absent until the member has told it, and for older nodes. */
+  readonly release?: string
   /** The time since the last message of a suspect. */
   readonly silentMs?: Millis
 }

@@ -44,6 +44,10 @@ beforeEach(() => {
   first.grant(held, 2)
 })
 
+function wishesIn(outputs: readonly SessionOutput[]): readonly string[] {
+  return outputs.flatMap((output) => (output.kind === 'second-session' ? [output.wish] : []))
+}
+
 /** Gives the lock a backup. */
 function backUp(): void {
   give(first, { kind: 'second', isOpen: true }, 3)
@@ -64,19 +68,21 @@ function backUp(): void {
 
 test('a lock that is held for a while wants a backup, again and again until it has one', () => {
   for (const now of [400, 800, 1_200]) {
-    const locks = locksIn(first.tick(now), 'back-up')
+    const wishes = wishesIn(first.tick(now))
     first.pong(now)
-    expect(locks).toEqual(now === 400 ? [] : [[held.lock]])
+    expect(wishes).toEqual(now === 400 ? [] : ['open'])
   }
 })
 
-test('a backup is noted when its ping is due in the moment in which the second session opens', () => {
-  first.tick(400)
-  first.pong(400)
-  const opening = give(first, { kind: 'second', isOpen: true }, 800)
-  expect(locksIn(opening, 'back-up')).toEqual([[held.lock]])
-  const unlocking = give(first, { kind: 'call', call: unlock(first, held) }, 801)
-  expect(kinds(unlocking)).toEqual(['drop-backups'])
+test('a request that waits for a while makes its program look for other nodes, once', () => {
+  first.through(unlock(first, held), {})
+  first.request(3)
+  const wishes = [400, 800, 1_200, 1_600].map((now) => {
+    const outputs = first.tick(now)
+    first.pong(now)
+    return wishesIn(outputs)
+  })
+  expect(wishes).toEqual([[], ['find'], [], []])
 })
 
 test('a program that has only short locks for a minute needs no second session', () => {
@@ -85,10 +91,10 @@ test('a program that has only short locks for a minute needs no second session',
   let asked: readonly unknown[] = []
   let now = 400
   for (; asked.length === 0; now += 400) {
-    asked = locksIn(first.tick(now), 'back-up')
+    asked = wishesIn(first.tick(now))
     first.pong(now)
   }
-  expect([asked, Math.round(now / 10_000)]).toEqual([[[]], 6])
+  expect([asked, Math.round(now / 10_000)]).toEqual([['close'], 6])
 })
 
 test('when the connection ends, the lock goes on in the second session, and others are lost', () => {
@@ -249,9 +255,9 @@ test.each([
     const wishes = [1_200, 1_600, 2_000, 2_400].flatMap((now) => {
       const outputs = first.tick(now)
       first.pong(now, authorityAt(now))
-      return locksIn(outputs, 'back-up')
+      return wishesIn(outputs)
     })
-    expect(wishes.length > 0).toBe(ends)
+    expect(wishes.includes('close')).toBe(ends)
   },
 )
 

@@ -18,7 +18,7 @@ export function isGranting({ trouble, members: all }: NodeStatus): boolean {
 
 /** The members, the missing nodes and some advice, for people. */
 export function formatStatus(status: NodeStatus, paint: Paint): string {
-  const headings = ['NODE', 'ID', 'STATE', 'VOTES', 'ADDRESS']
+  const headings = ['NODE', 'ID', 'STATE', 'VOTES', 'ADDRESS', 'RELEASE']
   const table = formatTable(
     headings,
     [...memberRows(status), ...witnessRows(status), ...awayRows(status)],
@@ -31,10 +31,11 @@ export function formatStatus(status: NodeStatus, paint: Paint): string {
 type Rows = readonly (readonly string[])[]
 
 function memberRows({ members: all, leader }: NodeStatus): Rows {
-  return all.map(({ node, joined, id, state, silentMs, votes, address }) => {
+  return all.map(({ node, joined, id, state, silentMs, votes, address, release = '' }) => {
     const silence = silentMs === undefined ? '' : `, silent for ${formatMillis(silentMs)}`
     const lead = node === leader ? ', leads' : ''
-    return [`${node}#${joined}`, String(id), `${state}${silence}${lead}`, String(votes), address]
+    const words = `${state}${silence}${lead}`
+    return [`${node}#${joined}`, String(id), words, String(votes), address, release]
   })
 }
 

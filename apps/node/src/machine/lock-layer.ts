@@ -54,6 +54,8 @@ export interface LockLayerContext {
   takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
   onSession(output: SessionOutput, now: Instant): void
   onHandedOver(): void
+  /** All trees grant in the membership's newest view, and the links to its members exist. */
+  onRecovered(view: View, now: Instant): void
 }
 
 export class LockLayer {
@@ -195,6 +197,7 @@ export class LockLayer {
         break
       case 'recovered':
         outbox.observe(output)
+        if (membership.view?.epoch === output.epoch) this.#node.onRecovered(membership.view, now)
         break
       case 'handed-over':
         this.#node.onHandedOver()

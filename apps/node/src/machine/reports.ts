@@ -11,6 +11,7 @@ import type {
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { LockReport, MemberReport, MissingReport, NodeStatus } from '@holdfast/session'
 import type { Answers } from './answers.ts'
+import type { Releases } from './operators/releases.ts'
 import type { NodeFact } from './outputs.ts'
 import { troubleOf } from './trouble.ts'
 
@@ -18,7 +19,7 @@ interface StatusSource {
   readonly self: NodeName
   readonly membership: Membership
   readonly answers: Answers
-  readonly release: string | undefined
+  readonly releases: Releases
   readonly acting: boolean
   readonly isWitness: boolean
   readonly hasFence: boolean
@@ -30,7 +31,8 @@ const MISSING_MAX = 64
 
 /** The state of this node and of its cluster, as this node sees it. */
 export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
-  const { self, membership, release } = source
+  const { self, membership, releases } = source
+  const release = releases.own
   const { view } = membership
   const state = stateOf(source, now)
   const status = membership.status(now)
@@ -51,7 +53,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
     // A witness takes nothing over, and only knows what the leader has announced.
     active: source.isWitness ? view !== undefined && !isInactive : membership.mayTakeOver(now),
     ...(status.leader === undefined ? {} : { leader: status.leader }),
-    members: view === undefined ? [] : status.members.map(memberReport),
+    members: view === undefined ? [] : status.members.map((one) => memberReport(one, releases)),
     ...(witnesses.length === 0 ? {} : { witnesses }),
     votes: {
       heard: quorum.votesHeard,
@@ -78,9 +80,10 @@ function stateOf(
   return acting && membership.mayContinue(now) ? 'member' : 'frozen'
 }
 
-function memberReport(member: MemberStatus): MemberReport {
+function memberReport(member: MemberStatus, releases: Releases): MemberReport {
   const { node, id, joined, address, votes, isLeaving, isDrained, isSuspect, silentMs } = member
-  const report = { node, id, joined, address, votes } as const
+  const release = releases.of(member)
+  const report = { node, id, joined, address, votes, ...(release && { release }) } as const
   if (isSuspect) return { ...report, state: 'suspect', silentMs }
   if (isLeaving) return { ...report, state: 'leaving' }
   return { ...report, state: isDrained ? 'drained' : 'member' }

@@ -39,6 +39,8 @@ export class BackedLocks {
   #seen: ReadonlySet<number> = new Set()
   #lookAt: Instant = Number.NEGATIVE_INFINITY
   #hasSecond = false
+  /** The call of a request that waited at the last look. `told`: one has waited at two looks. */
+  #waiting: number | 'told' | undefined
   /** How many looks in a row found no lock that needs a backup. */
   #idleLooks = 0
   /** The end of the trust at each look since calls began to wait for the end of a backup. Keeps the first two. */
@@ -67,18 +69,34 @@ export class BackedLocks {
     this.#idleLooks = this.#backed.isEmpty ? this.#idleLooks + 1 : 0
     const isStuck = this.#isSecondStuck()
     const isIdle = this.#hasSecond && this.#idleLooks > IDLE_LOOKS
-    if (isStuck || (isIdle && due.length === 0)) put({ kind: 'back-up', locks: [] })
-    else if (due.length > 0) put({ kind: 'back-up', locks: due })
+    if (isStuck || (isIdle && due.length === 0)) put({ kind: 'second-session', wish: 'close' })
+    else this.#ask(due)
+    this.#lookAtWaits()
+  }
+
+  #ask(locks: readonly number[]): void {
+    if (locks.length === 0) return
+    const { put } = this.#services
+    put(this.#hasSecond ? { kind: 'back-up', locks } : { kind: 'second-session', wish: 'open' })
+  }
+
+  /** A request keeps its place only if it moves soon after its node begins to leave. So the program should know where. */
+  #lookAtWaits(): void {
+    const { pending, put } = this.#services
+    if (this.#waiting === 'told') return
+    if (this.#waiting !== undefined && pending.has(this.#waiting)) {
+      this.#waiting = 'told'
+      put({ kind: 'second-session', wish: 'find' })
+    } else this.#waiting = pending.values().find(({ call }) => call.kind === 'request')?.call.call
   }
 
   /** Asks for backups of a lock and of those above it, without waiting for a look. */
   hurry(lock: number): void {
-    const { held, put } = this.#services
+    const { held } = this.#services
     if (this.#hasTooMany) return
     const locks = [...this.#above(held.get(lock)), lock].filter((one) => held.has(one))
     for (const one of locks) this.#resting.delete(one)
-    const due = this.#choose(locks)
-    if (due.length > 0) put({ kind: 'back-up', locks: due })
+    this.#ask(this.#choose(locks))
   }
 
   get #hasTooMany(): boolean {

@@ -120,8 +120,6 @@ class OwnedSession implements SessionMachine {
       this.#trust.heard(input.news)
       return
     }
-    // A ping may be due now. The open second session gets its `back-up`, so the session must note those locks.
-    if (input.kind === 'second' && input.isOpen) this.#continuation.handle(input, now)
     // The own deadline comes first: an input after the deadline is too late, even if it was sent in time.
     this.#judge(now)
     if (input.kind === 'call') this.#onCall(input, now)

@@ -161,9 +161,11 @@ export type SessionOutput =
   /** The lock, or a call that asks for it, has come to this session from a former one. */
   | ({ readonly kind: 'moved' } & LockWithListener)
   /**
-   * These locks should have backups: open the second session, or pass this on to it. Without locks: close the second
-   * session. The program has had only short locks for a while, or the second node answers too slowly.
+   * `open`: some locks should have backups. `close`: the program has had only short locks for a while, or the second node
+   * answers too slowly. `find`: a request has waited for a while, so learn where it could move, but open nothing.
    */
+  | { readonly kind: 'second-session'; readonly wish: 'open' | 'close' | 'find' }
+  /** These locks should have backups. Is passed on to the second session. */
   | { readonly kind: 'back-up'; readonly locks: readonly number[] }
   /** Is passed on to the second session. */
   | DropBackups

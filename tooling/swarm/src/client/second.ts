@@ -4,11 +4,11 @@ import type { VirtualSession } from './session.ts'
 
 type BackupNews = Extract<
   SessionOutput,
-  { readonly kind: 'back-up' | 'drop-backups' | 'no-backups' }
+  { readonly kind: 'second-session' | 'back-up' | 'drop-backups' | 'no-backups' }
 >
 
 export function isOfBackups(output: SessionOutput): output is BackupNews {
-  return ['back-up', 'drop-backups', 'no-backups'].includes(output.kind)
+  return ['second-session', 'back-up', 'drop-backups', 'no-backups'].includes(output.kind)
 }
 
 export class Second {
@@ -37,11 +37,16 @@ export class Second {
       const second = from === this.#first && this.#isReady ? this.#session : undefined
       if (second === undefined) from.put({ kind: 'no-backups', locks: news.locks })
       else second.put(news)
-    } else if (news.locks.length === 0) this.end(0)
-    else if (this.#session === undefined) {
-      this.#first = from
-      this.#session = this.#create()
-    } else if (from === this.#first && this.#isReady) this.#session.backUp(from, news.locks)
+    } else if (news.kind === 'back-up') {
+      if (from === this.#first && this.#isReady) this.#session?.backUp(from, news.locks)
+    } else this.#onWish(from, news.wish)
+  }
+
+  #onWish(first: VirtualSession, wish: 'open' | 'close' | 'find'): void {
+    if (wish === 'close') this.end(0)
+    if (wish !== 'open' || this.#session !== undefined) return
+    this.#first = first
+    this.#session = this.#create()
   }
 
   /** Hears the other outputs of the second session. */

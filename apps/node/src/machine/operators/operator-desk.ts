@@ -34,14 +34,16 @@ import {
   SESSIONS_TOLD_MAX,
   type SessionFacts,
 } from './questions.ts'
+import { Releases } from './releases.ts'
 
-type Asking = Exclude<Question, { readonly kind: 'leaving' }>
+type Asking = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
 /** The parts of the node that the desk uses. */
 export interface OperatorDeskContext {
   readonly self: NodeName
+  readonly release: string | undefined
   readonly desk: SessionDesk
   readonly outbox: Outbox
   readonly orders: ClusterOrders
@@ -56,6 +58,7 @@ export interface OperatorDeskContext {
 
 export class OperatorDesk {
   readonly questions: Questions
+  readonly releases: Releases
   readonly #context: OperatorDeskContext
   readonly #left = new LeftPrograms()
 
@@ -64,11 +67,13 @@ export class OperatorDesk {
     this.questions = new Questions({
       send: (to, message, now) => context.send(to, message, now),
       answer: (question, from, now) => {
-        if (question.kind !== 'leaving') return this.#answer(question, now)
-        this.#left.note(from, question)
+        if (question.kind === 'leaving') this.#left.note(from, question)
+        else if (question.kind === 'release') this.releases.note(from, question)
+        else return this.#answer(question, now)
         return {}
       },
     })
+    this.releases = new Releases(context.self, context.release, this.questions)
   }
 
   // --- asking ----------------------------------------------------------------------------------------
@@ -205,8 +210,7 @@ export class OperatorDesk {
       now,
     )
     for (const { id } of this.#members().filter(({ node }) => node !== self)) {
-      for (const question of inPortions(programs))
-        this.questions.ask(id, question, () => undefined, now)
+      for (const question of inPortions(programs)) this.questions.tell(id, question, now)
     }
   }
 

@@ -10,6 +10,7 @@
  */
 import {
   type Check,
+  type Epoch,
   hasShape,
   type Instant,
   isFlag,
@@ -37,6 +38,8 @@ export type Question =
       readonly isFirst: boolean
       readonly programs: readonly SessionProgram[]
     }
+  /** The asker names its release, and the view that admitted it. It needs no answer. */
+  | { readonly kind: 'release'; readonly release: string; readonly joined: Epoch }
   /** Revokes a session, or one of its locks. */
   | {
       readonly kind: 'revoke'
@@ -102,12 +105,18 @@ export class Questions {
     this.#context.send(to, { kind: 'node-question', ask: this.#lastAsk, question }, now)
   }
 
+  /** Sends a question that needs no answer. */
+  tell(to: NodeId, question: Question, now: Instant): void {
+    this.#context.send(to, { kind: 'node-question', ask: 0, question }, now)
+  }
+
   /** Returns false when the message is neither a question nor an answer. */
   receive(from: NodeId, message: unknown, now: Instant): boolean {
     if (!isQuestionMessage(message)) return false
     if (message.kind === 'node-question') {
       const answer = this.#context.answer(message.question, from, now)
-      this.#context.send(from, { kind: 'node-answer', ask: message.ask, answer }, now)
+      if (message.ask > 0)
+        this.#context.send(from, { kind: 'node-answer', ask: message.ask, answer }, now)
     } else if (this.#pending.get(message.ask)?.to === from) {
       this.#end(message.ask, message.answer, now)
     }
@@ -149,6 +158,7 @@ const isQuestion = isOpenUnion<Question>({
   programs: [{ sessions: isListOf(number, SESSIONS_TOLD_MAX) }, {}],
   sessions: [{ after: number }, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_TOLD_MAX) }, {}],
+  release: [{ release: isText(64), joined: number }, {}],
   revoke: [{ session: number, detail: isWords }, { lock: number }],
 })
 

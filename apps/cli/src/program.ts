@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
-import addCompletion from '@bomb.sh/tab/commander'
 import { settingFlags } from '@holdfast/node/settings'
 import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
+import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './exit-code.ts'
 import { type GlobalOptions, terminalFor, withAccess } from './global-options.ts'
 import { addClusterCommands, addOperatorCommands } from './operator-commands.ts'
@@ -40,11 +40,7 @@ export function createProgram({ command, onExitCode }: ProgramOptions): Command 
   addNode(program, onExitCode)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)
-  // The completion comes last, because it reads the other commands.
-  addCompletion(program, { completionCommandName: 'completion' })
-  program.commands
-    .find((one) => one.name() === 'completion')
-    ?.description('print a script that lets bash, zsh or fish complete the words of holdfast')
+  addCompletion(program)
   return program
 }
 

@@ -1,0 +1,31 @@
+/** The names of the locks in use, for the Tab key of a shell. */
+import { nameOfText, textOfName } from '@holdfast/client'
+import { type AccessOptions, readAccess } from '../access.ts'
+import { EXIT } from '../exit-code.ts'
+import { openCluster } from '../open-cluster.ts'
+import { findLocks } from './find-locks.ts'
+
+/** The shell stands still until this process ends. A node that hangs may delay that by this time, in ms. */
+const WAIT_MS = 2_000
+
+/** Other programs choose the names, and a shell puts them into the line without quotes. */
+const NEEDS_NO_QUOTES = /^[\p{L}\p{N}_./][\p{L}\p{N}_./:@+-]*$/u
+
+/** Resolves with no names when the cluster cannot be asked, because an error would spoil the typed line. */
+export async function lockNames(
+  start: string,
+  { space = 'default', ...flags }: AccessOptions & { readonly space?: string },
+): Promise<readonly string[]> {
+  setTimeout(() => process.exit(EXIT.unavailable), WAIT_MS).unref()
+  try {
+    await using cluster = await openCluster(await readAccess(flags, process.env), { patienceMs: 0 })
+    const names = (await findLocks(cluster, {}))
+      .filter(({ resource }) => resource.space === nameOfText(space))
+      .map(({ resource: { path, name } }) => textOfName(path?.[0] ?? name))
+    return [...new Set(names)].filter(
+      (name) => name.startsWith(start) && NEEDS_NO_QUOTES.test(name),
+    )
+  } catch {
+    return []
+  }
+}

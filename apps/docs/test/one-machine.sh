@@ -1,4 +1,4 @@
-# What the commands of operating.md find on a real machine, played by this one: the command, and a
+# What the commands of operating.md and one-machine.md find on a real machine, played by this one: the command, and a
 # systemd that does with the unit what it says.
 node() { "$NODE" --conditions=@holdfast/source "$COMMAND" "$@"; }
 holdfast() { node "$@"; }
@@ -12,15 +12,34 @@ start() {
       case $line in
         Environment=*) export "${line#Environment=}" ;;
         EnvironmentFile=*) set -a; . "${line#EnvironmentFile=}"; set +a ;;
+        User=*) user=${line#User=} ;;
         "ExecStart=/usr/bin/env holdfast node") is_known=yes ;;
       esac
     done <<< "${UNIT//%i/$name}"
     [ "$is_known" = yes ]
+    # The user of the unit must be able to read the key, and no other user may read a secret.
+    [ -z "$HOLDFAST_TLS_KEY" ] || [ "$(cat "$HOLDFAST_TLS_KEY.owner")" = "$user" ] || refuse "$user cannot read the key"
+    [ -z "$(find "$ROOT/etc" -perm -o=r \( -name '*-token' -o -name "$name.env" \))" ] || refuse 'all users can read a token'
     export HOLDFAST_PORT=$PORT
     exec "$NODE" --conditions=@holdfast/source "$COMMAND" node > "$ROOT/$name.log" 2>&1
   ) &
   echo $! > "$ROOT/$name.pid"
 }
+
+refuse() {
+  echo "$1"
+  kill $$
+  exit 1
+}
+
+# The test may not be root, so it only notes the owner of a file.
+chown() { # USER FILE...
+  local file
+  for file in "${@:2}"; do echo "$1" > "$file.owner"; done
+}
+chgrp() { :; }
+useradd() { :; }
+groupadd() { :; }
 
 finish() { # SIGNAL NAME
   local process
@@ -33,13 +52,12 @@ systemctl() {
   local verb=$1 name=${!#}
   name=${name#holdfast@}
   case $verb in
-    start) start "$name" ;;
-    stop) finish TERM "$name" ;;
+    start | enable) start "$name" ;;
+    stop | disable) finish TERM "$name" ;;
     restart) finish TERM "$name"; start "$name" ;;
     reload)
       kill -s HUP "$(cat "$ROOT/$name.pid")"
       until grep certificates "$ROOT/$name.log"; do sleep 0.1; done ;;
-    kill) finish KILL "$name" ;;
   esac
 }
 
@@ -53,7 +71,7 @@ lose_machines() {
   local name
   for name in "$@"; do
     finish KILL "$name"
-    rm -r "$ROOT/lib/$name"
+    rm -r "$ROOT/lib/$name" "$ROOT/etc/$name.key.owner"
   done
 }
 

@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,49 +12,56 @@ import { freePort } from './free-port.ts'
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 
+/** Runs the commands of a page. Resolves with the output of each block. */
+async function follow(page: string): Promise<readonly string[]> {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-operating-'))
+  const [port = 0, httpPort = 0] = [await freePort(), await freePort()]
+  const here = (text: string): string =>
+    text
+      .replaceAll('10.0.0.', '127.0.0.')
+      .replaceAll('/etc/holdfast', join(root, 'etc'))
+      .replaceAll('/var/lib/holdfast', join(root, 'lib'))
+      .replaceAll(':7400', `:${port}`)
+      .replaceAll('7500', String(httpPort))
+  const blocks = [...read(page).matchAll(/^```sh\n(.*?)^```/gms)]
+  const script = blocks
+    .map(([, commands = '']) => here(commands))
+    .map((text) => (text.includes('found-anew') ? `lose_machines n1 n2\n${text}` : text))
+    .map((text) => (text.includes('n3 127.0.0.3 true') ? `lose_machines n3\n${text}` : text))
+    .join('\necho "== done"\n')
+  const environment = {
+    PATH: process.env['PATH'],
+    UNIT: here(read('examples/deploy/holdfast@.service')),
+    COMMAND: pathOf('../cli/src/main.ts'),
+    NODE: process.execPath,
+    HOLDFAST_CLIENT_SETTINGS: join(root, 'etc', 'client.env'),
+    PORT: String(port),
+    ROOT: root,
+  }
+  const prelude = pathOf('test/one-machine.sh')
+  const shell = spawn('bash', ['-e', '-c', `. ${prelude}\n${script}`], { env: environment })
+  let said = ''
+  for (const stream of [shell.stdout, shell.stderr]) {
+    stream.on('data', (chunk: Buffer) => {
+      said += chunk.toString('utf8')
+    })
+  }
+  onTestFinished(() => {
+    shell.kill()
+  })
+  const [code] = await once(shell, 'close')
+  expect(code, said).toBe(0)
+  const parts = said.split('== done')
+  expect(parts).toHaveLength(blocks.length)
+  rmSync(root, { recursive: true, force: true })
+  return parts
+}
+
 /** Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
 test.runIf(process.platform === 'linux')(
   'the commands of the page do what it says, from the first node to the last move',
   async () => {
-    const root = mkdtempSync(join(tmpdir(), 'holdfast-operating-'))
-    mkdirSync(join(root, 'etc'))
-    const [port = 0, httpPort = 0] = [await freePort(), await freePort()]
-    const here = (text: string): string =>
-      text
-        .replaceAll('10.0.0.', '127.0.0.')
-        .replaceAll('/etc/holdfast', join(root, 'etc'))
-        .replaceAll('/var/lib/holdfast', join(root, 'lib'))
-        .replaceAll(':7400', `:${port}`)
-        .replaceAll('7500', String(httpPort))
-    const blocks = [...read('operating.md').matchAll(/^```sh\n(.*?)^```/gms)]
-    const script = blocks
-      .map(([, commands = '']) => here(commands))
-      .map((text) => (text.includes('found-anew') ? `lose_machines n1 n2\n${text}` : text))
-      .join('\necho "== done"\n')
-    const environment = {
-      PATH: process.env['PATH'],
-      UNIT: here(read('examples/deploy/holdfast@.service')),
-      COMMAND: pathOf('../cli/src/main.ts'),
-      NODE: process.execPath,
-      HOLDFAST_CLIENT_SETTINGS: join(root, 'etc', 'client.env'),
-      PORT: String(port),
-      ROOT: root,
-    }
-    const prelude = pathOf('test/one-machine.sh')
-    const shell = spawn('bash', ['-e', '-c', `. ${prelude}\n${script}`], { env: environment })
-    let said = ''
-    for (const stream of [shell.stdout, shell.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
-        said += chunk.toString('utf8')
-      })
-    }
-    onTestFinished(() => {
-      shell.kill()
-    })
-    const [code] = await once(shell, 'close')
-    expect(code, said).toBe(0)
-    const parts = said.split('== done')
-    expect(parts).toHaveLength(blocks.length)
+    const parts = await follow('operating.md')
     expect(parts[3]).toMatch(/^n3#\d+ .* member/m)
     expect(parts[3]).toContain('the lock is mine')
     expect(parts[6]).toMatch(/^n4#\d+ .* member/m)
@@ -64,9 +71,12 @@ test.runIf(process.platform === 'linux')(
     expect(parts[13]).toMatch(/at most 3 nodes vote; ties go to n1/)
     expect(parts[14]).toContain('all nodes use the timing wan')
     expect(parts[15]).toContain('has read its certificates again')
-    rmSync(root, { recursive: true, force: true })
   },
 )
+
+test.runIf(process.platform === 'linux')('the commands for one machine give a lock', async () => {
+  expect(await follow('one-machine.md')).toEqual([expect.stringContaining('the lock is mine')])
+})
 
 test('systemd finds no fault in the unit that it would understand', () => {
   const keys = read('examples/deploy/holdfast@.service').matchAll(/^(\w+)=/gm)

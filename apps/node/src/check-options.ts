@@ -52,7 +52,7 @@ function listenFaults({ listen, tls, transport }: NodeOptions): readonly string[
 }
 
 function peerFaults(options: NodeOptions): readonly string[] {
-  const { name, peers = [], peerToken, join = false, transport, clientToken } = options
+  const { name, peers = [], peerToken, join = false, transport } = options
   const faults: string[] = []
   const names = [name, ...peers.map(({ node }) => node)]
   if (new Set(names).size < names.length) faults.push('every node of peers needs a name of its own')
@@ -63,13 +63,25 @@ function peerFaults(options: NodeOptions): readonly string[] {
   if (peers.length > 0 && peerToken === undefined && transport === undefined) {
     faults.push('peerToken is needed, the same on every node')
   }
-  for (const [key, token] of Object.entries({ peerToken, clientToken })) {
+  return [...faults, ...tokenFaults(options)]
+}
+
+function tokenFaults(options: NodeOptions): readonly string[] {
+  const { peerToken, sparePeerToken, clientToken, spareClientToken } = options
+  const faults: string[] = []
+  const [ofPeers, ofClients] = [
+    { peerToken, sparePeerToken },
+    { clientToken, spareClientToken },
+  ]
+  for (const [key, token] of Object.entries({ ...ofPeers, ...ofClients })) {
     if (token !== undefined && !/^[\x21-\x7e]{16,256}$/.test(token)) {
       faults.push(`${key} must be 16 to 256 visible ASCII characters`)
     }
   }
-  if (peerToken !== undefined && peerToken === clientToken) {
-    faults.push('clientToken must differ from peerToken, or a client could speak as a node')
+  for (const [key, token] of Object.entries(ofClients)) {
+    const [same] = Object.entries(ofPeers).find(([, one]) => one === token) ?? []
+    if (token === undefined || same === undefined) continue
+    faults.push(`${key} must differ from ${same}, or a client could speak as a node`)
   }
   return faults
 }

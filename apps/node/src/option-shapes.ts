@@ -76,6 +76,8 @@ export const isNodeOptions: Check<NodeOptions> = isShape<NodeOptions>(
     dataDir: text,
     clientToken: secret(text),
     peerToken: secret(text),
+    spareClientToken: secret(text),
+    sparePeerToken: secret(text),
     tls: secret(isTls),
     timing: isTiming,
     limits: isLimits,

@@ -72,6 +72,10 @@ export interface NodeOptions {
   readonly clientToken?: string
   /** The token that nodes need to connect to each other. Required with `peers`. */
   readonly peerToken?: string
+  /** A second token that the node accepts from clients, while an operator changes `clientToken`. Default: none. */
+  readonly spareClientToken?: string
+  /** The same for `peerToken`. The node shows only `peerToken` to others. */
+  readonly sparePeerToken?: string
   /** The certificates, in PEM form. Required to listen on any other address than loopback. */
   readonly tls?: NodeTls
   /**

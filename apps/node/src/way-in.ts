@@ -21,7 +21,12 @@ export function defaultTransport(options: StartOptions, identity: PeerIdentity):
     identity,
     listen: { host, port },
     // A node without peers gets a random token for them, which no other process knows.
-    tokens: { peer: peerToken ?? randomBytes(24).toString('base64url'), client: clientToken },
+    tokens: {
+      peer: peerToken ?? randomBytes(24).toString('base64url'),
+      client: clientToken,
+      sparePeer: options.sparePeerToken,
+      spareClient: options.spareClientToken,
+    },
     ...(tls === undefined ? {} : { tls }),
     ...(advertise === undefined ? {} : { advertise }),
     onRefusal: ({ from, reason }) =>

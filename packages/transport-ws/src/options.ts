@@ -8,6 +8,15 @@ export interface Tokens {
   readonly peer?: string
   /** The secret of clients. It must differ from that of the peers. Without it the listener refuses clients. */
   readonly client?: string
+  /** While an operator changes a token: the listener accepts this one, too. The dialer never uses it. */
+  readonly sparePeer?: string | undefined
+  readonly spareClient?: string | undefined
+}
+
+/** The tokens that the listener accepts for a role. */
+export function tokensOf(tokens: Tokens, role: PeerRole): readonly string[] {
+  const spare = role === 'peer' ? tokens.sparePeer : tokens.spareClient
+  return [tokens[role], spare].filter((token) => token !== undefined)
 }
 
 /** Certificates in PEM form. The transport uses TLS 1.3 and no older version. */
@@ -62,13 +71,13 @@ const TOKEN_LENGTH_MIN = 16
 
 /** Checks the tokens in the options. Throws an error that says what is wrong. */
 export function checkTokens(tokens: Tokens): void {
-  for (const token of [tokens.peer, tokens.client]) {
-    if (token === undefined) continue
+  const [ofPeers, ofClients] = [tokensOf(tokens, 'peer'), tokensOf(tokens, 'client')]
+  for (const token of [...ofPeers, ...ofClients]) {
     invariant(token.length >= TOKEN_LENGTH_MIN, 'a token has at least 16 characters')
     invariant(/^[\x21-\x7e]+$/.test(token), 'a token is made of visible ASCII characters')
   }
   invariant(
-    tokens.peer === undefined || tokens.peer !== tokens.client,
+    !ofPeers.some((token) => ofClients.includes(token)),
     'the token of clients differs from the token of peers, or a client could speak as a peer',
   )
 }

@@ -28,14 +28,14 @@ export class Challenges {
     return `${SCHEME} ${challenge}`
   }
 
-  /** The listener's own proof. `undefined` when the dialer's proof is wrong. */
-  answer({ headers, socket }: IncomingMessage, token: string): string | undefined {
+  /** The listener's own proof. `undefined` when the dialer has proven none of the tokens. */
+  answer({ headers, socket }: IncomingMessage, tokens: readonly string[]): string | undefined {
     const [scheme, nonce = '', proof = ''] = (headers.authorization ?? '').split(' ')
     const challenge = this.#open.get(socket)
     this.#open.delete(socket)
     if (scheme !== SCHEME || challenge === undefined) return undefined
-    const isRight = isSame(proof, proofOf(token, ['dialer', challenge, nonce]))
-    return isRight ? proofOf(token, ['listener', challenge, nonce]) : undefined
+    const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
+    return token && proofOf(token, ['listener', challenge, nonce])
   }
 }
 

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { PeerRole } from '@holdfast/transport'
 import { hostOfHeader, isLoopback } from './loopback.ts'
-import { SUBPROTOCOLS, type Tokens } from './options.ts'
+import { SUBPROTOCOLS, type Tokens, tokensOf } from './options.ts'
 import type { Challenges } from './proof.ts'
 import { isBearerOf } from './token.ts'
 
@@ -82,9 +82,9 @@ function admit(request: IncomingMessage, options: GateOptions): GateVerdict {
   const { headers, socket } = request
   const role = roleOf(headers['sec-websocket-protocol'])
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
-  const token = options.tokens[role]
-  const proof = token === undefined ? undefined : options.challenges.answer(request, token)
-  const isKnown = token !== undefined && isBearerOf(headers.authorization, token)
+  const tokens = tokensOf(options.tokens, role)
+  const proof = options.challenges.answer(request, tokens)
+  const isKnown = tokens.some((token) => isBearerOf(headers.authorization, token))
   if (proof === undefined && !isKnown) {
     return refuse(401, `the token of a ${role} is missing or wrong`)
   }

@@ -27,7 +27,7 @@ async function readConfigFile(path: string): Promise<string> {
   const text = await readGivenFile('the configuration', path)
   const mode = process.platform === 'win32' ? 0 : (await stat(path)).mode
   const rights = [
-    ...(mode & OTHERS_READ && /"(client|peer)Token"/.test(text) ? ['read the token in'] : []),
+    ...(mode & OTHERS_READ && /"\w*(client|peer)Token"/i.test(text) ? ['read the token in'] : []),
     ...(mode & OTHERS_WRITE ? ['change'] : []),
   ]
   for (const right of rights) {

@@ -158,6 +158,8 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     advertise: settings.advertise,
     clientToken: settings.clientToken,
     peerToken: settings.peerToken,
+    spareClientToken: settings.spareClientToken,
+    sparePeerToken: settings.sparePeerToken,
     tls: await tlsOf(settings),
   })
 }

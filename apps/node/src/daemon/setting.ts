@@ -43,6 +43,8 @@ export interface NodeSettings {
   readonly timing?: 'default' | 'fast' | 'wan'
   readonly clientToken?: string
   readonly peerToken?: string
+  readonly spareClientToken?: string
+  readonly sparePeerToken?: string
   readonly tlsCert?: string
   readonly tlsKey?: string
   readonly tlsCa?: string
@@ -189,6 +191,16 @@ export const settings: readonly Setting[] = [
   {
     key: 'peerToken',
     about: 'what nodes must show to each other; the same on every node',
+    ...absent(secret),
+  },
+  {
+    key: 'spareClientToken',
+    about: 'what clients may show instead, while you change their token',
+    ...absent(secret),
+  },
+  {
+    key: 'sparePeerToken',
+    about: 'what nodes may show instead, while you change their token',
     ...absent(secret),
   },
   {

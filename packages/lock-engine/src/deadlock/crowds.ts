@@ -25,6 +25,10 @@ export class Crowd {
     this.told.push(blockerOf(holder, true))
   }
 
+  hasOwnerOf(waiter: MasterCopy): boolean {
+    return waiter.owner !== undefined && this.#holders.has(partyOf(waiter))
+  }
+
   /** The lock of the waiting session itself that blocks its call. */
   ownOf(waiter: MasterCopy): MasterCopy | undefined {
     const own = isOfSession(waiter) ? this.#holders.get(partyOf(waiter)) : undefined
@@ -40,14 +44,20 @@ export class Crowds {
   readonly #shared = new Map<string, Crowd>();
 
   *blockersOf(waiter: WantingCopy): Generator<undefined, Crowd> {
-    const want = nameOfWant(waiter)
-    const known = want === undefined ? undefined : this.#shared.get(want)
-    if (known !== undefined) return known
-    const crowd = new Crowd()
-    if (want !== undefined) this.#shared.set(want, crowd)
-    const { resource } = waiter
     // The call may be granted before all holders are read, but other calls still need the crowd.
     const alike = { ...waiter }
+    const want = nameOfWant(waiter)
+    if (want === undefined) return yield* this.#read(waiter, alike)
+    const shared =
+      this.#shared.get(want) ?? (yield* this.#read(waiter, { ...alike, owner: undefined }))
+    this.#shared.set(want, shared)
+    // The locks of an owner do not block that owner's calls.
+    return shared.hasOwnerOf(waiter) ? yield* this.#read(waiter, alike) : shared
+  }
+
+  *#read(waiter: WantingCopy, alike: WantingCopy): Generator<undefined, Crowd> {
+    const crowd = new Crowd()
+    const { resource } = waiter
     const visit = (holder: MasterCopy): void => {
       if (holder !== waiter && isCounted(holder, alike)) crowd.add(holder)
     }
@@ -73,10 +83,9 @@ function blockingParts({ resource, wanted }: WantingCopy): readonly MasterCopy[]
 }
 
 /** The same key for calls that the same holders block; `undefined` when the call needs a crowd of its own. */
-function nameOfWant({ resource, wanted, granted = 'NL', owner }: WantingCopy): string | undefined {
+function nameOfWant({ resource, wanted, granted = 'NL' }: WantingCopy): string | undefined {
   const { mode, range } = wanted
-  const isLikeOthers = owner === undefined && alternateOf(wanted) === undefined
-  if (!isLikeOthers || !isCompatible(granted, mode)) return undefined
+  if (alternateOf(wanted) !== undefined || !isCompatible(granted, mode)) return undefined
   return `${mode} ${range?.start}-${range?.end} ${resource.key}`
 }
 

@@ -20,10 +20,12 @@ interface Crowd {
   /** Each session has another lock that somebody waits for, so it may be on a cycle. */
   readonly isBusy?: boolean
   readonly isAlone?: boolean
+  readonly hasOwners?: boolean
 }
 
 /** Starts one node with a session for each lock. Then half a minute passes without calls. */
-function costOf({ holders, holding, waiters, isBusy = false, isAlone = false }: Crowd): Cost {
+function costOf(crowd: Crowd): Cost {
+  const { holders, holding, waiters, isBusy = false, isAlone = false, hasOwners = false } = crowd
   const engine = createLockEngine()
   openFirstView(engine)
   let calls = 0
@@ -31,7 +33,15 @@ function costOf({ holders, holding, waiters, isBusy = false, isAlone = false }: 
     calls += 1
     const plain = { noQueue: false, useValue: false, notify: false, alone: isAlone }
     const resource = { space: 's', name }
-    const call = { kind: 'request', call: calls, lock, mode, resource, ...plain } as const
+    const call = {
+      kind: 'request',
+      call: calls,
+      lock,
+      mode,
+      resource,
+      ...plain,
+      ...(hasOwners && { owner: `${session}` }),
+    } as const
     engine.handle({ kind: 'call', session, call }, 0)
   }
   for (let session = 1; session <= holders + waiters; session += 1) {
@@ -83,10 +93,13 @@ describe('calls that wait in peace', () => {
   })
 })
 
-test('a crowd of holders costs a few looks for each, and not as many as calls wait for it', () => {
-  const waiters = { holding: 'PR', waiters: 1_000, isBusy: true } as const
-  const few = costOf({ ...waiters, holders: 10 })
-  const many = costOf({ ...waiters, holders: 10_000 })
-  expect(few.looks / 1_000).toBeLessThan(50)
-  expect((many.looks - few.looks) / 10_000).toBeLessThan(7)
-})
+test.each([false, true])(
+  'a crowd of holders costs a few looks for each, and not as many as calls wait for it (owners: %s)',
+  (hasOwners) => {
+    const waiters = { holding: 'PR', waiters: 1_000, isBusy: true, hasOwners } as const
+    const few = costOf({ ...waiters, holders: 10 })
+    const many = costOf({ ...waiters, holders: 10_000 })
+    expect(few.looks / 1_000).toBeLessThan(50)
+    expect((many.looks - few.looks) / 10_000).toBeLessThan(7)
+  },
+)

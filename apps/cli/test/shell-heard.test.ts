@@ -3,7 +3,7 @@ import { anyNames, compare, hear, isAllMet, writeHeard } from '@holdfast/lock-en
 import { describe, expect, test } from 'vitest'
 import { completeLine } from '../src/shell/complete.ts'
 import { eventTable, type HeardEvent } from '../src/shell/event-words.ts'
-import { Ear, type Heard } from '../src/shell/heard.ts'
+import { EventBuffer, type Heard } from '../src/shell/heard.ts'
 import { listen, Unmet } from '../src/shell/listen.ts'
 import { formatComparison } from '../src/shell/unmet.ts'
 import { type SessionEntry, World } from '../src/shell/world.ts'
@@ -102,62 +102,62 @@ describe('listening', () => {
   )
 
   test('takes answers in order, and callbacks in an order of their own', async () => {
-    const ear = new Ear()
+    const buffer = new EventBuffer()
     for (const one of [blocking, heard({ mode: 'PR' }), heard({}, 'y'), heard({ mode: 'EX' })]) {
-      ear.add(one)
+      buffer.add(one)
     }
-    const answers = [await ear.next({ lock: 'x' }, 'answers', soon)]
-    answers.push(await ear.next({ lock: 'x' }, 'answers', soon))
+    const answers = [await buffer.next({ lock: 'x' }, 'answers', soon)]
+    answers.push(await buffer.next({ lock: 'x' }, 'answers', soon))
     expect(answers.map((one) => one?.event)).toMatchObject([{ mode: 'PR' }, { mode: 'EX' }])
-    expect(await ear.next({ lock: 'x' }, 'blocking', soon)).toBe(blocking)
-    expect(await ear.next({ lock: 'x' }, 'answers', soon)).toBeUndefined()
-    expect((await ear.any(undefined, soon))?.of).toEqual({ lock: 'y' })
+    expect(await buffer.next({ lock: 'x' }, 'blocking', soon)).toBe(blocking)
+    expect(await buffer.next({ lock: 'x' }, 'answers', soon)).toBeUndefined()
+    expect((await buffer.any(undefined, soon))?.of).toEqual({ lock: 'y' })
   })
 
   test('hears what comes later, and ends with the signal', async () => {
-    const ear = new Ear()
-    const later = ear.next({ lock: 'x' }, 'answers', { ms: 60_000, signal })
+    const buffer = new EventBuffer()
+    const later = buffer.next({ lock: 'x' }, 'answers', { ms: 60_000, signal })
     const one = heard()
-    ear.add(heard({}, 'y'))
-    ear.add(one)
+    buffer.add(heard({}, 'y'))
+    buffer.add(one)
     expect(await later).toBe(one)
     const controller = new AbortController()
-    const never = ear.next({ lock: 'x' }, 'answers', { ms: 60_000, signal: controller.signal })
+    const never = buffer.next({ lock: 'x' }, 'answers', { ms: 60_000, signal: controller.signal })
     controller.abort(new Error('enough'))
     await expect(never).rejects.toThrow('enough')
   })
 
   test('forgets what an earlier lock of that name said', async () => {
-    const ear = new Ear()
-    ear.add(heard())
-    ear.forget({ lock: 'x' })
-    expect(await ear.any(undefined, soon)).toBeUndefined()
+    const buffer = new EventBuffer()
+    buffer.add(heard())
+    buffer.forget({ lock: 'x' })
+    expect(await buffer.any(undefined, soon)).toBeUndefined()
   })
 
   const words = new Map<string, string>()
   test('wait takes any of its outcomes, and nothing else', async () => {
-    const ear = new Ear()
+    const buffer = new EventBuffer()
     const step = { kind: 'wait', of: { lock: 'x' }, withinMs: 1 } as const
-    ear.add(heard())
-    await listen({ ...step, outcomes: ['denied', 'granted'] }, { ear, words, signal })
-    ear.add(heard({ outcome: 'deadlock' }))
-    await listen(step, { ear, words, signal })
-    ear.add(heard({ outcome: 'deadlock' }))
-    const other = listen({ ...step, outcomes: ['granted'] }, { ear, words, signal })
+    buffer.add(heard())
+    await listen({ ...step, outcomes: ['denied', 'granted'] }, { buffer, words, signal })
+    buffer.add(heard({ outcome: 'deadlock' }))
+    await listen(step, { buffer, words, signal })
+    buffer.add(heard({ outcome: 'deadlock' }))
+    const other = listen({ ...step, outcomes: ['granted'] }, { buffer, words, signal })
     await expect(other).rejects.toThrow('heard something else of x')
-    await expect(listen(step, { ear, words, signal })).rejects.toThrow(
+    await expect(listen(step, { buffer, words, signal })).rejects.toThrow(
       'heard nothing within 1 ms of x',
     )
   })
 
   test('expect-nothing fails for what nobody took, and does not take it', async () => {
-    const ear = new Ear()
+    const buffer = new EventBuffer()
     const step = { kind: 'expect-nothing', forMs: 1 } as const
-    await listen(step, { ear, words, signal })
-    ear.add(blocking)
-    await listen({ ...step, of: { lock: 'y' } }, { ear, words, signal })
-    await expect(listen(step, { ear, words, signal })).rejects.toThrow(Unmet)
-    await expect(listen(step, { ear, words, signal })).rejects.toThrow('heard x where nothing')
+    await listen(step, { buffer, words, signal })
+    buffer.add(blocking)
+    await listen({ ...step, of: { lock: 'y' } }, { buffer, words, signal })
+    await expect(listen(step, { buffer, words, signal })).rejects.toThrow(Unmet)
+    await expect(listen(step, { buffer, words, signal })).rejects.toThrow('heard x where nothing')
   })
 })
 
@@ -252,6 +252,6 @@ describe('completion by the tab key', () => {
 test.each(['sleep', 'expect-nothing'] as const)('%s lasts longer than any timer', async (kind) => {
   const signal = AbortSignal.timeout(30)
   const step = { kind, forMs: 36_000 * 60_000 }
-  const listening = listen(step, { ear: new Ear(), words: new Map(), signal })
+  const listening = listen(step, { buffer: new EventBuffer(), words: new Map(), signal })
   await expect(listening).rejects.toMatchObject({ name: 'TimeoutError' })
 })

@@ -17,11 +17,11 @@ import { firstCall, newLock, parentOf, type Wish } from './first-call.ts'
 import { EnqueuedLock } from './handle.ts'
 import { checkKeep, KeptLock } from './kept-locks.ts'
 import { GrantedLock, type Lock } from './lock.ts'
+import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 import { type Name, nameOf } from './name.ts'
 import { offAbort, onAbort } from './on-abort.ts'
 import { outcomeError } from './outcome-error.ts'
 import { endOverdue } from './overdue.ts'
-import { nextSession, type Place } from './place.ts'
 import type { AcquireOptions } from './request-options.ts'
 import type { Session } from './session/session.ts'
 import { busyError, UNREAD } from './who-has.ts'
@@ -30,28 +30,40 @@ interface AcquireWish extends Wish {
   readonly options: AcquireOptions
 }
 
-export function acquire(place: Place, name: Name, options: AcquireOptions): Promise<Lock> {
+export function acquire(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): Promise<Lock> {
   assertObject(options, 'a lock', 'mode: "PR"')
   assertSignal(options.signal)
   const { timeoutMs } = options
   return timeoutMs === undefined
-    ? ask(place, name, options)
-    : askInTime(place, { name, options, timeoutMs }, ask)
+    ? ask(context, name, options)
+    : askInTime(context, { name, options, timeoutMs }, ask)
 }
 
 /** An adoption never waits in a queue, so its limits end only the wait for a node. */
-export function acquireOrphan(place: Place, name: Name, given: AcquireOptions): Promise<Lock> {
+export function acquireOrphan(
+  context: LockspaceContext,
+  name: Name,
+  given: AcquireOptions,
+): Promise<Lock> {
   assertObject(given, 'a lock', 'mode: "PR"')
   assertSignal(given.signal)
   const { timeoutMs, ...options } = given
   return timeoutMs === undefined
-    ? adopt(place, name, options)
-    : askInTime(place, { name, options, timeoutMs }, adopt)
+    ? adopt(context, name, options)
+    : askInTime(context, { name, options, timeoutMs }, adopt)
 }
 
-async function adopt(place: Place, name: Name, options: AcquireOptions): Promise<Lock> {
+async function adopt(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): Promise<Lock> {
   options.signal?.throwIfAborted()
-  return acquireLater(place, { kind: 'adopt', name, options, notify: true, alone: false })
+  return acquireLater(context, { kind: 'adopt', name, options, notify: true, alone: false })
 }
 
 interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
@@ -65,12 +77,12 @@ const LATER_MS = 100
 
 /** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
 async function askInTime(
-  place: Place,
+  context: LockspaceContext,
   { name, options, timeoutMs }: Limited,
   get: typeof ask,
 ): Promise<Lock> {
   const { signal, mode = 'EX' } = options
-  const subject = { resource: { space: place.space, name: nameOf(name) }, mode }
+  const subject = { resource: { space: context.space, name: nameOf(name) }, mode }
   const limit = new AbortController()
   let isSettled = false
   const endWait = (reason: string): void => {
@@ -79,12 +91,12 @@ async function askInTime(
   const passOn = (): void => limit.abort(signal?.reason)
   signal?.throwIfAborted()
   onAbort(signal, passOn)
-  const stop = waitByTimer(timeoutMs + LATER_MS, () => endOverdue(place.keeper, endWait))
+  const stop = waitByTimer(timeoutMs + LATER_MS, () => endOverdue(context.keeper, endWait))
   try {
     const asked = { ...options, signal: limit.signal }
     // With `noQueue` there is no wait for the node to end.
     if (options.noQueue === true) delete asked.timeoutMs
-    return await get(place, name, asked)
+    return await get(context, name, asked)
   } finally {
     isSettled = true
     stop()
@@ -92,25 +104,30 @@ async function askInTime(
   }
 }
 
-function ask(place: Place, name: Name, options: AcquireOptions): Promise<Lock> {
+function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Promise<Lock> {
   try {
     options.signal?.throwIfAborted()
-    place.assertOpen?.()
-    const lock = options.keep === true ? useKept(place, name, options) : grant(place, name, options)
+    context.assertOpen?.()
+    const lock =
+      options.keep === true ? useKept(context, name, options) : grant(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
-    const { current } = place.keeper
+    const { current } = context.keeper
     const wish: AcquireWish = { kind: 'request', name, options, notify: true, alone: true }
     return current === undefined || options.parent !== undefined
-      ? acquireLater(place, wish)
-      : acquireIn(place, current, wish)
+      ? acquireLater(context, wish)
+      : acquireIn(context, current, wish)
   } catch (error) {
     return Promise.reject(error)
   }
 }
 
-function useKept(place: Place, name: Name, options: AcquireOptions): EnqueuedLock | undefined {
-  checkKeep(options, place.owner)
-  return place.keeper.kept.findAgain(place.space, name)?.next(options.mode ?? 'EX')
+function useKept(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): EnqueuedLock | undefined {
+  checkKeep(options, context.owner)
+  return context.keeper.kept.findAgain(context.space, name)?.next(options.mode ?? 'EX')
 }
 
 /** The options that a node can follow when it grants a lock within the call. */
@@ -121,31 +138,38 @@ const whenGranted: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'signal',
 ])
 
-function grant(place: Place, name: Name, options: AcquireOptions): EnqueuedLock | undefined {
-  const { current } = place.keeper
-  if (current?.grantsNow !== true || place.owner !== undefined) return undefined
+function grant(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): EnqueuedLock | undefined {
+  const { current } = context.keeper
+  if (current?.grantsNow !== true || context.owner !== undefined) return undefined
   for (const option in options) if (!whenGranted.has(option)) return undefined
-  const resource = { space: place.space, name: nameOf(name) }
+  const resource = { space: context.space, name: nameOf(name) }
   const lock = new EnqueuedLock(current, resource, options.mode ?? 'EX')
   return lock.grantNow(options.notify ?? true) ? lock : undefined
 }
 
 /** Asks in the session of the parent, or otherwise in the next session. */
-async function acquireLater(place: Place, wish: AcquireWish): Promise<Lock> {
-  const parent = parentOf(place, wish.options.parent)
+async function acquireLater(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
+  const parent = parentOf(context, wish.options.parent)
   // A lost parent takes the locks below it with it, so no lock can be granted there.
   parent?.assertHeld()
-  return acquireIn(place, parent?.home ?? (await awaitNode(place, wish.options)), wish)
+  return acquireIn(context, parent?.home ?? (await awaitNode(context, wish.options)), wish)
 }
 
 /** The pause between two searches for a node, in ms. Each search has pauses of its own. */
 const SEARCH_PAUSE_MS = 100
 
 /** Waits for a session until the caller's own limit, also while no node is up. */
-async function awaitNode(place: Place, { signal, noQueue }: AcquireOptions): Promise<Session> {
+async function awaitNode(
+  context: LockspaceContext,
+  { signal, noQueue }: AcquireOptions,
+): Promise<Session> {
   for (;;) {
     try {
-      return await nextSession(place, signal)
+      return await nextSession(context, signal)
     } catch (error) {
       const mayPass = ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
       if (!mayPass || (noQueue === true && signal === undefined)) throw error
@@ -155,14 +179,14 @@ async function awaitNode(place: Place, { signal, noQueue }: AcquireOptions): Pro
   }
 }
 
-function acquireIn(place: Place, session: Session, wish: AcquireWish): Promise<Lock> {
+function acquireIn(context: LockspaceContext, session: Session, wish: AcquireWish): Promise<Lock> {
   return new Promise((resolve, reject) => {
-    session.inTurn(new Asking({ place, session, wish, resolve, reject }))
+    session.inTurn(new Asking({ context, session, wish, resolve, reject }))
   })
 }
 
 interface Asked {
-  readonly place: Place
+  readonly context: LockspaceContext
   readonly session: Session
   readonly wish: AcquireWish
   readonly resolve: (lock: Lock | Promise<Lock>) => void
@@ -188,11 +212,11 @@ class Asking {
   /** Called when the turn of this call has come. */
   begin(): void {
     if (this.#signal?.aborted === true) return
-    const { place, session, wish, reject } = this.#asked
+    const { context, session, wish, reject } = this.#asked
     try {
-      const lock = newLock(place, session, wish)
-      const call = firstCall(place, lock, wish)
-      if (wish.options.keep === true) this.#kept = new KeptLock(place.keeper.kept, lock)
+      const lock = newLock(context, session, wish)
+      const call = firstCall(context, lock, wish)
+      if (wish.options.keep === true) this.#kept = new KeptLock(context.keeper.kept, lock)
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
     } catch (error) {
@@ -211,7 +235,7 @@ class Asking {
   }
 
   #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
-    const { place, wish, resolve, reject } = this.#asked
+    const { context, wish, resolve, reject } = this.#asked
     const { ended } = lock.home
     const { outcome, token } = completion
     offAbort(this.#signal, this)
@@ -225,8 +249,8 @@ class Asking {
     }
     if (this.#signal?.aborted === true) return
     // The session granted nothing, so another session can safely ask again.
-    if (place.keeper.reconnect && mayMove(completion, wish, ended)) {
-      resolve(acquireLater(place, wish))
+    if (context.keeper.reconnect && mayMove(completion, wish, ended)) {
+      resolve(acquireLater(context, wish))
     } else if (outcome === 'denied' && wish.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
     } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {

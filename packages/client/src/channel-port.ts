@@ -44,7 +44,7 @@ export function createChannelPort(
           if (!read.ok) return fail(read.reason)
           given.onEvents(read.items)
         },
-        onDrain: () => calls.resume(),
+        onWritable: () => calls.resume(),
         onClose(reason) {
           if (closed) return
           closed = true

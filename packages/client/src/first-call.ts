@@ -3,8 +3,8 @@ import { textOfName } from '@holdfast/session'
 import { EnqueuedLock, type FirstCall } from './handle.ts'
 import type { Lock } from './lock.ts'
 import type { LockHandle } from './lock-handle.ts'
+import type { LockspaceContext } from './lockspace-context.ts'
 import { type Name, nameOf, rangeOf } from './name.ts'
-import type { Place } from './place.ts'
 import type { AcquireOptions, EnqueueOptions } from './request-options.ts'
 import type { Session } from './session/session.ts'
 
@@ -21,10 +21,10 @@ export interface Wish {
 /**
  * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong name or parent.
  */
-export function newLock(place: Place, session: Session, wish: Wish): EnqueuedLock {
-  const { space, keeper } = place
+export function newLock(context: LockspaceContext, session: Session, wish: Wish): EnqueuedLock {
+  const { space, keeper } = context
   const { mode = 'EX', parent: above } = wish.options
-  const parent = parentOf(place, above)
+  const parent = parentOf(context, above)
   const name = nameOf(wish.name)
   if (parent === undefined) {
     // A kept lock that no task uses must not block this request.
@@ -47,7 +47,7 @@ const notSent: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof Enqueu
 ])
 
 /** Throws `RangeError` for a wrong range. */
-export function firstCall(place: Place, lock: EnqueuedLock, wish: Wish): FirstCall {
+export function firstCall(context: LockspaceContext, lock: EnqueuedLock, wish: Wish): FirstCall {
   const { kind, options, notify, alone } = wish
   const { home, number, resource, subject } = lock
   const { space, name, path } = resource
@@ -62,7 +62,7 @@ export function firstCall(place: Place, lock: EnqueuedLock, wish: Wish): FirstCa
   }
   if (kind === 'request') call['noQueue'] = false
   const parent = handleOf(options.parent)
-  const owner = options.owner ?? place.owner ?? parent?.owner
+  const owner = options.owner ?? context.owner ?? parent?.owner
   if (owner !== undefined) call['owner'] = owner
   else if (alone) call['alone'] = true
   if (parent !== undefined) call['parent'] = parent.number
@@ -77,7 +77,7 @@ export function firstCall(place: Place, lock: EnqueuedLock, wish: Wish): FirstCa
 
 /** The granted lock above the new one. `undefined` when the options name none. */
 export function parentOf(
-  { keeper, space }: Place,
+  { keeper, space }: LockspaceContext,
   lock: Lock | LockHandle | undefined,
 ): EnqueuedLock | undefined {
   if (lock === undefined) return undefined

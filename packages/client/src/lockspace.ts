@@ -8,8 +8,8 @@ import { firstCall, newLock } from './first-call.ts'
 import type { FirstCall } from './handle.ts'
 import type { Lock } from './lock.ts'
 import type { LockHandle } from './lock-handle.ts'
+import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 import { type Name, nameOf } from './name.ts'
-import { nextSession, type Place } from './place.ts'
 import type {
   AcquireOptions,
   AcquireOrphanOptions,
@@ -86,16 +86,16 @@ export interface PurgeOptions {
 
 export class NamedLockspace implements Lockspace {
   readonly name: string
-  readonly #place: Place
+  readonly #context: LockspaceContext
 
-  constructor(place: Place) {
-    this.name = textOfName(place.space)
-    this.#place = place
+  constructor(context: LockspaceContext) {
+    this.name = textOfName(context.space)
+    this.#context = context
   }
 
   acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
-    const granting = acquire(this.#place, name, options)
-    return this.#place.keeper.backUpFirst ? withBackup(granting, options) : granting
+    const granting = acquire(this.#context, name, options)
+    return this.#context.keeper.backUpFirst ? withBackup(granting, options) : granting
   }
 
   async tryAcquire(
@@ -117,7 +117,7 @@ export class NamedLockspace implements Lockspace {
     name: Name,
     { mode = 'EX', range }: AcquireOptions = plain,
   ): Promise<string | undefined> {
-    const { keeper, space } = this.#place
+    const { keeper, space } = this.#context
     const resource = { space, name: nameOf(name) }
     return inAny(
       () => keeper.any(undefined),
@@ -142,7 +142,7 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
-    return acquireOrphan(this.#place, name, options)
+    return acquireOrphan(this.#context, name, options)
   }
 
   enqueue(options: EnqueueOptions): LockHandle {
@@ -154,26 +154,26 @@ export class NamedLockspace implements Lockspace {
   }
 
   #enqueue(kind: FirstCall['kind'], options: EnqueueOptions): LockHandle {
-    const place = this.#place
-    place.assertOpen?.()
+    const context = this.#context
+    context.assertOpen?.()
     assertObject(options, '`enqueue`', 'name: "order/42", mode: "EX"')
     assertCallback('onBlocking', options.onBlocking)
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
     const wish = { kind, name: options.name, options, notify, alone: false }
-    const lock = newLock(place, place.keeper.last(), wish)
-    lock.enqueue(firstCall(place, lock, wish), options)
+    const lock = newLock(context, context.keeper.last(), wish)
+    lock.enqueue(firstCall(context, lock, wish), options)
     return lock
   }
 
   async purge(options: PurgeOptions = {}): Promise<number> {
-    const session = await nextSession(this.#place, undefined)
-    const { count } = await session.ask({ ...options, kind: 'purge', space: this.#place.space })
+    const session = await nextSession(this.#context, undefined)
+    const { count } = await session.ask({ ...options, kind: 'purge', space: this.#context.space })
     return count
   }
 
   as(owner: string): Lockspace {
-    return new NamedLockspace({ ...this.#place, owner })
+    return new NamedLockspace({ ...this.#context, owner })
   }
 }
 

@@ -6,12 +6,12 @@ import { inAny } from './ask-any.ts'
 import { assertOptions } from './check-options.ts'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from './errors.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
+import type { ReopenableSpace } from './open-spaces.ts'
 import { endOverdue } from './overdue.ts'
 import { isWaitOptions, type WaitOptions } from './recipes/deadline.ts'
 import type { Session } from './session/session.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 import { tellCallback } from './tell-callback.ts'
-import type { SessionTenant } from './tenants.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
@@ -95,28 +95,28 @@ async function openUntil(
   options: OpenLockspaceOptions,
   end: AbortSignal,
 ): Promise<OpenLockspace> {
-  if (keeper.tenants.has(space)) {
+  if (keeper.openSpaces.has(space)) {
     throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
   }
-  const tenancy = new Tenancy(keeper, space, options)
+  const spaceKeeper = new SpaceKeeper(keeper, space, options)
   const next = (): Promise<Session> => keeper.next(end)
   const open = (session: Session): Promise<Session> =>
-    tenancy.openIn(session, options).then(() => session)
+    spaceKeeper.openIn(session, options).then(() => session)
   // A second attempt with `new` could meet the lockspace that the first one has created.
   const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
-  keeper.tenants.add(space, tenancy, session)
-  // Another session may have replaced that one meanwhile. If it ends, too, the next one gets all tenants.
+  keeper.openSpaces.add(space, spaceKeeper, session)
+  // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (keeper.current !== session) {
     await keeper
       .next(end)
-      .then((next) => keeper.tenants.moveInto(next))
+      .then((next) => keeper.openSpaces.reopenIn(next))
       .catch(() => undefined)
   }
-  return new OpenedLockspace(tenancy)
+  return new OpenedLockspace(spaceKeeper)
 }
 
 /** Keeps a lockspace open from session to session. */
-class Tenancy implements SessionTenant {
+class SpaceKeeper implements ReopenableSpace {
   readonly keeper: SessionKeeper
   readonly space: string
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
@@ -152,7 +152,7 @@ class Tenancy implements SessionTenant {
     this.#attributes = answer.attributes
   }
 
-  async moveInto(session: Session): Promise<void> {
+  async reopenIn(session: Session): Promise<void> {
     try {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isOver) await this.#leaveIn(session, {})
@@ -174,8 +174,8 @@ class Tenancy implements SessionTenant {
       left = session
     }
     this.#end()
-    const { second, tenants } = this.keeper
-    if (second === undefined || !tenants.isIn(second, this)) return
+    const { second, openSpaces } = this.keeper
+    if (second === undefined || !openSpaces.isIn(second, this)) return
     await this.#leaveIn(second, { force: 'discard' }).catch(() => undefined)
   }
 
@@ -195,7 +195,7 @@ class Tenancy implements SessionTenant {
 
   #end(): void {
     this.#isOver = true
-    this.keeper.tenants.delete(this.space)
+    this.keeper.openSpaces.delete(this.space)
   }
 
   #leftError(): Error {
@@ -211,24 +211,24 @@ class Tenancy implements SessionTenant {
 }
 
 class OpenedLockspace extends NamedLockspace implements OpenLockspace {
-  readonly #tenancy: Tenancy
+  readonly #spaceKeeper: SpaceKeeper
 
-  constructor(tenancy: Tenancy) {
-    const { keeper, space } = tenancy
-    super({ keeper, space, assertOpen: () => tenancy.assertOpen() })
-    this.#tenancy = tenancy
+  constructor(spaceKeeper: SpaceKeeper) {
+    const { keeper, space } = spaceKeeper
+    super({ keeper, space, assertOpen: () => spaceKeeper.assertOpen() })
+    this.#spaceKeeper = spaceKeeper
   }
 
   get attributes(): SpaceAttributes {
-    return this.#tenancy.attributes
+    return this.#spaceKeeper.attributes
   }
 
   leave(options?: LeaveOptions): Promise<void> {
-    return this.#tenancy.leave(options)
+    return this.#spaceKeeper.leave(options)
   }
 
   /** Never rejects, because its error would hide that of the block which it ends. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave().catch((error: unknown) => this.#tenancy.keeper.onCallbackError(error))
+    await this.leave().catch((error: unknown) => this.#spaceKeeper.keeper.onCallbackError(error))
   }
 }

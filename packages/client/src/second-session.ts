@@ -24,7 +24,7 @@ export class SecondSession {
   /** The session whose locks have backups. */
   #first: Session | undefined
   #second: Session | undefined
-  /** The next second session, while its tenants move in. */
+  /** The next second session, while it opens the lockspaces. */
   #preparing: Session | undefined
   #opening: Promise<void> | undefined
   /** The calls of `backUp` that wait for an answer of the second node, oldest first. The node answers in about that order. */

@@ -8,6 +8,7 @@ import type { ClusterOptions, LeavingNode } from './cluster-options.ts'
 import { SessionClosedError } from './errors.ts'
 import { statusAt } from './follow.ts'
 import { KeptLocks } from './kept-locks.ts'
+import { OpenSpaces } from './open-spaces.ts'
 import { ReopenPace } from './reopen-pace.ts'
 import { SecondSession } from './second-session.ts'
 import { openSession, type Session } from './session/session.ts'
@@ -15,7 +16,6 @@ import type { SessionClock } from './session/session-driver.ts'
 import { systemClock } from './session/system-clock.ts'
 import { SessionSearch } from './session-search.ts'
 import { tellCallback } from './tell-callback.ts'
-import { Tenants } from './tenants.ts'
 
 /**
  * Keeps one session for new calls, on a node that can grant. When that session is lost, the next call opens
@@ -26,7 +26,7 @@ export class SessionKeeper {
   readonly reconnect: boolean
   readonly backUpFirst: boolean
   readonly onCallbackError: (error: unknown) => void
-  readonly tenants: Tenants = new Tenants()
+  readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
   readonly #options: ClusterOptions
   readonly #limits: ClientLimits
@@ -48,7 +48,7 @@ export class SessionKeeper {
   #openSignal: AbortSignal | undefined
   /** The session for new calls. */
   #current: Session | undefined
-  /** The newest session, even if its tenants have not moved in yet or it has ended. */
+  /** The newest session, even if it has ended or has not opened the lockspaces yet. */
   #newest: Session | undefined
   #opening: Promise<Session> | undefined
   #search: SessionSearch | undefined
@@ -69,7 +69,7 @@ export class SessionKeeper {
     this.#openSignal = signal
     this.#second = new SecondSession({
       open: () => this.#openOne(),
-      prepare: (session) => this.tenants.moveInto(session),
+      prepare: (session) => this.openSpaces.reopenIn(session),
       countAddresses: async (first) => {
         await options.others?.learn(await statusAt(first), this.#closing.signal)
         return (options.portsMax ?? 1) + (options.others?.tokens.size ?? 0)
@@ -179,9 +179,9 @@ export class SessionKeeper {
       if (!isPlanned) this.#pace.ended(this.#clock.now() - openedAt)
       this.#onEnd(session, end)
     })
-    // An adrift session answers no tenant. The next one continues it, with all that it has by now.
+    // An adrift session opens no lockspace. The next one continues it, with all that it has by now.
     const adrift = new Promise<void>((resolve) => session.onAdrift(resolve))
-    if (!this.#formers.has(session)) await Promise.race([this.tenants.moveInto(session), adrift])
+    if (!this.#formers.has(session)) await Promise.race([this.openSpaces.reopenIn(session), adrift])
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
     this.#second.follow(session)

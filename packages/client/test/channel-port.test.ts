@@ -42,7 +42,7 @@ function scene(): {
     says: 'sent' as SendResult,
     drain() {
       given.says = 'sent'
-      events?.onDrain?.()
+      events?.onWritable?.()
     },
   }
   return given

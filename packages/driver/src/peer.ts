@@ -85,7 +85,7 @@ export class Peer {
     this.#observe({ kind: 'channel-opened', node, dialed: channel.dialed })
     channel.receive({
       onFrame: (frame) => this.#onFrame(channel, frame),
-      onDrain: () => this.#onDrain(channel),
+      onWritable: () => this.#onWritable(channel),
       onClose: (reason) => this.#onClose(channel, reason),
     })
     onUp(channel.remote)
@@ -116,7 +116,7 @@ export class Peer {
     this.#options.clock.soon(() => channel.resume())
   }
 
-  #onDrain(channel: Channel): void {
+  #onWritable(channel: Channel): void {
     if (this.#held.delete(channel)) this.#options.onUp(channel.remote)
   }
 

@@ -121,10 +121,10 @@ export type EngineCall =
       /** Goes down to NL instead of losing a conversion deadlock (dlm CONVDEADLK). Not allowed with `noQueue`. */
       readonly demote?: boolean
       readonly useValue: boolean
-      /** With `useValue`: the new value. Required where the transfer table says "write", and refused elsewhere. */
+      /** With `useValue`: the new value. Required where the value block table says "write", and refused elsewhere. */
       readonly value?: Uint8Array
       /**
-       * Marks the value block not valid where the transfer table says "write" (dlm IVVALBLK). Not allowed with
+       * Marks the value block not valid where the value block table says "write" (dlm IVVALBLK). Not allowed with
        * `useValue`.
        */
       readonly invalidate?: boolean

@@ -3,7 +3,7 @@ import type { HolderTable } from './holder/holder-table.ts'
 import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
 import type { Adoptions } from './master/adoptions.ts'
-import { isFriend } from './master/claims.ts'
+import { haveSameOwner } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
 import type { MasterCopy, Resource } from './master/resource.ts'
@@ -107,7 +107,7 @@ function isAdopterOf(copy: MasterCopy, former: MasterCopy): boolean {
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {
-  if (a.granted === undefined || b.granted === undefined || isFriend(a, b)) return
+  if (a.granted === undefined || b.granted === undefined || haveSameOwner(a, b)) return
   const fits = isCompatible(a.granted, b.granted) || !overlaps(a.range, b.range)
   invariant(fits, `${a.granted} and ${b.granted} are never granted together`)
 }

@@ -10,7 +10,7 @@ export type ValueMove =
   | 'nothing'
 
 /**
- * The transfer table of the value block (Linux fs/dlm lock.c, dlm_lvb_operations; VMS $ENQ has the same cells). Rows:
+ * The value block table (Linux fs/dlm lock.c, dlm_lvb_operations; VMS $ENQ has the same cells). Rows:
  * mode before; columns NL CR CW PR PW EX: mode granted. A new lock always reads.
  */
 const table: Readonly<Record<LockMode, string>> = {

@@ -27,7 +27,7 @@ import {
 } from './check-view.ts'
 import {
   CLUSTER_LENGTH_MAX,
-  HEALTH_MAX,
+  LATENESS_MAX,
   MEMBERS_MAX,
   ORDER_LENGTH_MAX,
   ORDERS_MAX,
@@ -69,7 +69,7 @@ const introduction = {
 
 const bodies: Shapes<MessageBody> = {
   heartbeat: [
-    { sequence: isUint(), active: isEpoch, suspects: arePeers, health: isUint(HEALTH_MAX) },
+    { sequence: isUint(), active: isEpoch, suspects: arePeers, lateness: isUint(LATENESS_MAX) },
     { leading: isBallot },
   ],
   support: [{ supported: isIncarnation, echo: isUint(), active: isEpoch }, {}],

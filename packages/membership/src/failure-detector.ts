@@ -24,17 +24,17 @@ export interface FailureDetector {
    */
   forgive(pauseMs: Millis, now: Instant): void
   /**
-   * Judges all peers and returns those whose state has changed. `health` is the health score of this
+   * Judges all peers and returns those whose state has changed. `lateness` is the lateness score of this
    * process.
    */
-  judge(now: Instant, health: number): readonly Verdict[]
+  judge(now: Instant, lateness: number): readonly Verdict[]
   isSuspect(node: NodeName): boolean
   suspects(): readonly NodeName[]
   silentMs(node: NodeName, now: Instant): Millis
   /** The time from the first watch of this process to its last message. */
   heardForMs(node: NodeName): Millis
   /** The earliest instant at which a peer could become suspect. */
-  next(health: number): Instant | undefined
+  next(lateness: number): Instant | undefined
 }
 
 export interface WatchedPeer {
@@ -73,11 +73,11 @@ function fresh(now: Instant, { heartbeatMs }: MembershipTiming): Omit<Peer, 'inc
 export function createFailureDetector(timing: () => MembershipTiming): FailureDetector {
   const peers = new Map<NodeName, Peer>()
 
-  const timeoutMs = (peer: Peer, health: number): Millis => {
+  const timeoutMs = (peer: Peer, lateness: number): Millis => {
     const { suspectMs } = timing()
     const adaptive = peer.gapMean + 4 * peer.gapDeviation
     const floored = Math.max(suspectMs, Math.min(adaptive, 3 * suspectMs))
-    return floored * (1 + health / 4)
+    return floored * (1 + lateness / 4)
   }
 
   return {
@@ -109,10 +109,10 @@ export function createFailureDetector(timing: () => MembershipTiming): FailureDe
     forgive(pauseMs, now) {
       for (const peer of peers.values()) peer.heardAt = Math.min(now, peer.heardAt + pauseMs)
     },
-    judge(now, health) {
+    judge(now, lateness) {
       const verdicts: Verdict[] = []
       for (const [node, peer] of peers) {
-        const isSuspect = peer.isCondemned || now - peer.heardAt >= timeoutMs(peer, health)
+        const isSuspect = peer.isCondemned || now - peer.heardAt >= timeoutMs(peer, lateness)
         if (isSuspect === peer.isSuspect) continue
         peer.isSuspect = isSuspect
         verdicts.push({ node, isSuspect })
@@ -126,11 +126,11 @@ export function createFailureDetector(timing: () => MembershipTiming): FailureDe
       const peer = peers.get(node)
       return peer === undefined ? 0 : peer.heardAt - peer.since
     },
-    next(health) {
+    next(lateness) {
       let earliest: Instant | undefined
       for (const peer of peers.values()) {
         if (peer.isSuspect || peer.isCondemned) continue
-        const at = peer.heardAt + timeoutMs(peer, health)
+        const at = peer.heardAt + timeoutMs(peer, lateness)
         if (earliest === undefined || at < earliest) earliest = at
       }
       return earliest

@@ -21,8 +21,8 @@ import {
 } from './state.ts'
 import { FOUNDER_ID, isMember, type ProcessId, type View } from './view.ts'
 
-/** The health score rises when a process runs late. Above this score the process reports no suspects. */
-const HEALTH_TO_REPORT_MAX = 3
+/** The lateness score rises when a process runs late. Above this score the process reports no suspects. */
+const LATENESS_TO_REPORT_MAX = 3
 
 /** Shows all peers that this process is alive, and asks the voters for their support. */
 export function sendHeartbeats(state: State): void {
@@ -33,7 +33,7 @@ export function sendHeartbeats(state: State): void {
   state.lease.sent(state.life.heartbeats, state.now)
   const { current } = state.role
   const leading = current.kind === 'leader' ? { leading: current.ballot } : {}
-  const suspects = state.condition.health > HEALTH_TO_REPORT_MAX ? [] : state.members.suspects()
+  const suspects = state.condition.lateness > LATENESS_TO_REPORT_MAX ? [] : state.members.suspects()
   const audience = [...peersOf(view, state.self.node), state.self.node, ...mayFound(state, view)]
   for (const node of new Set(audience)) {
     send(state, node, {
@@ -42,7 +42,7 @@ export function sendHeartbeats(state: State): void {
       active: state.activeEpoch,
       ...leading,
       suspects,
-      health: state.condition.health,
+      lateness: state.condition.lateness,
     })
   }
 }

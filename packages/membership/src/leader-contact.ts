@@ -8,7 +8,7 @@ import { hasVotingName, type State } from './state.ts'
  */
 export function electionWaitMs(state: State): Millis {
   const spread = 1 + state.random.below(1000) / 1000
-  return state.timing.electionMs * spread * (1 + state.condition.health / 4)
+  return state.timing.electionMs * spread * (1 + state.condition.lateness / 4)
 }
 
 export function restartElectionTimer(state: State): void {

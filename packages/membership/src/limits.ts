@@ -32,8 +32,8 @@ export const PROMISES_MAX = 1024
 export const HELD_BACK_MAX = 1024
 /** How many addresses a process learns from messages. */
 export const ADDRESS_BOOK_MAX = 512
-/** The worst health score. 0 is a process that runs on time (Lifeguard has the same range). */
-export const HEALTH_MAX = 8
+/** The highest lateness score. 0 is a process that runs on time (Lifeguard has the same range). */
+export const LATENESS_MAX = 8
 export const ROUND_MAX: number = 2 ** 48
 /** The largest `founded`. With eight units a second from 2026 on, it is reached in 2094. */
 export const FOUNDED_MAX: number = 2 ** 34

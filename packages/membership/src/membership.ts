@@ -268,7 +268,7 @@ function onTimer(state: State, timer: TimerName): void {
 }
 
 function onHeartbeatTimeout(state: State): void {
-  state.condition.health = Math.max(0, state.condition.health - 1)
+  state.condition.lateness = Math.max(0, state.condition.lateness - 1)
   dropStaleJoins(state)
   checkQuorum(state)
   sendHeartbeats(state)

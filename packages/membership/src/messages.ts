@@ -54,8 +54,8 @@ export type MessageBody =
       readonly leading?: Ballot
       /** Members that the sender does not hear. */
       readonly suspects: readonly NodeName[]
-      /** The sender's health score: 0 when it runs on time, up to 8 when it often runs late. */
-      readonly health: number
+      /** The sender's lateness score: 0 when it runs on time, up to 8 when it often runs late. */
+      readonly lateness: number
     }
   /** The voter supports the sender of that heartbeat for `promiseMs` from now. */
   | {

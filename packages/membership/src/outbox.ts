@@ -84,9 +84,9 @@ export function createOutbox(self: NodeName, found: DurableRecord | undefined): 
       return records.onDisk
     },
     drain() {
-      const drained = outputs
+      const taken = outputs
       outputs = []
-      return drained
+      return taken
     },
     takeLoopback() {
       const taken = loopback

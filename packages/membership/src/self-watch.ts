@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { HEALTH_MAX } from './limits.ts'
+import { LATENESS_MAX } from './limits.ts'
 import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
 import { leaseMs } from './timing.ts'
@@ -18,7 +18,7 @@ export function noteLateness(state: State, ranAt: Instant): void {
   const lateMs = state.now - Math.max(due, ranAt)
   const { heartbeatMs } = state.timing
   if (lateMs > heartbeatMs / 4)
-    state.condition.health = Math.min(HEALTH_MAX, state.condition.health + 1)
+    state.condition.lateness = Math.min(LATENESS_MAX, state.condition.lateness + 1)
   if (lateMs > heartbeatMs) onAway(state, lateMs)
 }
 
@@ -47,8 +47,8 @@ export function judgePeers(state: State): void {
     state.timers.set('suspect', state.evidence.judgeFrom)
     return
   }
-  const members = state.members.judge(state.now, state.condition.health)
-  const voters = state.voters.judge(state.now, state.condition.health)
+  const members = state.members.judge(state.now, state.condition.lateness)
+  const voters = state.voters.judge(state.now, state.condition.lateness)
   for (const { node, isSuspect } of members) {
     const silentMs = state.members.silentMs(node, state.now)
     state.out.observe(isSuspect ? { kind: 'suspect', node, silentMs } : { kind: 'reachable', node })
@@ -56,8 +56,8 @@ export function judgePeers(state: State): void {
   // The leader waits for the reports of the others, and a quorum may be gone. So the next heartbeat is due at once.
   if (members.length + voters.length > 0) state.timers.set('heartbeat', state.now)
   const next = [
-    state.members.next(state.condition.health),
-    state.voters.next(state.condition.health),
+    state.members.next(state.condition.lateness),
+    state.voters.next(state.condition.lateness),
   ]
   const times = next.filter((at) => at !== undefined)
   const earliest = Math.min(...times)

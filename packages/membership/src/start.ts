@@ -187,7 +187,7 @@ function emptyState(options: MembershipOptions, loaded: LoadedRecord, now: numbe
       ended: false,
       moving: undefined,
     },
-    condition: { health: 0, leaseMood: 'none', isQuorate: true, isDiskHung: false },
+    condition: { lateness: 0, leaseMood: 'none', isQuorate: true, isDiskHung: false },
     peers: { addresses: new Map(), evictions: new Map(), told: new Map(), otherDisks: new Set() },
     evidence: { reports: new Map(), badLinks: new Map(), judgeFrom: now },
     election: { leaderHeardAt: undefined, hasMetLeader: false, roundSeen: 0 },

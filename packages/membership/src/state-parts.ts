@@ -34,7 +34,7 @@ interface Joining {
 
 /** What this process has found out about itself: see `self-watch.ts` and `disk-watch.ts`. */
 export interface Condition {
-  health: number
+  lateness: number
   /** The state of the lease, as last reported. */
   leaseMood: 'none' | 'safe' | 'jeopardy'
   isQuorate: boolean

@@ -33,8 +33,8 @@ export interface MembershipStatus {
   readonly reason: string
   readonly leader: NodeName | undefined
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader'
-  /** The health score: 0 when this process runs on time, up to 8 when it often runs late. */
-  readonly health: number
+  /** The lateness score: 0 when this process runs on time, up to 8 when it often runs late. */
+  readonly lateness: number
   /** True while a write to the disk neither succeeds nor fails. */
   readonly isDiskHung: boolean
   readonly members: readonly MemberStatus[]
@@ -63,7 +63,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     reason: view?.reason ?? 'no view yet',
     leader: state.leader?.node,
     role: state.role.current.kind,
-    health: state.condition.health,
+    lateness: state.condition.lateness,
     isDiskHung: state.condition.isDiskHung,
     members: (view?.members ?? []).map((member) => ({
       node: member.node,

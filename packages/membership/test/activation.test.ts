@@ -237,7 +237,7 @@ describe('the news that an earlier view was active', () => {
 describe('a view that is known to be active before it is known itself', () => {
   it('may take over as soon as it is installed', () => {
     const voter = createLoneVoter()
-    const beat = { kind: 'heartbeat', sequence: 1, active: 6, suspects: [], health: 0 }
+    const beat = { kind: 'heartbeat', sequence: 1, active: 6, suspects: [], lateness: 0 }
     expect(isToldActive(voter.hear('a', beat, { epoch: 6 }))).toBe(false)
     const orders = voter.hear('a', { kind: 'view', view: viewOf(6), active: 5 })
     expect(orders).toContainEqual({ kind: 'activated', epoch: 6 })
@@ -265,14 +265,14 @@ describe('support', () => {
     // A view is active in which this member may have no place.
     voter.hear(
       'a',
-      { kind: 'heartbeat', sequence: 1, active: 6, suspects: [], health: 0 },
+      { kind: 'heartbeat', sequence: 1, active: 6, suspects: [], lateness: 0 },
       { epoch: 6 },
     )
     expect(voter.machine.mayContinue(voter.now)).toBe(false)
   })
 
   it('and heartbeats bring the news that a view is active, of no view that the sender lacks', () => {
-    const beat = { kind: 'heartbeat', sequence: 1, suspects: [], health: 0 }
+    const beat = { kind: 'heartbeat', sequence: 1, suspects: [], lateness: 0 }
     for (const message of [beat, { ...support, echo: 0 }]) {
       const voter = createLoneVoter()
       voter.hear('a', { kind: 'commit', ballot: { round: 20, node: 'a' }, view: viewOf(6) })

@@ -13,7 +13,7 @@ import { joining, roles } from './world/roles.ts'
 
 /** What a process is told that asks for admission, and whom it asks next. */
 describe('a member that is asked for admission', () => {
-  const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 }
+  const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 }
 
   it('sends the view and names its leader, when it has one', () => {
     const voter = createLoneVoter()

@@ -11,7 +11,7 @@ function reasonsOf(orders: readonly unknown[]): readonly string[] {
 
 /** Only `a` is heard, with its word on who is silent; returns why views are proposed. */
 function hearOnlyA(voter: LoneVoter, suspects: readonly string[], ms: number): readonly string[] {
-  const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects, health: 0 }
+  const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects, lateness: 0 }
   const orders: unknown[] = []
   for (let passed = 0; passed < ms; passed += 500) {
     orders.push(...voter.hear('a', beat), ...voter.passAlone(500))

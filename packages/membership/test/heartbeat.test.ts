@@ -16,7 +16,7 @@ function beatsOf(orders: readonly unknown[]): readonly (readonly [string, object
 
 interface Beat {
   readonly suspects: readonly string[]
-  readonly health: number
+  readonly lateness: number
 }
 
 const isSameBeat = (a: object, b: object = {}): boolean =>
@@ -68,7 +68,7 @@ describe('a heartbeat', () => {
     const voter = createLoneVoter()
     const suspectsAfter = (ms: number): object | undefined =>
       beatsOf(voter.passAlone(ms)).at(-1)?.[1]
-    expect(suspectsAfter(1400)).toMatchObject({ suspects: [], health: 0 })
+    expect(suspectsAfter(1400)).toMatchObject({ suspects: [], lateness: 0 })
     expect(suspectsAfter(700)).toMatchObject({ suspects: ['a', 'c'] })
     // It asks for votes ten times a second, and each time it is late.
     const late = roles.candidate()
@@ -79,13 +79,13 @@ describe('a heartbeat', () => {
       late.machine.handle({ kind: 'tick' }, now)
     }
     const beats = beatsOf(late.machine.drain()).map(([, body]) => body as Beat)
-    expect(beats.map(({ health }) => health)).toContain(3)
-    expect(beats.map(({ health }) => health)).toContain(4)
-    for (const { suspects, health } of beats) expect(suspects).toEqual(health > 3 ? [] : ['a'])
+    expect(beats.map(({ lateness }) => lateness)).toContain(3)
+    expect(beats.map(({ lateness }) => lateness)).toContain(4)
+    for (const { suspects, lateness } of beats) expect(suspects).toEqual(lateness > 3 ? [] : ['a'])
   })
 
   it('of a stranger is answered by members only', () => {
-    const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 }
+    const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 }
     expect(said(createLoneVoter().hear('d', beat))).toEqual([['d', { kind: 'heard' }]])
     const record = { format: 1, cluster: 'test', node: 'b', storageId: 'disk-new' } as const
     const outside = startLoneVoter({ ...record, view: viewOf(5) })

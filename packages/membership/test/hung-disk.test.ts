@@ -23,7 +23,7 @@ function takeOverMs(world: World, watcher: string, dead: string): number | undef
 }
 
 describe('a disk that hangs', () => {
-  const beat = { kind: 'heartbeat', sequence: 3, active: 5, suspects: [], health: 0 }
+  const beat = { kind: 'heartbeat', sequence: 3, active: 5, suspects: [], lateness: 0 }
   const ballot = { round: 20, node: 'c' }
 
   it('of a voter costs no member its lease, and not the voter its leader', () => {

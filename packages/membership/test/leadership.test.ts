@@ -32,7 +32,7 @@ const leading = (round: number) => ({
   active: 5,
   leading: { round, node: 'c' },
   suspects: [],
-  health: 0,
+  lateness: 0,
 })
 
 describe('a question whether somebody may stand', () => {
@@ -153,8 +153,8 @@ describe('a ballot', () => {
 describe('a voter that runs late itself', () => {
   it('waits longer for a leader', () => {
     const random = { below: () => 500 }
-    const waitOf = (health: number): number =>
-      electionWaitMs({ timing: TIMING_DEFAULT, random, condition: { health } } as never)
+    const waitOf = (lateness: number): number =>
+      electionWaitMs({ timing: TIMING_DEFAULT, random, condition: { lateness } } as never)
     expect([0, 2, 8].map(waitOf)).toEqual([2250, 3375, 6750])
   })
 })

@@ -293,7 +293,7 @@ describe('notes of the layer above', () => {
 })
 
 describe('a proposal of notes', () => {
-  const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 }
+  const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 }
   const ballot = { round: 9, node: 'c' }
   /** The orders that are about notes. */
   const notesIn = (orders: readonly unknown[]): readonly unknown[] =>
@@ -358,7 +358,7 @@ describe('a leader brings notes', () => {
     const isProposing = (): boolean => said(voter.passAlone(150)).some(([, body]) => 'view' in body)
     // The other member still hears `c`, so the leader does not evict it yet.
     for (let turn = 0; turn < 20; turn += 1) {
-      voter.hear('a', { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 })
+      voter.hear('a', { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 })
       voter.passAlone(100)
     }
     tell(voter, 'patient')

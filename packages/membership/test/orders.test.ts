@@ -48,7 +48,7 @@ it('keeps a vote for as long as the quorum needs it', () => {
 it('sends an order to the leader at once', () => {
   const voter = createLoneVoter()
   const ballot = { round: 9, node: 'c' }
-  const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], health: 0 }
+  const beat = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 }
   voter.hear('c', { ...beat, leading: ballot })
   voter.machine.handle({ kind: 'order', number: 1, order: 'voters 3' }, voter.now)
   expect(said(voter.machine.drain())).toEqual([['c', { kind: 'orders', orders: ['voters 3'] }]])

@@ -39,7 +39,7 @@ const otherEpochs: readonly Case[] = [
     active: 4,
     leading: high,
     suspects: ['c'],
-    health: 0,
+    lateness: 0,
   },
   { kind: 'notes', number: 1, notes: ['late'] },
   { kind: 'orders', orders: ['voters 1'] },

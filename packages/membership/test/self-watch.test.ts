@@ -94,8 +94,8 @@ it('a process notices in time that a member without a vote is silent, however li
 })
 
 describe('a process that runs late', () => {
-  it('is a little less healthy after a quarter of a heartbeat, and was away after a whole one', () => {
-    for (const [lateMs, health, facts] of [
+  it('has a higher lateness score after a quarter of a heartbeat, and was away after a whole one', () => {
+    for (const [lateMs, lateness, facts] of [
       [125, 0, []],
       [126, 1, []],
       [500, 1, []],
@@ -105,7 +105,7 @@ describe('a process that runs late', () => {
       const now = (machine.deadline() ?? 0) + lateMs
       // The same delay counts once, however many inputs have waited.
       for (const node of ['d', 'e']) machine.handle({ kind: 'reached', node }, now)
-      expect(machine.status(0).health).toBe(health)
+      expect(machine.status(0).lateness).toBe(lateness)
       expect(factsIn(machine.drain())).toEqual(facts)
     }
   })

@@ -22,7 +22,7 @@ it('the status has the members as the view has them, and as this node hears them
     reason: 'test',
     leader: undefined,
     role: 'follower',
-    health: 0,
+    lateness: 0,
     isDiskHung: false,
     members: [
       {

@@ -78,7 +78,7 @@ describe('an acceptor', () => {
 
   it('supports members while no other view may be decided, and nobody after', () => {
     const voter = createLoneVoter()
-    const beat = { kind: 'heartbeat', sequence: 3, active: 5, suspects: [], health: 0 }
+    const beat = { kind: 'heartbeat', sequence: 3, active: 5, suspects: [], lateness: 0 }
     const support = { kind: 'support', supported: processOf('a').incarnation, echo: 3, active: 5 }
     expect(said(voter.hear('a', beat))).toEqual([['a', support]])
     expect(said(voter.hear('a', beat, { life: 1 }))).toEqual([['a', { kind: 'heard' }]])
@@ -139,7 +139,7 @@ describe('a follower', () => {
       active: 5,
       leading: { round: 9, node: 'c' },
       suspects: [],
-      health: 0,
+      lateness: 0,
     })
     expect(voter.machine.status(voter.now).leader).toBe('c')
     expect(said(voter.hear('a', question))).toEqual([])

@@ -139,9 +139,9 @@ export class Inbox<Input> {
     const latest = this.#latest
     if (latest.number === number) return latest
     const known = this.#lanes.get(number)
-    const isFree = latest.size === 0
-    if (isFree && latest.number !== undefined) this.#lanes.delete(latest.number)
-    const lane = known ?? (isFree ? latest : new Lane<Input>(number))
+    const isEmpty = latest.size === 0
+    if (isEmpty && latest.number !== undefined) this.#lanes.delete(latest.number)
+    const lane = known ?? (isEmpty ? latest : new Lane<Input>(number))
     lane.number = number
     if (known === undefined) this.#lanes.set(number, lane)
     this.#latest = lane

@@ -1,13 +1,13 @@
 /**
  * The recovery of one node: the steps that follow a change of the view.
  *
- *   view installed   1. install    stop what the change touches; all other resources are granted as before
- *                    2. transfers  send what this node knows to the new masters and directory nodes
- *                    3. rebuilt    tell every member that all transfers are sent
- *                    4. resume     send pending calls again, behind the transfers
- *   view activated   5. activate   lost members have stopped for certain: free the locks that they had here
- *   both, and        6. open       grant on the resources that this node took over
- *   `rebuilt` of all 7. opened     tell each leaving member that this node has opened
+ *   view installed    1. install         stop what the change touches; all other resources are granted as before
+ *                     2. transfers       send what this node knows to the new masters and directory nodes
+ *                     3. transfers-done  tell every member that all transfers are sent
+ *                     4. resume          send pending calls again, behind the transfers
+ *   view activated    5. activate        lost members have stopped for certain: free the locks that they had here
+ *   both, and step 3  6. open            grant on the resources that this node took over
+ *   of every member   7. opened          tell each leaving member that this node has opened
  *
  * Steps 1 to 4 only give up and report, so they need no active view. While its own lease is valid, a node may
  * go on as the master of resources that did not move. No other node becomes their master while the node is in
@@ -19,10 +19,10 @@
  *   lock that a survivor still has would be granted twice.
  * - R2: A node grants nothing that it took over, and frees no lock of a lost member, before the view is
  *   active. Otherwise a lost member that has not noticed would have a lock together with its successor.
- * - R3: A newer view supersedes the recovery. `rebuilt` of an older view does not count. Otherwise a new
+ * - R3: A newer view supersedes the recovery. `transfers-done` of an older view does not count. Otherwise a new
  *   master would open without the transfers for the newer view.
- * - R4: Every member gets one `rebuilt` for each view, behind all transfers of the sender. When a newer
- *   view comes first, only its `rebuilt` is sent. Without `rebuilt` a new master would wait for ever, or
+ * - R4: Every member gets one `transfers-done` for each view, behind all transfers of the sender. When a newer
+ *   view comes first, only its `transfers-done` is sent. Without `transfers-done` a new master would wait for ever, or
  *   open too early.
  * - R5: A transfer goes to the tables whatever its epoch, because the tables know which takeovers still
  *   hold. A resource that was taken over in an active view keeps its master in the next view, so no node
@@ -75,7 +75,7 @@ export interface Recovery extends Machine<RecoveryInput, RecoveryOutput> {
 interface Round {
   readonly view: RecoveryView
   /** Members that have sent all their transfers, this node included. */
-  readonly rebuilt: Set<NodeId>
+  readonly transfersDone: Set<NodeId>
   readonly opened: Set<NodeId>
   active: boolean
   open: boolean
@@ -110,9 +110,9 @@ export function createRecovery(tables: LockTables): Recovery {
     },
     isBusy: () => script !== undefined,
     drain() {
-      const drained = outputs
+      const taken = outputs
       outputs = []
-      return drained
+      return taken
     },
     deadline: () =>
       script !== undefined || (round !== undefined && hasMoreToSend(round))
@@ -123,7 +123,7 @@ export function createRecovery(tables: LockTables): Recovery {
 }
 
 function newRound(view: RecoveryView): Round {
-  return { view, rebuilt: new Set(), opened: new Set(), active: false, open: false }
+  return { view, transfersDone: new Set(), opened: new Set(), active: false, open: false }
 }
 
 function scriptFor(input: RecoveryInput, round: Round, context: Context): Script {
@@ -147,13 +147,13 @@ function* onViewInstalled(round: Round, context: Context): Script {
   yield* context.tables.resume() ?? []
 }
 
-function hasMoreToSend({ view, rebuilt }: Round): boolean {
-  return !rebuilt.has(view.self)
+function hasMoreToSend({ view, transfersDone }: Round): boolean {
+  return !transfersDone.has(view.self)
 }
 
-/** Sends the next portion of the transfers, and `rebuilt` to every member after the last one. */
+/** Sends the next portion of the transfers, and `transfers-done` to every member after the last one. */
 function* sendPortion(round: Round, context: Context): Script {
-  const { view, rebuilt } = round
+  const { view, transfersDone } = round
   if (!hasMoreToSend(round)) return
   let portion = context.tables.transfers()
   for (; portion.hasMoreLocks === true; portion = context.tables.transfers()) {
@@ -163,10 +163,14 @@ function* sendPortion(round: Round, context: Context): Script {
   if (!portion.isOver) return
   for (const member of view.members) {
     if (member.id !== view.self) {
-      context.emit({ kind: 'send', to: member.id, message: { kind: 'rebuilt', epoch: view.epoch } })
+      context.emit({
+        kind: 'send',
+        to: member.id,
+        message: { kind: 'transfers-done', epoch: view.epoch },
+      })
     }
   }
-  rebuilt.add(view.self)
+  transfersDone.add(view.self)
   yield* tryOpen(round, context)
 }
 
@@ -214,8 +218,8 @@ function* onReceived(round: Round, from: NodeId, received: unknown, context: Con
   }
   if (message.epoch !== round.view.epoch) return // R3
   switch (message.kind) {
-    case 'rebuilt':
-      round.rebuilt.add(from)
+    case 'transfers-done':
+      round.transfersDone.add(from)
       yield* tryOpen(round, context)
       break
     case 'opened':
@@ -230,7 +234,7 @@ function* onReceived(round: Round, from: NodeId, received: unknown, context: Con
 function* tryOpen(round: Round, context: Context): Script {
   if (round.open) return
   if (!round.active) return // R2
-  if (!everybodyRebuilt(round)) return // R1
+  if (!hasAllTransfers(round)) return // R1
   yield* context.tables.open(context.now) ?? []
   round.open = true
   context.emit({ kind: 'recovered', epoch: round.view.epoch })
@@ -243,8 +247,8 @@ function* tryOpen(round: Round, context: Context): Script {
   checkHandedOver(round, context)
 }
 
-function everybodyRebuilt(round: Round): boolean {
-  return round.view.members.every((member) => round.rebuilt.has(member.id))
+function hasAllTransfers(round: Round): boolean {
+  return round.view.members.every((member) => round.transfersDone.has(member.id))
 }
 
 /**
@@ -263,7 +267,7 @@ function checkHandedOver(round: Round, context: Context): void {
 
 function describeRound(round: Round): string | undefined {
   if (round.open) return undefined
-  const missing = round.view.members.filter((member) => !round.rebuilt.has(member.id))
+  const missing = round.view.members.filter((member) => !round.transfersDone.has(member.id))
   const waits: string[] = []
   if (!round.active) waits.push(`view ${round.view.epoch} to become active`)
   if (missing.length > 0) {

@@ -5,7 +5,7 @@ export type RecoveryMessage =
   /** Records of the sender's tables that the receiver needs in that view. */
   | { readonly kind: 'transfer'; readonly epoch: Epoch; readonly records: readonly unknown[] }
   /** The sender has installed the view, and all its transfers to the receiver came before this message. */
-  | { readonly kind: 'rebuilt'; readonly epoch: Epoch }
+  | { readonly kind: 'transfers-done'; readonly epoch: Epoch }
   /** The sender has opened what it took over in that view. Only members that hand over get this message. */
   | { readonly kind: 'opened'; readonly epoch: Epoch }
 
@@ -21,11 +21,11 @@ const isRecords: Check<unknown[]> = (value) =>
 
 const isMessage = isOpenUnion<RecoveryMessage>({
   transfer: [{ epoch: isEpoch, records: isRecords }, {}],
-  rebuilt: [{ epoch: isEpoch }, {}],
+  'transfers-done': [{ epoch: isEpoch }, {}],
   opened: [{ epoch: isEpoch }, {}],
 })
 
-const kinds: ReadonlySet<unknown> = new Set(['transfer', 'rebuilt', 'opened'])
+const kinds: ReadonlySet<unknown> = new Set(['transfer', 'transfers-done', 'opened'])
 
 /** True when a link message is for the recovery, well-formed or not. */
 export function isForRecovery(message: unknown): boolean {

@@ -57,7 +57,7 @@ function node(transfers: readonly TableTransfer[] = []) {
   }
 }
 
-const rebuilt = (epoch: number): RecoveryMessage => ({ kind: 'rebuilt', epoch })
+const transfersDone = (epoch: number): RecoveryMessage => ({ kind: 'transfers-done', epoch })
 
 describe('the script', () => {
   test('tells everybody what it holds, then that this was all, then resumes', () => {
@@ -68,7 +68,7 @@ describe('the script', () => {
     ])
     one.install(view(2, [1, 2, 3]))
     expect(one.done).toEqual(['install 2', 'accept 1 own', 'resume'])
-    expect(one.sent).toEqual(['2 transfer', '3 transfer', '2 rebuilt', '3 rebuilt'])
+    expect(one.sent).toEqual(['2 transfer', '3 transfer', '2 transfers-done', '3 transfers-done'])
   })
 
   test('cuts many transfers into messages that the receiver takes, in order', () => {
@@ -112,12 +112,12 @@ describe('the script', () => {
     recovery.handle({ kind: 'view-installed', view: view(2, [1, 2]) }, 5)
     expect([said(), recovery.deadline()]).toEqual([['transfer'], 5])
     recovery.handle({ kind: 'view-activated', epoch: 2 }, 6)
-    recovery.handle({ kind: 'received', from: 2, message: rebuilt(2) }, 6)
+    recovery.handle({ kind: 'received', from: 2, message: transfersDone(2) }, 6)
     expect(done).toEqual(['resume'])
     recovery.handle({ kind: 'tick' }, 7)
     expect([said(), recovery.deadline()]).toEqual([['transfer'], 7])
     recovery.handle({ kind: 'tick' }, 8)
-    expect([said(), recovery.deadline()]).toEqual([['rebuilt', 'recovered'], undefined])
+    expect([said(), recovery.deadline()]).toEqual([['transfers-done', 'recovered'], undefined])
     expect(done).toEqual(['resume', 'open'])
   })
 
@@ -135,10 +135,10 @@ describe('the invariants', () => {
     const one = node()
     one.install(view(2, [1, 2, 3]))
     one.activate(2)
-    one.receive(2, rebuilt(2))
+    one.receive(2, transfersDone(2))
     expect(one.done).not.toContain('open')
     expect(one.recovery.describe()).toBe('waits for the locks of node 3')
-    one.receive(3, rebuilt(2))
+    one.receive(3, transfersDone(2))
     expect(one.done).toContain('open')
     expect(one.recovery.describe()).toBeUndefined()
   })
@@ -146,7 +146,7 @@ describe('the invariants', () => {
   test('R2: opens and frees nothing before the view is active', () => {
     const one = node()
     one.install(view(2, [1, 2]))
-    one.receive(2, rebuilt(2))
+    one.receive(2, transfersDone(2))
     expect(one.done).toEqual(['install 2', 'resume'])
     one.activate(1)
     expect(one.done).toEqual(['install 2', 'resume'])
@@ -158,18 +158,18 @@ describe('the invariants', () => {
     const one = node()
     one.install(view(2, [1, 2]))
     one.install(view(3, [1, 2]))
-    one.receive(2, rebuilt(2))
+    one.receive(2, transfersDone(2))
     one.activate(3)
     expect(one.done).not.toContain('open')
-    one.receive(2, rebuilt(3))
+    one.receive(2, transfersDone(3))
     expect(one.done).toContain('open')
   })
 
-  test('R4: says `rebuilt` once to every other member in each view it installs', () => {
+  test('R4: says `transfers-done` once to every other member in each view it installs', () => {
     const one = node()
     one.install(view(2, [1, 2, 3]))
     one.install(view(3, [1, 3]))
-    expect(one.sent).toEqual(['2 rebuilt', '3 rebuilt', '3 rebuilt'])
+    expect(one.sent).toEqual(['2 transfers-done', '3 transfers-done', '3 transfers-done'])
   })
 
   test('R5: hands transfers of an older view to the tables, which know whether they still count', () => {
@@ -184,8 +184,8 @@ describe('the invariants', () => {
     const one = node()
     one.install(view(2, [1, 2]))
     one.activate(2)
-    one.receive(2, rebuilt(2))
-    one.receive(2, rebuilt(2))
+    one.receive(2, transfersDone(2))
+    one.receive(2, transfersDone(2))
     one.activate(2)
     expect(one.done.filter((step) => step === 'open')).toHaveLength(1)
     expect(one.done.filter((step) => step === 'activate')).toHaveLength(1)
@@ -197,8 +197,8 @@ describe('a node that hands over', () => {
     const one = node()
     one.install(view(4, [1, 2, 3], [1]))
     one.activate(4)
-    one.receive(2, rebuilt(4))
-    one.receive(3, rebuilt(4))
+    one.receive(2, transfersDone(4))
+    one.receive(3, transfersDone(4))
     one.receive(2, { kind: 'opened', epoch: 4 })
     expect(one.other).toEqual(['recovered'])
     one.receive(3, { kind: 'opened', epoch: 4 })
@@ -208,25 +208,25 @@ describe('a node that hands over', () => {
   test('is told by those who stay', () => {
     const one = node()
     one.install(view(4, [1, 2], [2]))
-    one.receive(2, rebuilt(4))
+    one.receive(2, transfersDone(4))
     one.activate(4)
-    expect(one.sent).toEqual(['2 rebuilt', '2 opened'])
+    expect(one.sent).toEqual(['2 transfers-done', '2 opened'])
   })
 
   test('tells nobody that it goes when it is not in the view, and itself nothing', () => {
     const one = node()
     one.install({ ...view(4, [2, 3], [2]), self: 1 })
-    one.receive(2, rebuilt(4))
-    one.receive(3, rebuilt(4))
+    one.receive(2, transfersDone(4))
+    one.receive(3, transfersDone(4))
     one.activate(4)
     one.receive(3, { kind: 'opened', epoch: 4 })
-    expect(one.sent).toEqual(['2 rebuilt', '3 rebuilt', '2 opened'])
+    expect(one.sent).toEqual(['2 transfers-done', '3 transfers-done', '2 opened'])
     expect(one.other).toEqual(['recovered'])
     const leaving = node()
     leaving.install(view(4, [1, 2], [1]))
-    leaving.receive(2, rebuilt(4))
+    leaving.receive(2, transfersDone(4))
     leaving.activate(4)
-    expect(leaving.sent).toEqual(['2 rebuilt'])
+    expect(leaving.sent).toEqual(['2 transfers-done'])
   })
 
   test('does not go before it has heard everybody itself', () => {
@@ -235,7 +235,7 @@ describe('a node that hands over', () => {
     one.receive(2, { kind: 'opened', epoch: 4 })
     expect(one.other).toEqual([])
     one.activate(4)
-    one.receive(2, rebuilt(4))
+    one.receive(2, transfersDone(4))
     expect(one.other).toEqual(['recovered', 'handed-over'])
   })
 })
@@ -248,8 +248,8 @@ describe('what a node waits for', () => {
     expect(one.recovery.describe()).toBe(
       'waits for view 2 to become active and the locks of node 2, node 3',
     )
-    one.receive(2, rebuilt(2))
-    one.receive(3, rebuilt(2))
+    one.receive(2, transfersDone(2))
+    one.receive(3, transfersDone(2))
     expect(one.recovery.describe()).toBe('waits for view 2 to become active')
     one.activate(2)
     expect(one.recovery.describe()).toBeUndefined()
@@ -258,7 +258,7 @@ describe('what a node waits for', () => {
   test('is nothing before the first view, whatever comes', () => {
     const one = node()
     one.activate(1)
-    one.receive(2, rebuilt(1))
+    one.receive(2, transfersDone(1))
     one.recovery.handle({ kind: 'tick' }, 1)
     expect([one.done, one.sent, one.other]).toEqual([[], [], []])
     expect(one.recovery.deadline()).toBeUndefined()
@@ -267,7 +267,8 @@ describe('what a node waits for', () => {
 
 describe('a message on the shared link', () => {
   test('is for recovery by its kind alone', () => {
-    for (const kind of ['transfer', 'rebuilt', 'opened']) expect(isForRecovery({ kind })).toBe(true)
+    for (const kind of ['transfer', 'transfers-done', 'opened'])
+      expect(isForRecovery({ kind })).toBe(true)
     for (const other of [undefined, null, 7, {}, { kind: 'grant' }]) {
       expect(isForRecovery(other)).toBe(false)
     }
@@ -279,11 +280,11 @@ describe('hostile messages', () => {
     undefined,
     null,
     7,
-    'rebuilt',
+    'transfers-done',
     [],
     {},
-    { kind: 'rebuilt' },
-    { kind: 'rebuilt', epoch: -1 },
+    { kind: 'transfers-done' },
+    { kind: 'transfers-done', epoch: -1 },
     { kind: 'transfer', epoch: 2, records: [] },
     { kind: 'transfer', epoch: 2, records: 'all' },
     { kind: 'transfer', epoch: 2, records: Array.from({ length: transferRecordsMax + 1 }) },
@@ -344,7 +345,7 @@ test('long steps take a tick for each portion, keep their order, and let no othe
   expect(recovery.drain()).toEqual([{ kind: 'recovered', epoch: 1 }])
 })
 
-test('a tick after the last portion sends no second `rebuilt` (R4)', () => {
+test('a tick after the last portion sends no second `transfers-done` (R4)', () => {
   const one = node()
   one.install(view(2, [1, 2]))
   one.recovery.handle({ kind: 'tick' }, 1)

@@ -36,7 +36,7 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
   const onWritten = (): void => {
     if (!full || closing || webSocket.bufferedAmount > limits.queuedBytesMax) return
     full = false
-    mailbox.drain()
+    mailbox.writable()
   }
   const close = (code: number, reason: string): void => {
     if (closing) return

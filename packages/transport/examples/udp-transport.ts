@@ -246,7 +246,7 @@ class UdpTransport implements Transport {
       queuedBytes -= length
       if (!full || queuedBytes > limits.queuedBytesMax) return
       full = false
-      mailbox.drain()
+      mailbox.writable()
     }
     const send = (frame: Uint8Array): SendResult => {
       const taken = frame.length > 0 && frame.length <= limits.frameBytesMax

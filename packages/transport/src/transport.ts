@@ -101,7 +101,7 @@ export interface Channel {
    * Sends one frame. Never throws and never waits. The caller must not change the bytes afterwards.
    *
    * - `sent`: the channel has taken the frame.
-   * - `full`: the channel has taken the frame, but its queue is over the limit. Hold back until `onDrain`.
+   * - `full`: the channel has taken the frame, but its queue is over the limit. Hold back until `onWritable`.
    * - `refused`: the channel has not taken the frame. The channel is closed, the frame is empty or too large,
    *   or the queue is over twice its limit.
    */
@@ -114,7 +114,7 @@ export interface Channel {
   readonly queuedBytes: number
   /**
    * Stops reading, so no `onFrame` comes before `resume`. Frames wait, or are lost on a path that may lose
-   * them. `onDrain` still comes. The end of the channel may come only after `resume`. Idempotent.
+   * them. `onWritable` still comes. The end of the channel may come only after `resume`. Idempotent.
    */
   pause(): void
   /** Goes on reading. `close` does that, too. Idempotent. */
@@ -134,7 +134,7 @@ export interface ChannelEvents {
    */
   onFrame(frame: Uint8Array): void
   /** The queue is below its limit again, after `send` returned `full`. */
-  onDrain?(): void
+  onWritable?(): void
   /** The channel has ended. Called exactly once. */
   onClose(reason: string): void
 }

@@ -10,7 +10,7 @@ function listen(log: string[], onFrame?: (text: string) => unknown) {
       log.push(text)
       onFrame?.(text)
     },
-    onDrain: () => void log.push('drain'),
+    onWritable: () => void log.push('writable'),
     onClose: (reason: string) => void log.push(`close: ${reason}`),
   }
 }
@@ -19,12 +19,12 @@ describe('a mailbox', () => {
   it('keeps events in order until somebody receives', () => {
     const mailbox = createMailbox(1_000)
     mailbox.frame(bytes('one'))
-    mailbox.drain()
+    mailbox.writable()
     mailbox.frame(bytes('two'))
     mailbox.close('over')
     const log: string[] = []
     mailbox.receive(listen(log))
-    expect(log).toEqual(['one', 'drain', 'two', 'close: over'])
+    expect(log).toEqual(['one', 'writable', 'two', 'close: over'])
   })
 
   it('tells of the end once, and of nothing after it', () => {
@@ -33,7 +33,7 @@ describe('a mailbox', () => {
     mailbox.receive(listen(log))
     mailbox.close('over')
     mailbox.close('again')
-    mailbox.drain()
+    mailbox.writable()
     expect(mailbox.frame(bytes('late'))).toBe(true)
     expect(log).toEqual(['close: over'])
   })
@@ -57,11 +57,11 @@ describe('a mailbox', () => {
     mailbox.receive(listen(log, (text) => text === 'two' && mailbox.pause()))
     mailbox.pause()
     for (const text of ['one', 'two', 'three']) expect(mailbox.frame(bytes(text))).toBe(true)
-    mailbox.drain()
+    mailbox.writable()
     mailbox.close('over')
-    expect(log).toEqual(['drain'])
+    expect(log).toEqual(['writable'])
     mailbox.resume()
-    expect(log).toEqual(['drain', 'one', 'two'])
+    expect(log).toEqual(['writable', 'one', 'two'])
     mailbox.resume()
     expect(log.slice(3)).toEqual(['three', 'close: over'])
   })

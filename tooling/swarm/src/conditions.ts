@@ -46,7 +46,7 @@ export function missingRecovery(nodes: readonly WorldNode[]): string | undefined
 
 /** No call of a live session may be open. */
 export function missingCompletion(world: World): string | undefined {
-  for (const { client } of world.residents) {
+  for (const { client } of world.workingClients) {
     for (const [call, { kind, since }] of client.openCalls) {
       const forMs = Math.round(world.simulation.now - since)
       return `call ${call} (${kind}) of ${client.name} at ${client.node} waits for ${forMs} ms`

@@ -27,7 +27,7 @@ export function live(world: World): void {
   endFaults()
   liveAsCore(world)
   heal(world)
-  drain(world)
+  emptyTables(world)
   world.inspect()
 }
 
@@ -61,28 +61,28 @@ function expectView(world: World, core: Core, who: string): void {
 }
 
 /** Stops all new requests and unlocks all locks, until the tables are empty. */
-function drain(world: World): void {
-  const { residents, options } = world
-  for (const { workload } of residents) workload.settle()
+function emptyTables(world: World): void {
+  const { workingClients, options } = world
+  for (const { workload } of workingClients) workload.settle()
   const endAdoptions = adoptOrphans(world)
-  const drainBoundMs = options.boundMs + 4 * options.workload.holdMs
+  const emptyBoundMs = options.boundMs + 4 * options.workload.holdMs
   within(
     world,
-    drainBoundMs,
+    emptyBoundMs,
     () => missingCompletion(world),
     (what) => new Violation('no-lost-waiter', `${what}, and nobody holds anything any more`),
   )
   world.closeSessions()
   within(
     world,
-    drainBoundMs,
+    emptyBoundMs,
     () => leftBehind(world.nodes),
     (what) => new Violation('no-lock-left', `${what}, and an adopter was there to adopt it`),
   )
   endAdoptions()
   within(
     world,
-    drainBoundMs,
+    emptyBoundMs,
     () => leftInTables(world.nodes),
     (what) => new Violation('no-lock-left', `${what}, and all sessions were closed`),
   )

@@ -20,7 +20,7 @@ import { createWatch, type Watch } from './watch.ts'
 import type { WorldNode } from './world-node.ts'
 
 /** A client together with its behaviour. */
-export interface Resident {
+export interface WorkingClient {
   readonly client: Client
   readonly workload: Workload
 }
@@ -40,7 +40,7 @@ export function createWorld(
 export class World {
   readonly options: SwarmOptions
   readonly simulation: Simulation<NodeInput, NodeOutput, Carried, NodeMachine>
-  readonly residents: readonly Resident[]
+  readonly workingClients: readonly WorkingClient[]
   readonly counts = createCounts()
   readonly addresses = new Addresses()
   /** Nodes that are not started again, and to which no client connects. */
@@ -90,7 +90,7 @@ export class World {
     })
     this.simulation.network.setDefaultPath(options.path)
     this.#chance = this.simulation.random('world')
-    this.residents = options.clients.map((client) => this.#settleIn(client))
+    this.workingClients = options.clients.map((client) => this.#settleIn(client))
   }
 
   get nodes(): readonly WorldNode[] {
@@ -103,7 +103,7 @@ export class World {
       node.disk.setBehaviour(this.options.disk)
       this.simulation.at(startsAtMs, () => node.start())
     }
-    for (const { client } of this.residents)
+    for (const { client } of this.workingClients)
       this.#dialLater(client, drawExponential(this.#chance, 200))
     this.#inspectLater()
   }
@@ -191,10 +191,10 @@ export class World {
     this.#watch.inspect(this.nodes)
   }
 
-  /** Ends the sessions of all residents, and lets none of them connect again. The adopter of their locks still may. */
+  /** Ends the sessions of all working clients, and lets none of them connect again. The adopter of their locks still may. */
   closeSessions(): void {
     this.#closing = true
-    for (const { client, workload } of this.residents) {
+    for (const { client, workload } of this.workingClients) {
       workload.stop()
       client.close()
     }
@@ -207,7 +207,7 @@ export class World {
     })
   }
 
-  #settleIn(options: ClientOptions): Resident {
+  #settleIn(options: ClientOptions): WorkingClient {
     const random = this.simulation.random(`client ${options.name}`)
     const workload = createWorkload({
       options: this.options.workload,
@@ -286,7 +286,7 @@ export class World {
 
   #dialLater(client: Client, delayMs: Millis): void {
     this.simulation.after(delayMs, () => {
-      if (this.#closing && this.residents.some((resident) => resident.client === client)) return
+      if (this.#closing && this.workingClients.some((working) => working.client === client)) return
       if (!client.open()) this.#dialLater(client, drawExponential(this.#chance, 200))
     })
   }

@@ -8,7 +8,7 @@ export type Heard = AnyHeard<HeardEvent>
 const KEPT_MAX = 10_000
 
 /** The events of all sessions, in order, until a step takes them. */
-export class Ear {
+export class EventBuffer {
   #kept: Heard[] = []
   readonly #listeners = new Set<() => void>()
 

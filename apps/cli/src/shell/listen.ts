@@ -1,7 +1,7 @@
 import { type Compared, compare, isAllMet, writeSubject } from '@holdfast/lock-engine/script'
 import { delay } from '../timer.ts'
 import type { Step } from './commands.ts'
-import type { Ear } from './heard.ts'
+import type { EventBuffer } from './heard.ts'
 import { streamOfAll } from './interpret.ts'
 
 /** The steps that wait for events. */
@@ -19,7 +19,7 @@ export class Unmet extends Error {
 }
 
 export interface Listening {
-  readonly ear: Ear
+  readonly buffer: EventBuffer
   /** The words of an `expect` after the outcome. */
   readonly words: ReadonlyMap<string, string>
   /** True when the event may have no other words. */
@@ -29,20 +29,20 @@ export interface Listening {
 
 /** Runs a step. Rejects with `Unmet`, or with the reason of the signal. */
 export async function listen(step: ListenStep, listening: Listening): Promise<void> {
-  const { ear, words, isAll = false, signal } = listening
+  const { buffer, words, isAll = false, signal } = listening
   if (step.kind === 'sleep') {
     await delay(step.forMs, signal)
     return
   }
   if (step.kind === 'expect-nothing') {
-    const heard = await ear.any(step.of, { ms: step.forMs, signal })
+    const heard = await buffer.any(step.of, { ms: step.forMs, signal })
     if (heard === undefined) return
     const compared = compare({ outcomes: ['nothing'], words }, heard)
     throw new Unmet(`heard ${writeSubject(heard.of)} where nothing was expected`, compared)
   }
   const outcomes = step.kind === 'expect' ? [step.outcome] : (step.outcomes ?? [])
   const stream = streamOfAll(outcomes, step.of)
-  const heard = await ear.next(step.of, stream, { ms: step.withinMs, signal })
+  const heard = await buffer.next(step.of, stream, { ms: step.withinMs, signal })
   const compared = compare({ outcomes, words, isAll }, heard)
   if (isAllMet(compared)) return
   const what = heard === undefined ? `nothing within ${step.withinMs} ms` : 'something else'

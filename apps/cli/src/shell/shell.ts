@@ -17,7 +17,7 @@ import { after } from '../timer.ts'
 import { catchUp, type Report } from './catch-up.ts'
 import type { Step } from './commands.ts'
 import { eventTable, type HeardEvent } from './event-words.ts'
-import { Ear, type Heard } from './heard.ts'
+import { EventBuffer, type Heard } from './heard.ts'
 import { helpText } from './help.ts'
 import { Hindrance } from './hindrance.ts'
 import { callOf, type Line, stepOf } from './interpret.ts'
@@ -46,7 +46,7 @@ export class Shell {
   readonly world: World
   readonly #access: Access
   readonly #output: Output
-  readonly #ear = new Ear()
+  readonly #buffer = new EventBuffer()
   /** The session that made the last call. */
   #caller: SessionEntry | undefined
   /** Questions of the shell itself, by session and number of the call. */
@@ -118,7 +118,9 @@ export class Shell {
    * needs no line.
    */
   assertAllTold(): void {
-    const heard = this.#ear.kept.find(({ of }) => this.#heardFrom(of).raw.ended?.reason !== 'asked')
+    const heard = this.#buffer.kept.find(
+      ({ of }) => this.#heardFrom(of).raw.ended?.reason !== 'asked',
+    )
     if (heard === undefined) return
     const compared = compare({ outcomes: ['nothing'], words: new Map() }, heard)
     throw new Unmet(`no line tells what was heard of ${writeSubject(heard.of)}`, compared)
@@ -140,7 +142,7 @@ export class Shell {
     const session = this.#sessionOf(line)
     const call = callOf(line, this.world.names(session))
     const label = given.get('lock')?.value
-    if (label !== undefined && isNewLock(call.kind)) this.#ear.forget({ lock: label })
+    if (label !== undefined && isNewLock(call.kind)) this.#buffer.forget({ lock: label })
     const number = session.raw.send(call)
     this.#caller = session
     this.world.onSent(session, call, { number, ...(label === undefined ? {} : { label }) })
@@ -198,7 +200,7 @@ export class Shell {
       step.kind === 'expect'
         ? expectedWords(given, this.world.names(this.#heardFrom(step.of)), eventTable)
         : new Map<string, string>()
-    await listen(step, { ear: this.#ear, words, isAll: isTold === true, signal })
+    await listen(step, { buffer: this.#buffer, words, isAll: isTold === true, signal })
     this.#output.met()
   }
 
@@ -237,7 +239,7 @@ export class Shell {
       },
     })
     entry = { label, raw, locks: new Map(), unanswered: new Set() }
-    this.#ear.forget({ session: label })
+    this.#buffer.forget({ session: label })
     sessions.set(label, entry)
     this.world.current = entry
     this.world.nodes.add(raw.opened.node)
@@ -284,7 +286,7 @@ export class Shell {
     if (this.#isClosed) return
     const heard: Heard = hear({ ...told, names: this.world.names(session) }, eventTable)
     this.#output.heard(heard)
-    this.#ear.add(heard)
+    this.#buffer.add(heard)
     if (this.#onAnswered !== undefined && this.#isAnswered()) this.#onAnswered()
   }
 }

@@ -106,7 +106,7 @@ export class LockLayer {
   #installViews(now: Instant): void {
     const { self } = this.#node
     // The outputs of a view enter the links before the next view is installed there.
-    for (this.drain(now); !this.recovery.isBusy(); this.drain(now)) {
+    for (this.routeOutputs(now); !this.recovery.isBusy(); this.routeOutputs(now)) {
       const view = this.#views.shift()
       if (view === undefined) return
       const others = view.members.filter(({ node }) => node !== self)
@@ -156,15 +156,15 @@ export class LockLayer {
 
   /** Does a portion of the waiting work. Calls and messages take turns. */
   work(now: Instant): void {
-    this.drain(now)
+    this.routeOutputs(now)
     this.#piecesLeft = this.#portion
-    if (this.#takesMessages && this.#activate(now)) this.drain(now)
+    if (this.#takesMessages && this.#activate(now)) this.routeOutputs(now)
     while (this.#piecesLeft > 0 && this.#takesMessages) {
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
       if (!hadCall && !hadMessage) return
       this.#piecesLeft -= this.engine.isSpent ? this.#portion : 1
-      this.drain(now)
+      this.routeOutputs(now)
     }
   }
 
@@ -184,7 +184,7 @@ export class LockLayer {
   // --- outputs ----------------------------------------------------------------------------------
 
   /** Passes the outputs on. Recovery comes first, because its transfers must be in the link before the repeated calls. */
-  drain(now: Instant): void {
+  routeOutputs(now: Instant): void {
     for (const output of this.recovery.drain()) this.#onRecovery(output, now)
     for (const output of this.engine.drain()) this.#onEngine(output, now)
   }

@@ -11,7 +11,7 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   /**
    * True when the caller may use the lock engine directly, between two inputs: see `Shortcut` of the client.
    */
-  isFree(now: Instant): boolean
+  allowsDirectCalls(now: Instant): boolean
   /** The state of this node and of its cluster, as this node sees it. */
   status(now: Instant): NodeStatus
   /** The installed view. */

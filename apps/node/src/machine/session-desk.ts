@@ -126,7 +126,7 @@ export class SessionDesk {
    * Starts or ends the draining. A drained node grants its sessions no new locks, so their programs use other
    * nodes.
    */
-  drain(isDrained: boolean, now: Instant): void {
+  setDrained(isDrained: boolean, now: Instant): void {
     if (isDrained === this.#isDrained) return
     this.#isDrained = isDrained
     if (isDrained) this.leave(DRAINED_FOR_MS)
@@ -302,7 +302,7 @@ export class SessionDesk {
   }
 
   /** True when no call and no end of a session waits for the lock engine. */
-  isAbreast(now: Instant): boolean {
+  isBacklogEmpty(now: Instant): boolean {
     this.#endings.pass(now)
     for (const session of this.#endings.takeDue()) this.#held.put({ session, call: undefined })
     return this.#held.size === 0
@@ -310,7 +310,7 @@ export class SessionDesk {
 
   /** Gives the lock engine the next call that had to wait. Returns false when there is none. */
   giveNext(now: Instant): boolean {
-    const next = this.isAbreast(now) ? undefined : this.#held.take()
+    const next = this.isBacklogEmpty(now) ? undefined : this.#held.take()
     if (next === undefined) return false
     const { session, call } = next
     const { engine } = this.#context
@@ -387,7 +387,7 @@ export class SessionDesk {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
-    } else if (this.#context.takesCalls() && this.isAbreast(now)) {
+    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
       engine.handle({ kind: 'call', session, call }, now)
     } else this.#hold({ session, call }, now)
   }

@@ -16,7 +16,7 @@ type CancelDone = Extract<MasterMessage, { readonly kind: 'cancel-done' }>
 type Blocking = Extract<MasterMessage, { readonly kind: 'blocking' }>
 
 /** True for the answers that a lookup may get from a directory node that is the master itself. */
-export function isFinding({ kind }: MasterMessage): boolean {
+export function isAnswerToLookup({ kind }: MasterMessage): boolean {
   return kind === 'granted' || kind === 'queued' || kind === 'denied' || kind === 'not-master'
 }
 

@@ -19,7 +19,7 @@ import type { ClusterView, Services } from '../services.ts'
 import type { Mastery } from '../view.ts'
 import {
   isAnswerToLast,
-  isFinding,
+  isAnswerToLookup,
   onBlocking,
   onCancelDone,
   onDenied,
@@ -189,7 +189,7 @@ export class HolderTable {
     const { tree } = lock
     const { mastery, lookup } = tree
     if (mastery?.master === from && epoch < mastery.takenOver) return // H2
-    if (lookup === lock && (epoch < this.#engine.view.epoch || !isFinding(answer))) return
+    if (lookup === lock && (epoch < this.#engine.view.epoch || !isAnswerToLookup(answer))) return
     if (lookup === lock) tree.lookup = undefined
     if ('takenOver' in answer) {
       tree.lookups = 0

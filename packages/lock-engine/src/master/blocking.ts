@@ -3,7 +3,7 @@ import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '.
 import type { Job } from '../long-work.ts'
 import { overlaps } from '../ranges/range.ts'
 import type { MasterServices } from '../services.ts'
-import { isFriend } from './claims.ts'
+import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
 import type { CrowdCall } from './notices.ts'
@@ -62,7 +62,7 @@ function notifyMixed(master: MasterServices, resource: Resource): void {
     const holders = listeners?.conflicting(mode, range, crowdMin) ?? []
     if (holders.length === crowdMin) notifyLater(master, resource, { mode, range, isTry: false })
     else
-      for (const copy of holders.filter((holder) => !isFriend(holder, waiter)))
+      for (const copy of holders.filter((holder) => !haveSameOwner(holder, waiter)))
         notify(master, copy, highestBlocked(copy))
   }
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
@@ -195,7 +195,11 @@ function notifyInTurn(
   { mode, range, owner, isTry }: CrowdCall,
 ): void {
   if (!isTry) notifyGranted(master, copy, highestBlocked(copy))
-  else if (copy.placed && isHigher(mode, copy.notified?.ofWaiter) && !isFriend(copy, { owner })) {
+  else if (
+    copy.placed &&
+    isHigher(mode, copy.notified?.ofWaiter) &&
+    !haveSameOwner(copy, { owner })
+  ) {
     const blocks = !isCompatible(copy.granted ?? 'NL', mode) && overlaps(copy.range, range)
     if (blocks && has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
   }

@@ -62,7 +62,7 @@ export class Claims<Item extends Claimant> {
   includes(item: Item, mode: LockMode, range: LockRange | undefined, own?: LockMode): boolean {
     const rank = rankOf(mode)
     const whole = this.#whole?.[rank] ?? 0
-    if (whole > 0 && whole > this.#friendly(item, mode, own)) return true
+    if (whole > 0 && whole > this.#countOwn(item, mode, own)) return true
     return this.#parts?.[rank]?.someOther(range, item.owner ?? item) === true
   }
 
@@ -76,7 +76,7 @@ export class Claims<Item extends Claimant> {
   }
 
   /** How many claims in `mode` on all of the resource are the lock's own, or its owner's. */
-  #friendly({ owner }: Item, mode: LockMode, own: LockMode | undefined): number {
+  #countOwn({ owner }: Item, mode: LockMode, own: LockMode | undefined): number {
     if (owner !== undefined) return this.#owners?.get(owner)?.[rankOf(mode)] ?? 0
     return own === mode ? 1 : 0
   }
@@ -101,6 +101,6 @@ export class Claims<Item extends Claimant> {
   }
 }
 
-export function isFriend(a: Claimant, b: Claimant): boolean {
+export function haveSameOwner(a: Claimant, b: Claimant): boolean {
   return a.owner !== undefined && a.owner === b.owner
 }

@@ -4,7 +4,7 @@ import { flag, has } from '../flags.ts'
 import { isCompatible, type LockMode } from '../lock-mode.ts'
 import { overlaps } from '../ranges/range.ts'
 import { showKey } from '../resource-key.ts'
-import { isFriend } from './claims.ts'
+import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
 
@@ -91,7 +91,7 @@ export function wordsOfConversionDeadlock(resource: Resource, copy: MasterCopy):
 /** True when the granted mode of `holder` conflicts with the mode that `other` wants. */
 export function isBlocking(holder: MasterCopy, other: MasterCopy): boolean {
   if (holder.granted === undefined || other.wanted === undefined) return false
-  if (holder === other || isFriend(holder, other)) return false
+  if (holder === other || haveSameOwner(holder, other)) return false
   const { mode, range } = other.wanted
   return !isCompatible(holder.granted, mode) && overlaps(holder.range, range)
 }

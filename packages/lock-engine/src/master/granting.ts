@@ -206,7 +206,7 @@ function grantAll(
   let looked = 0
   for (let left = master.limits.portion; left > 0; left -= 1) {
     if (grantHead(master, resource, queue, freed)) continue
-    const { isGranted, looks } = grantLoose(master, resource, queue, freed)
+    const { isGranted, looks } = grantAnyOrder(master, resource, queue, freed)
     if (!isGranted) return true
     // The next look at a long queue belongs to the next pass.
     looked += looks
@@ -229,17 +229,17 @@ function grantHead(
  * Grants calls with `anyOrder` that want a part of what was freed. Stops after one conversion, because that
  * may have freed something for the head of the queue.
  */
-function grantLoose(
+function grantAnyOrder(
   master: MasterServices,
   resource: Resource,
   queue: 'converting' | 'waiting',
   freed: Freed[],
 ): { readonly isGranted: boolean; readonly looks: number } {
-  const loose = resource.loose?.[queue]
-  if (loose === undefined || loose.size === 0) return { isGranted: false, looks: 0 }
+  const calls = resource.anyOrderCalls?.[queue]
+  if (calls === undefined || calls.size === 0) return { isGranted: false, looks: 0 }
   const found = new Set<MasterCopy>()
   for (const part of freed) {
-    if (part !== 'nothing') for (const copy of loose.overlapping(part)) found.add(copy)
+    if (part !== 'nothing') for (const copy of calls.overlapping(part)) found.add(copy)
   }
   master.looked(found.size)
   const most = queue === 'converting' ? 1 : grantsMax

@@ -102,7 +102,9 @@ export class Resource {
   readonly wants: Claims<MasterCopy> = new Claims()
   readonly conversions: Claims<MasterCopy> = new Claims()
   /** Queued calls with `anyOrder`, by what they want. */
-  loose: { converting?: IntervalTree<MasterCopy>; waiting?: IntervalTree<MasterCopy> } | undefined
+  anyOrderCalls:
+    | { converting?: IntervalTree<MasterCopy>; waiting?: IntervalTree<MasterCopy> }
+    | undefined
   readonly notices: Notices<MasterCopy> = new Notices()
   orphans: Orphans<MasterCopy> | undefined
   /**
@@ -157,7 +159,7 @@ export class Resource {
     if (wanted !== undefined) {
       this.wants.add(copy, wanted.mode, wanted.range)
       if (copy.queue === 'converting') this.conversions.add(copy, wanted.mode, wanted.range)
-      if (has(wanted.flags, flag.anyOrder)) this.#looseOf(copy)?.add(wanted.range, copy)
+      if (has(wanted.flags, flag.anyOrder)) this.#anyOrderCallsOf(copy)?.add(wanted.range, copy)
     }
     this.notices.added(copy)
     if (isOrphan(copy)) this.noteOrphan(copy)
@@ -176,7 +178,7 @@ export class Resource {
       this.wants.remove(copy, wanted.mode, wanted.range)
       if (copy.queue === 'converting') this.conversions.remove(copy, wanted.mode, wanted.range)
       if (has(wanted.flags, flag.anyOrder)) {
-        const isFound = this.#looseOf(copy)?.remove(wanted.range, copy)
+        const isFound = this.#anyOrderCallsOf(copy)?.remove(wanted.range, copy)
         invariant(isFound === true, 'a queued call is found by what it wants')
       }
     }
@@ -214,7 +216,7 @@ export class Resource {
 
   /** True when the lock is the head of its queue. Then every other queued call waits for it already. */
   isInTurn(copy: MasterCopy): boolean {
-    if (!copy.placed || copy.queue === 'granted' || this.loose !== undefined) return false
+    if (!copy.placed || copy.queue === 'granted' || this.anyOrderCalls !== undefined) return false
     return this[copy.queue].first === copy
   }
 
@@ -233,10 +235,10 @@ export class Resource {
     return copy.range === undefined ? this.granted : this.parts
   }
 
-  #looseOf({ queue }: MasterCopy): IntervalTree<MasterCopy> | undefined {
+  #anyOrderCallsOf({ queue }: MasterCopy): IntervalTree<MasterCopy> | undefined {
     if (queue === 'granted') return undefined
-    this.loose ??= {}
-    this.loose[queue] ??= new IntervalTree()
-    return this.loose[queue]
+    this.anyOrderCalls ??= {}
+    this.anyOrderCalls[queue] ??= new IntervalTree()
+    return this.anyOrderCalls[queue]
   }
 }

@@ -181,7 +181,7 @@ export class Activity {
     const moves: Move[] = []
     for (const tree of this.#touched) {
       if (moves.length >= this.#tuning.movesMax) break
-      const to = this.#isRipe(tree) ? this.#goal(tree, interest) : undefined
+      const to = this.#isRipe(tree) ? this.#betterMaster(tree, interest) : undefined
       if (to !== undefined) moves.push({ key: tree.key, from: this.#self, to })
     }
     return moves
@@ -192,7 +192,7 @@ export class Activity {
     return isCounted && !this.#rests.has(tree.key)
   }
 
-  #goal(tree: Tree, interest: InterestIn): NodeId | undefined {
+  #betterMaster(tree: Tree, interest: InterestIn): NodeId | undefined {
     const busiest = this.#busiestOther(tree)
     if (busiest === undefined) return undefined
     const { node, count } = busiest

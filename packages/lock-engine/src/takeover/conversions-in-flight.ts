@@ -15,7 +15,7 @@ import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { MasterServices } from '../services.ts'
-import type { RebuiltLock, RebuiltResource } from './rebuilt.ts'
+import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'
 import type { ConversionInFlight, WriterRecord } from './transfer.ts'
 

@@ -47,7 +47,7 @@ export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Tra
     const adopted = lock.survival?.adopted
     const orphan = adopted && { adopted }
     const record = { kind: 'final-write', key, takenOver, lock: number, unlock, ...orphan } as const
-    transfers.push({ to: change.goal(tree.key), record })
+    transfers.push({ to: change.newMaster(tree.key), record })
   }
   return transfers
 }
@@ -55,11 +55,14 @@ export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Tra
 /** Repeats the records of superseded takeovers, because their receivers have dropped them. */
 export function finalWritesAgain(
   writes: readonly Transfer[],
-  { view, goal }: ViewChange,
+  { view, newMaster }: ViewChange,
 ): readonly Transfer[] {
   return writes
     .filter(({ record }) => record.takenOver > view.lastActive)
-    .map(({ record }) => ({ to: goal(record.key), record: { ...record, takenOver: view.epoch } }))
+    .map(({ record }) => ({
+      to: newMaster(record.key),
+      record: { ...record, takenOver: view.epoch },
+    }))
 }
 
 /** A lock of this node, for the new master. */

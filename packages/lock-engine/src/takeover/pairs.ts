@@ -8,7 +8,7 @@ import { pairUp } from '../master/backups.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { noteSurvival, partnerOf } from '../master/survival.ts'
-import type { RebuiltResource } from './rebuilt.ts'
+import type { RebuiltResource } from './rebuild-state.ts'
 
 /** The keys of the former locks that these copies have adopted. */
 export function formersOf(copies: Iterable<MasterCopy>): ReadonlySet<string> {

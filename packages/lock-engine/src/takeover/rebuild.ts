@@ -14,7 +14,7 @@ import type { MasterServices } from '../services.ts'
 import { invalidated, written } from '../value-block.ts'
 import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
 import { formersOf, joinPairs } from './pairs.ts'
-import type { RebuiltResource } from './rebuilt.ts'
+import type { RebuiltResource } from './rebuild-state.ts'
 import { survivingValue } from './surviving-value.ts'
 import type { TransferRecord, UnlockInFlight } from './transfer.ts'
 

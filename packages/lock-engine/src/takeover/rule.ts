@@ -29,7 +29,7 @@ export interface ViewChange {
   apply(key: ResourceKey, mastery: Mastery): Mastery
   directory(key: ResourceKey): NodeId
   /** The new master of the resource, if it moves. */
-  goal(key: ResourceKey): NodeId
+  newMaster(key: ResourceKey): NodeId
   /** The trees that notes move away from this node. */
   readonly takenAway: readonly ResourceKey[]
   /**
@@ -53,7 +53,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
   const leaves = (key: ResourceKey, master: NodeId): boolean =>
     moves.size > 0 && moves.get(rootOf(key))?.some(({ from }) => from === master) === true
   const directory = (key: ResourceKey): NodeId => directoryNode(rootOf(key), candidates)
-  const goal = (key: ResourceKey): NodeId => {
+  const newMaster = (key: ResourceKey): NodeId => {
     const to = moves.get(rootOf(key))?.at(-1)?.to
     return candidates.some(({ id }) => id === to) && to !== undefined ? to : directory(key)
   }
@@ -68,7 +68,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
     view,
     lost,
     directory,
-    goal,
+    newMaster,
     takenAway: [...moves.keys()].filter((key) => leaves(key, view.self)),
     keepsEntry: (at, now) => followsActive && now === at && !lost.has(now),
     movesNothing: followsActive && moves.size === 0 && mastersStay,
@@ -77,7 +77,7 @@ export function changeTo(view: EngineView, before: EngineView | undefined): View
       const stays = isStaying.has(master) && !lost.has(master) && !leaves(key, master)
       const isFinal = takenOver <= view.lastActive
       if (stays && isFinal) return mastery
-      return { master: goal(key), takenOver: view.epoch }
+      return { master: newMaster(key), takenOver: view.epoch }
     },
   }
 }

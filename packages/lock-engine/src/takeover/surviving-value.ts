@@ -14,7 +14,7 @@ import { canWriteValue, rankOf } from '../lock-mode.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { ValueBlock } from '../messages.ts'
 import { emptyValue, invalidated } from '../value-block.ts'
-import type { RebuiltLock, RebuiltResource } from './rebuilt.ts'
+import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import type { WriterRecord } from './transfer.ts'
 
 export function survivingValue(rebuilt: RebuiltResource): ValueBlock {

@@ -151,8 +151,8 @@ function isAhead(other: EngineLockReport, wait: EngineLockReport): boolean {
 }
 
 function holdsInTheWay(other: EngineLockReport, wait: EngineLockReport): boolean {
-  const isFriend = other.owner !== undefined && other.owner === wait.owner
-  return !isFriend && !mayShare(other.granted ?? 'NL', wait.wanted ?? 'NL')
+  const isSameOwner = other.owner !== undefined && other.owner === wait.owner
+  return !isSameOwner && !mayShare(other.granted ?? 'NL', wait.wanted ?? 'NL')
 }
 
 test('no cycle stays hidden', () => {

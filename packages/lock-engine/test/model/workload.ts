@@ -249,9 +249,9 @@ export class Workload {
     const from = lock.granted ?? 'NL'
     const range = this.#chance('ranges', 1, 3) ? { range: this.#range() } : {}
     const kind = range.range === undefined ? classOf(from, mode) : 'up'
-    const isFree = this.#chance('wrongCalls', 1, 20)
-    const mayWait = kind === 'up' || kind === 'middle' || isFree
-    const isDown = kind === 'down' && !isFree
+    const ignoresRules = this.#chance('wrongCalls', 1, 20)
+    const mayWait = kind === 'up' || kind === 'middle' || ignoresRules
+    const isDown = kind === 'down' && !ignoresRules
     const terms = isDown ? { noQueue: false, ...this.#changes() } : this.#terms(mode, true)
     const demote = mayWait && terms.noQueue !== true && this.#chance('queueOrder', 1, 4)
     const hasAlternate = 'alternatePR' in terms || 'alternateCW' in terms
@@ -274,10 +274,10 @@ export class Workload {
     const isOwner = from === 'PW' || from === 'EX'
     const writes = valueCell(from, mode) === 'W' || (isOwner && hasAlternate)
     const useValue = random.chance(2, 3)
-    const isFree = this.#chance('wrongCalls', 1, 15)
+    const ignoresRules = this.#chance('wrongCalls', 1, 15)
     return {
       useValue,
-      ...given((writes && useValue) !== isFree, { value: this.#bytes() }),
+      ...given((writes && useValue) !== ignoresRules, { value: this.#bytes() }),
       ...given(writes && !useValue && random.chance(1, 2), { invalidate: true }),
     }
   }

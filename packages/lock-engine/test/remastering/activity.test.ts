@@ -64,7 +64,7 @@ function use(activity: Activity, { tree = 'tree', node, count, at }: Use): void 
 }
 
 /** Where the tree goes after so many periods of the same work. */
-function goal(
+function betterMaster(
   counts: Readonly<Record<NodeId, number>>,
   interest: Interest = nobody,
   given: Given = {},
@@ -75,55 +75,57 @@ function goal(
 
 describe('a tree moves to another node', () => {
   test('that has all its locks, although it does not much', () => {
-    expect(goal({ 2: 3 }, sole(2))).toBe(2)
-    expect(goal({ 2: 3 }, nobody)).toBeUndefined()
-    expect(goal({ 2: 3 }, sole(3))).toBeUndefined()
-    expect(goal({ 2: 2 }, sole(2))).toBeUndefined()
+    expect(betterMaster({ 2: 3 }, sole(2))).toBe(2)
+    expect(betterMaster({ 2: 3 }, nobody)).toBeUndefined()
+    expect(betterMaster({ 2: 3 }, sole(3))).toBeUndefined()
+    expect(betterMaster({ 2: 2 }, sole(2))).toBeUndefined()
     // This node does half as much, and may only have no lock at the moment.
-    expect(goal({ 1: 5, 2: 12 }, sole(2))).toBeUndefined()
-    expect(goal({ 1: 5, 2: 13 }, sole(2))).toBe(2)
-    expect(goal({ 1: 5, 2: 13 }, nobody)).toBeUndefined()
+    expect(betterMaster({ 1: 5, 2: 12 }, sole(2))).toBeUndefined()
+    expect(betterMaster({ 1: 5, 2: 13 }, sole(2))).toBe(2)
+    expect(betterMaster({ 1: 5, 2: 13 }, nobody)).toBeUndefined()
   })
 
   test('that does clearly more: more than 13 %, and more than chance would explain', () => {
-    expect(goal({ 1: 1000, 2: 1135 })).toBeUndefined()
-    expect(goal({ 1: 1000, 2: 1145 })).toBe(2)
-    expect(goal({ 1: 10, 2: 21 })).toBeUndefined()
-    expect(goal({ 1: 10, 2: 22 })).toBe(2)
-    expect(goal({ 2: 10 })).toBeUndefined()
-    expect(goal({ 2: 11 })).toBe(2)
+    expect(betterMaster({ 1: 1000, 2: 1135 })).toBeUndefined()
+    expect(betterMaster({ 1: 1000, 2: 1145 })).toBe(2)
+    expect(betterMaster({ 1: 10, 2: 21 })).toBeUndefined()
+    expect(betterMaster({ 1: 10, 2: 22 })).toBe(2)
+    expect(betterMaster({ 2: 10 })).toBeUndefined()
+    expect(betterMaster({ 2: 11 })).toBe(2)
   })
 
   test('the busiest one, if it does more than this node', () => {
-    expect(goal({ 1: 100, 2: 200, 3: 300 })).toBe(3)
-    expect(goal({ 1: 100, 2: 90, 3: 90 })).toBeUndefined()
+    expect(betterMaster({ 1: 100, 2: 200, 3: 300 })).toBe(3)
+    expect(betterMaster({ 1: 100, 2: 90, 3: 90 })).toBeUndefined()
   })
 
   test('of greater weight with less activity, in proportion', () => {
     const weights = { 1: 1, 2: 4, 3: 1 }
-    expect(goal({ 1: 1000, 2: 300 }, nobody, { weights })).toBe(2)
-    expect(goal({ 1: 1000, 2: 280 }, nobody, { weights })).toBeUndefined()
+    expect(betterMaster({ 1: 1000, 2: 300 }, nobody, { weights })).toBe(2)
+    expect(betterMaster({ 1: 1000, 2: 280 }, nobody, { weights })).toBeUndefined()
     const heavy = { 1: 4, 2: 1, 3: 1 }
-    expect(goal({ 1: 1000, 2: 4500 }, nobody, { weights: heavy })).toBeUndefined()
-    expect(goal({ 1: 1000, 2: 4600 }, nobody, { weights: heavy })).toBe(2)
+    expect(betterMaster({ 1: 1000, 2: 4500 }, nobody, { weights: heavy })).toBeUndefined()
+    expect(betterMaster({ 1: 1000, 2: 4600 }, nobody, { weights: heavy })).toBe(2)
     // Of two others, the one with the greater share.
-    expect(goal({ 1: 100, 2: 300, 3: 1000 }, nobody, { weights })).toBe(2)
+    expect(betterMaster({ 1: 100, 2: 300, 3: 1000 }, nobody, { weights })).toBe(2)
   })
 
   test('with weight, whatever it does, when this one has none; and never to one without', () => {
     const none = { weights: { 1: 0 } }
-    expect(goal({ 1: 1000, 2: 1 }, nobody, none)).toBe(2)
-    expect(goal({ 1: 1000 }, nobody, none)).toBeUndefined()
-    expect(goal({ 2: 1000 }, sole(2), { weights: { 2: 0 } })).toBeUndefined()
-    expect(goal({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0 } })).toBeUndefined()
+    expect(betterMaster({ 1: 1000, 2: 1 }, nobody, none)).toBe(2)
+    expect(betterMaster({ 1: 1000 }, nobody, none)).toBeUndefined()
+    expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 2: 0 } })).toBeUndefined()
+    expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0 } })).toBeUndefined()
     // When nobody has weight, all are alike.
-    expect(goal({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0, 3: 0 } })).toBe(2)
-    expect(goal({ 1: 1000, 2: 1 }, nobody, { weights: { 1: 0, 2: 0, 3: 0 } })).toBeUndefined()
+    expect(betterMaster({ 2: 1000 }, sole(2), { weights: { 1: 0, 2: 0, 3: 0 } })).toBe(2)
+    expect(
+      betterMaster({ 1: 1000, 2: 1 }, nobody, { weights: { 1: 0, 2: 0, 3: 0 } }),
+    ).toBeUndefined()
   })
 
   test('that stays, and from one that stays', () => {
-    expect(goal({ 2: 1000 }, sole(2), { leaving: [2] })).toBeUndefined()
-    expect(goal({ 2: 1000 }, sole(2), { leaving: [1] })).toBeUndefined()
+    expect(betterMaster({ 2: 1000 }, sole(2), { leaving: [2] })).toBeUndefined()
+    expect(betterMaster({ 2: 1000 }, sole(2), { leaving: [1] })).toBeUndefined()
   })
 })
 
@@ -137,8 +139,8 @@ describe('a tree stays', () => {
 
   test('when it has more locks than may move', () => {
     const tuning = { locksMax: 10 }
-    expect(goal({ 2: 100 }, { locks: 10, soleHolder: 2 }, {}, tuning)).toBe(2)
-    expect(goal({ 2: 100 }, { locks: 11, soleHolder: 2 }, {}, tuning)).toBeUndefined()
+    expect(betterMaster({ 2: 100 }, { locks: 10, soleHolder: 2 }, {}, tuning)).toBe(2)
+    expect(betterMaster({ 2: 100 }, { locks: 11, soleHolder: 2 }, {}, tuning)).toBeUndefined()
   })
 
   test('for 30 s after it has moved here, and then is judged anew', () => {

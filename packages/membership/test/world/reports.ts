@@ -32,7 +32,7 @@ export function ordersAfter(
   const orders: unknown[] = []
   for (let passed = 0; passed < ms; passed += 100) {
     for (const [node, suspects] of Object.entries(silence)) {
-      const beat = { kind: 'heartbeat', sequence: 1, active: 6, health: 0 }
+      const beat = { kind: 'heartbeat', sequence: 1, active: 6, lateness: 0 }
       orders.push(...voter.hear(node, { ...beat, suspects: [...suspects] }))
     }
     orders.push(...voter.passAlone(100))

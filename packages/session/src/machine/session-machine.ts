@@ -132,9 +132,9 @@ class OwnedSession implements SessionMachine {
 
   drain(): readonly SessionOutput[] {
     if (this.#outputs.length === 0) return NOTHING
-    const drained = this.#outputs
+    const taken = this.#outputs
     this.#outputs = []
-    return drained
+    return taken
   }
 
   deadline(): Instant | undefined {

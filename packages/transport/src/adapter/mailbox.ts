@@ -14,7 +14,7 @@ export interface Mailbox {
    */
   frame(frame: Uint8Array): boolean
   /** The channel has room again. */
-  drain(): void
+  writable(): void
   /** Notes the end of the channel. Further calls do nothing. */
   close(reason: string): void
   /**
@@ -29,7 +29,7 @@ export interface Mailbox {
 
 type Kept =
   | { readonly kind: 'frame'; readonly frame: Uint8Array }
-  | { readonly kind: 'drain' }
+  | { readonly kind: 'writable' }
   | { readonly kind: 'close'; readonly reason: string }
 
 /** The memory that a kept frame needs besides its bytes. It limits the number of very short frames. */
@@ -46,7 +46,7 @@ export function createMailbox(keptBytesMax: number): Mailbox {
 
   const deliver = (event: Kept): void => {
     if (event.kind === 'frame') receiver?.onFrame(event.frame)
-    else if (event.kind === 'drain') receiver?.onDrain?.()
+    else if (event.kind === 'writable') receiver?.onWritable?.()
     else receiver?.onClose(event.reason)
   }
   const isLive = (): boolean => receiver !== undefined && !paused && !flushing
@@ -78,10 +78,10 @@ export function createMailbox(keptBytesMax: number): Mailbox {
       else kept.push({ kind: 'frame', frame })
       return true
     },
-    drain() {
+    writable() {
       if (closed) return
-      if (paused && receiver !== undefined) receiver.onDrain?.()
-      else post({ kind: 'drain' })
+      if (paused && receiver !== undefined) receiver.onWritable?.()
+      else post({ kind: 'writable' })
     },
     close(reason) {
       if (closed) return

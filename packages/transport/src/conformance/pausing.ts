@@ -71,9 +71,9 @@ function describeOthersOfPaused(world: () => World): void {
       await new Promise((resolve) => setImmediate(resolve))
     }
     expect(dialer.channel.queuedBytes).toBeGreaterThan(limits.queuedBytesMax)
-    expect([acceptor.frames.length, dialer.drains]).toEqual([0, 0])
+    expect([acceptor.frames.length, dialer.timesWritable]).toEqual([0, 0])
     acceptor.resume()
-    await dialer.until('the drain', () => dialer.drains > 0)
+    await dialer.until('room in the channel', () => dialer.timesWritable > 0)
     await acceptor.until('what waited', () => acceptor.frames.length === sent)
     expect(dialer.channel.queuedBytes).toBe(0)
   })

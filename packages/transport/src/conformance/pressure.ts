@@ -4,7 +4,7 @@ import type { World } from './world.ts'
 
 /** Tests that the queue of a channel is limited. */
 export function describePressure(world: () => World): void {
-  it('says full, then refused, takes twice the limit at most, and tells when it drained', async () => {
+  it('says full, then refused, takes twice the limit at most, and tells when it has room', async () => {
     const limits = { frameBytesMax: 8_192, queuedBytesMax: 128 * 1_024 }
     const a = await world().site('a', { limits })
     const b = await world().site('b', { limits })
@@ -27,8 +27,8 @@ export function describePressure(world: () => World): void {
     expect(full).toBeLessThanOrEqual(Math.ceil(room) + 1)
     expect(dialer.wasReentered).toBe(false)
 
-    await dialer.until('the drain', () => dialer.drains > 0)
-    expect(dialer.drains).toBe(1)
+    await dialer.until('room in the channel', () => dialer.timesWritable > 0)
+    expect(dialer.timesWritable).toBe(1)
     expect(dialer.send(testFrame(results.length, length))).not.toBe('refused')
     if (!reliable) return
     await acceptor.until('what was taken', () => acceptor.frames.length === sent + full + 1)

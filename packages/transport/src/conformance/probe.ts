@@ -11,7 +11,7 @@ const REPEAT_MS = 20
 export interface Probe {
   readonly channel: Channel
   readonly frames: readonly Uint8Array[]
-  readonly drains: number
+  readonly timesWritable: number
   readonly closes: readonly string[]
   /** True when an event came during a call to the channel. */
   readonly wasReentered: boolean
@@ -28,7 +28,7 @@ export function probe(channel: Channel): Probe {
   const frames: Uint8Array[] = []
   const closes: string[] = []
   const watchers = new Set<() => void>()
-  let drains = 0
+  let timesWritable = 0
   let inside = false
   let wasReentered = false
 
@@ -41,8 +41,8 @@ export function probe(channel: Channel): Probe {
       frames.push(frame)
       note()
     },
-    onDrain() {
-      drains += 1
+    onWritable() {
+      timesWritable += 1
       note()
     },
     onClose(reason) {
@@ -61,8 +61,8 @@ export function probe(channel: Channel): Probe {
     channel,
     frames,
     closes,
-    get drains(): number {
-      return drains
+    get timesWritable(): number {
+      return timesWritable
     },
     get wasReentered(): boolean {
       return wasReentered

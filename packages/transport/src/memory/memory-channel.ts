@@ -42,7 +42,7 @@ export function createMemoryEnd(options: MemoryEndOptions): MemoryEnd {
     queuedBytes -= length
     if (!full || queuedBytes > limits.queuedBytesMax) return
     full = false
-    mailbox.drain()
+    mailbox.writable()
   }
   const close = (reason: string): void => {
     if (closing) return

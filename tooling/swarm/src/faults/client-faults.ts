@@ -2,7 +2,7 @@
 import type { Fault } from './fault.ts'
 
 export const clientCrash: Fault = (world, random) => {
-  const { client } = random.pick(world.residents)
+  const { client } = random.pick(world.workingClients)
   if (!client.connected) return undefined
   // When the whole host dies, the node hears nothing.
   client.crash(random.chance(2, 3) ? random.below(50) : undefined)
@@ -11,7 +11,7 @@ export const clientCrash: Fault = (world, random) => {
 
 /** The machine sleeps. Its clock stands still, so the client does not notice a short sleep. */
 export const clientSuspend: Fault = (world, random) => {
-  const { client } = random.pick(world.residents)
+  const { client } = random.pick(world.workingClients)
   const { timing, nodeLimits } = world.options
   const noticed = nodeLimits.sessionLeaseMs * random.pick([0.1, 0.9, 1.5])
   client.suspend(random.chance(1, 2) ? timing.guardMs : noticed)
@@ -20,7 +20,7 @@ export const clientSuspend: Fault = (world, random) => {
 
 /** The process hangs and sends no pings. Its clock goes on. */
 export const clientHang: Fault = (world, random) => {
-  const { client } = random.pick(world.residents)
+  const { client } = random.pick(world.workingClients)
   const { sessionLeaseMs } = world.options.nodeLimits
   const lengthMs = sessionLeaseMs * random.pick([0.1, 0.9, 1.5])
   client.hang(lengthMs)
@@ -29,7 +29,7 @@ export const clientHang: Fault = (world, random) => {
 
 /** The client's program computes, and lets nothing else run; the thread of its connection goes on. */
 export const clientBlock: Fault = (world, random) => {
-  const { client } = random.pick(world.residents)
+  const { client } = random.pick(world.workingClients)
   client.block(world.options.nodeLimits.sessionLeaseMs * random.pick([0.5, 1.5, 3]))
   return () => undefined
 }

@@ -95,12 +95,12 @@ function blockerOf(
     place.isBefore &&
     queue !== 'granted' &&
     (place.queue === 'waiting' || queue === 'converting')
-  const isFriend = owner !== undefined && owner === waiter.owner
+  const isSameOwner = owner !== undefined && owner === waiter.owner
   const isSharing = granted === undefined || modes.some((mode) => areCompatible(granted, mode))
   // While the answer to a conversion is on its way, the lock may have the old or the new range.
   const moves = queue === 'granted' && pending !== undefined && pending.kind !== 'adopt'
   const parts = moves ? [known.range, pending.range ?? known.range] : [known.range]
-  const hits = isFriend || isSharing ? 0 : parts.filter((part) => overlap(part, range)).length
+  const hits = isSameOwner || isSharing ? 0 : parts.filter((part) => overlap(part, range)).length
   if (!comesFirst && hits === 0) return undefined
   const certain = !shielded && report.isUnlisted !== true && (comesFirst || hits === parts.length)
   return { key, party, state, held: hits > 0, certain }

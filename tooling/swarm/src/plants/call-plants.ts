@@ -40,10 +40,10 @@ export const callPlants: readonly Bug[] = [
     note: 'a part that is held in CW counts as all of the resource when it is taken and not when it goes',
   },
   {
-    name: 'loose-waiters-skipped',
+    name: 'any-order-waiters-skipped',
     file: 'packages/lock-engine/src/master/granting.ts',
-    find: '  if (loose === undefined || loose.size === 0) return { isGranted: false, looks: 0 }\n',
-    replace: '  if (loose === undefined || loose.size < 2) return { isGranted: false, looks: 0 }\n',
+    find: '  if (calls === undefined || calls.size === 0) return { isGranted: false, looks: 0 }\n',
+    replace: '  if (calls === undefined || calls.size < 2) return { isGranted: false, looks: 0 }\n',
     note: 'a waiter that keeps to no order is passed over at wake-up when it is the only one',
     schedule: 'ranges-lose-masters',
   },

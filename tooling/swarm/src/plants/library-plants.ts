@@ -35,7 +35,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'lockspace-not-moved',
     file: keeper,
-    find: 'await Promise.race([this.tenants.moveInto(session), adrift])',
+    find: 'await Promise.race([this.openSpaces.reopenIn(session), adrift])',
     replace: 'await undefined',
     note: 'the next session of a program does not open its lockspaces',
   },

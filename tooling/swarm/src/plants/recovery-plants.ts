@@ -5,7 +5,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'open-before-all-told',
     file: 'packages/recovery/src/coordinator.ts',
-    find: '  if (!everybodyRebuilt(round)) return // R1\n',
+    find: '  if (!hasAllTransfers(round)) return // R1\n',
     replace: '',
     note: 'recovery ends before all survivors report',
   },
@@ -17,7 +17,7 @@ export const recoveryPlants: readonly Bug[] = [
     note: 'taken over before the evicted have stopped',
   },
   {
-    name: 'stale-rebuilt-counts',
+    name: 'stale-transfers-done-counts',
     file: 'packages/recovery/src/coordinator.ts',
     find: '  if (message.epoch !== round.view.epoch) return // R3\n',
     replace: '',

@@ -48,8 +48,8 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'joined-before-restore',
     file: 'apps/node/src/machine/restart/saved-record.ts',
-    find: 'get isSecluded(): boolean {',
-    replace: 'get isSecluded(): boolean { return false;',
+    find: 'get blocksPeerTraffic(): boolean {',
+    replace: 'get blocksPeerTraffic(): boolean { return false;',
     note: 'another node joins while the record has saved locks',
     schedule: 'joined-while-alone',
   },

@@ -49,7 +49,7 @@ function openPort(world: World, node: WorldNode): SessionPort {
   }
   // A real node gives a program its events within the turn, so none waits while the program runs.
   const engine = (now: Instant): NodeMachine['engine'] | undefined =>
-    unread.length + unhandled === 0 && node.machine?.isFree(now) === true
+    unread.length + unhandled === 0 && node.machine?.allowsDirectCalls(now) === true
       ? node.machine.engine
       : undefined
   give({ kind: 'session-opened', session, label: process.program, isEmbedded: true })

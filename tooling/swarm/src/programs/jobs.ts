@@ -180,19 +180,19 @@ const kept: Job = async (desk) => {
 }
 
 /** A program can have a lockspace open only once. */
-const tenants = new WeakSet<Cluster>()
+const spaceUsers = new WeakSet<Cluster>()
 
-const tenant: Job = async (desk) => {
+const spaceUser: Job = async (desk) => {
   const { cluster, random } = desk
-  if (tenants.has(cluster)) return
-  tenants.add(cluster)
+  if (spaceUsers.has(cluster)) return
+  spaceUsers.add(cluster)
   try {
     const space = await cluster.openLockspace('opened', { onRecovery: () => undefined })
     await work(desk, space, `opened/${random.pick(NAMES)}`).finally(() =>
       space.leave({ force: 'discard' }),
     )
   } finally {
-    tenants.delete(cluster)
+    spaceUsers.delete(cluster)
   }
 }
 
@@ -243,7 +243,7 @@ export const jobs: readonly Job[] = [
   queuer,
   steady,
   kept,
-  tenant,
+  spaceUser,
   recipe,
   question,
 ]

@@ -24,7 +24,9 @@ export const greedyClient: Schedule = {
   run(world) {
     world.counts.rounds += 1
     let isOver = false
-    const modest = world.residents.slice(1).map(({ client }) => ({ client, wasTrusted: false }))
+    const modest = world.workingClients
+      .slice(1)
+      .map(({ client }) => ({ client, wasTrusted: false }))
     const look = (): void => {
       if (isOver) return
       for (const one of modest) {

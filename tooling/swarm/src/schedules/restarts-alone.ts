@@ -105,7 +105,7 @@ function restart(stage: Stage, node: WorldNode): void {
 function startAgain(stage: Stage, node: WorldNode): void {
   const { promiseMs, random, world } = stage
   const hangMs = world.options.nodeLimits.restartMs * random.pick([0.3, 1])
-  for (const { client } of world.residents) if (random.chance(1, 3)) client.hang(hangMs)
+  for (const { client } of world.workingClients) if (random.chance(1, 3)) client.hang(hangMs)
   world.abandoned.delete(node.name)
   node.start()
   stage.after(STARTS_MS / 2 + promiseMs * random.pick([-0.1, 0.1, 0.5, 1]), () => {

@@ -71,7 +71,7 @@ export const sleepyClients: Schedule = {
 function putToSleep(world: World, random: Random): void {
   const { promiseMs, guardMs } = world.options.timing
   const holds = random.chance(2, 3)
-  const clients = world.residents
+  const clients = world.workingClients
     .map(({ client }) => client)
     .filter(({ locks }) =>
       [...locks.values()].some((lock) => (lock.granted !== undefined) === holds),

@@ -15,11 +15,11 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { MOVE_MS_MAX } from '../endings.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
-const DRAIN_PART = 7 / 12
+const DRAIN_TIME_PART = 7 / 12
 /** The most for that default. It lets a distant client move, and a daemon end within its usual 5 s. */
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
-const PROMISED_DRAINS = 4 / 3
+const PROMISED_DRAIN_TIMES = 4 / 3
 /** The thread of a program that stands still pings at least twice in this time. */
 const STAND_IN_PAUSE_MS: Millis = 1_000
 /** From this many locks on, a node whose move is slow makes longer promises. With fewer, its machine is merely busy. */
@@ -34,7 +34,7 @@ export class DepartureTimes {
   #movedAt: Instant = Number.NEGATIVE_INFINITY
   /** A program that stands still counts as moving until then. */
   #awaitedUntil: Instant | undefined
-  #isDrained = false
+  #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has said goodbye. */
   isGone = false
@@ -56,7 +56,7 @@ export class DepartureTimes {
     if (this.underWay) return false
     this.#hasManyLocks = locks >= MANY_LOCKS
     this.#drainMs =
-      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_PART * this.#promiseMs()))
+      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_TIME_PART * this.#promiseMs()))
     this.#startedAt = now
     return true
   }
@@ -77,7 +77,8 @@ export class DepartureTimes {
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
     const isLongMove =
       isMoving || isSlow || this.#awaitedUntil !== undefined || this.#prolongedMs > 0
-    const lengthMs = isLongMove || this.#isDrained ? this.#boundMs : PROMISED_DRAINS * this.#drainMs
+    const lengthMs =
+      isLongMove || this.#isDrainTimeOver ? this.#boundMs : PROMISED_DRAIN_TIMES * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }
 
@@ -92,7 +93,7 @@ export class DepartureTimes {
    */
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving || now < (this.#awaitedUntil ?? now)) this.#movedAt = now
-    if (this.#isDrained || this.isGone || this.leavesIn(now) !== 0) return false
+    if (this.#isDrainTimeOver || this.isGone || this.leavesIn(now) !== 0) return false
     if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
     this.#startedAt = now
@@ -100,9 +101,9 @@ export class DepartureTimes {
   }
 
   /** True once: when the time for the sessions is over. */
-  drainIsOver(now: Instant): boolean {
-    if (this.#isDrained || this.leavesIn(now) !== 0) return false
-    this.#isDrained = true
+  endsDrainTime(now: Instant): boolean {
+    if (this.#isDrainTimeOver || this.leavesIn(now) !== 0) return false
+    this.#isDrainTimeOver = true
     return true
   }
 
@@ -115,7 +116,7 @@ export class DepartureTimes {
 
   deadline(): Instant | undefined {
     if (this.#startedAt === undefined || this.isGone) return undefined
-    return this.#startedAt + (this.#isDrained ? this.#boundMs : this.#drainMs)
+    return this.#startedAt + (this.#isDrainTimeOver ? this.#boundMs : this.#drainMs)
   }
 
   get #boundMs(): Millis {

@@ -74,12 +74,12 @@ export class Departure {
     if (!times.underWay) return
     const { self, membership, locks, desk, outbox, isActing } = this.#node
     // A session must hear the answer to its last unlock before its end.
-    locks.drain(now)
+    locks.routeOutputs(now)
     const movesResources = !times.isHandedOver && othersStay(membership.view, self)
     if (times.prolong(isActing() && (movesResources || desk.hasMovingLocks), now)) {
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     }
-    if (times.drainIsOver(now)) this.#endSessions(now)
+    if (times.endsDrainTime(now)) this.#endSessions(now)
     if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
     desk.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over' }, now)

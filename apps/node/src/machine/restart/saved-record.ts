@@ -80,7 +80,7 @@ export class SavedRecord {
   }
 
   /** True while the node must not exchange packets (K4). */
-  get isSecluded(): boolean {
+  get blocksPeerTraffic(): boolean {
     return this.#saved !== undefined
   }
 

@@ -2,7 +2,7 @@ import type { Session } from './session/session.ts'
 import type { SessionKeeper } from './session-keeper.ts'
 
 /** A lockspace with the program's options for it, and the keeper of its sessions. */
-export interface Place {
+export interface LockspaceContext {
   readonly keeper: SessionKeeper
   /** The name as bytes. */
   readonly space: string
@@ -13,10 +13,13 @@ export interface Place {
 }
 
 /** Resolves with the present session, or with a new one. */
-export async function nextSession(place: Place, signal: AbortSignal | undefined): Promise<Session> {
-  place.assertOpen?.()
-  const session = await place.keeper.next(signal)
+export async function nextSession(
+  context: LockspaceContext,
+  signal: AbortSignal | undefined,
+): Promise<Session> {
+  context.assertOpen?.()
+  const session = await context.keeper.next(signal)
   // The lockspace may have failed to open in the new session.
-  place.assertOpen?.()
+  context.assertOpen?.()
   return session
 }

@@ -1,26 +1,22 @@
-import { randomBytes } from 'node:crypto'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import type { SessionEnd, SessionPort } from '@holdfast/session'
-import { type ClientLimits, clientLimits, type SessionMachineOptions } from '@holdfast/session'
-import { delay, queueMicrotask } from '@holdfast/transport/timers'
+import type { SessionEnd } from '@holdfast/session'
+import { queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
 import type { ClusterOptions, LeavingNode } from './cluster-options.ts'
 import { SessionClosedError } from './errors.ts'
 import { statusAt } from './follow.ts'
 import { KeptLocks } from './kept-locks.ts'
 import { OpenSpaces } from './open-spaces.ts'
-import { ReopenPace } from './reopen-pace.ts'
 import { SecondSession } from './second-session.ts'
-import { openSession, type Session } from './session/session.ts'
-import type { SessionClock } from './session/session-driver.ts'
-import { systemClock } from './session/system-clock.ts'
+import type { Session } from './session/session.ts'
+import { SessionOpener } from './session-opener.ts'
 import { SessionSearch } from './session-search.ts'
 import { tellCallback } from './tell-callback.ts'
 
 /**
  * Keeps one session for new calls, on a node that can grant. When that session is lost, the next call opens
  * another one. When the connection breaks or the node leaves, another session is opened at once. It continues
- * the old one, with all its locks.
+ * the old one, with all its locks. The keeper decides when a session is needed, and `SessionOpener` opens it.
  */
 export class SessionKeeper {
   readonly reconnect: boolean
@@ -29,23 +25,17 @@ export class SessionKeeper {
   readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
   readonly #options: ClusterOptions
-  readonly #limits: ClientLimits
-  readonly #clock: SessionClock
+  readonly #opener: SessionOpener
   readonly #closedCallbacks = new Set<(end: SessionEnd) => unknown>()
   readonly #leavingCallbacks = new Set<(leaving: LeavingNode) => unknown>()
-  readonly #pace = new ReopenPace()
-  /** Ends a pause or a dial when the program closes the cluster. */
-  readonly #closing = new AbortController()
   /** All sessions that were ever opened here. */
   readonly #own = new WeakSet<Session>()
   readonly #open = new Set<Session>()
-  readonly #numbers = { last: 0 }
   readonly #second: SecondSession
   /** The second session, after it has continued the first one. It becomes the present session. */
   #promoted: Session | undefined
   /** Sessions that the next one continues. They are adrift, or on a node that leaves. */
   readonly #formers = new Set<Session>()
-  #openSignal: AbortSignal | undefined
   /** The session for new calls. */
   #current: Session | undefined
   /** The newest session, even if it has ended or has not opened the lockspaces yet. */
@@ -54,27 +44,29 @@ export class SessionKeeper {
   #search: SessionSearch | undefined
   /** True once a leaving node has named others. Their addresses come while the search runs. */
   #isFollowing = false
-  #isClosed = false
 
   constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
     this.#options = options
-    this.#limits = clientLimits(options.limits)
-    this.#clock = options.clock ?? systemClock()
     this.reconnect = options.reconnect ?? true
     this.backUpFirst = options.backUpFirst ?? false
     const tell = options.onCallbackError ?? warn
     // The callback may throw to end the program. It runs later, so that it does not interrupt the news for
     // others.
     this.onCallbackError = (error) => queueMicrotask(() => tell(error))
-    this.#openSignal = signal
+    this.#opener = new SessionOpener(options, signal, {
+      reconnect: this.reconnect,
+      onCallbackError: this.onCallbackError,
+      backUp: async (first, lock) => this.reconnect && this.#second.backUp(first, lock),
+      onOpened: (session) => this.#watch(session),
+    })
     this.#second = new SecondSession({
-      open: () => this.#openOne(),
+      open: () => this.#opener.openOne(),
       prepare: (session) => this.openSpaces.reopenIn(session),
       countAddresses: async (first) => {
-        await options.others?.learn(await statusAt(first), this.#closing.signal)
+        await options.others?.learn(await statusAt(first), this.#opener.closing)
         return (options.portsMax ?? 1) + (options.others?.tokens.size ?? 0)
       },
-      now: () => this.#clock.now(),
+      now: () => this.#opener.clock.now(),
     })
   }
 
@@ -95,8 +87,7 @@ export class SessionKeeper {
       void this.close()
       throw error
     }
-    // The signal was only for the first session, and must not abort later ones.
-    this.#openSignal = undefined
+    this.#opener.forgetFirstSignal()
   }
 
   /** A session for questions. It may be on a node that cannot grant, if no other node can. */
@@ -141,8 +132,7 @@ export class SessionKeeper {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
-    this.#closing.abort(new SessionClosedError({ reason: 'asked' }))
+    this.#opener.close()
     for (const session of this.#open) session.close()
     await this.#opening?.catch(() => undefined)
   }
@@ -158,7 +148,7 @@ export class SessionKeeper {
 
   async #session(signal: AbortSignal | undefined): Promise<Session> {
     if (this.#current !== undefined) return this.#current
-    if (this.#isClosed) throw new SessionClosedError({ reason: 'asked' })
+    if (this.#opener.isClosed) throw new SessionClosedError({ reason: 'asked' })
     this.#opening ??= this.#openNext().finally(() => {
       this.#opening = undefined
     })
@@ -170,13 +160,13 @@ export class SessionKeeper {
     this.#promoted = undefined
     const session = promoted ?? (await this.#find())
     this.#newest = session
-    if (this.#isClosed) session.close()
+    if (this.#opener.isClosed) session.close()
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
-    const openedAt = this.#clock.now()
+    const openedAt = this.#opener.clock.now()
     session.onEnd((end) => {
       // A node that stops in order would have ended any session, so that does not count as a failure.
       const isPlanned = end.reason === 'node-stopped' || end.reason === 'continued'
-      if (!isPlanned) this.#pace.ended(this.#clock.now() - openedAt)
+      if (!isPlanned) this.#opener.pace.ended(this.#opener.clock.now() - openedAt)
       this.#onEnd(session, end)
     })
     // An adrift session opens no lockspace. The next one continues it, with all that it has by now.
@@ -214,9 +204,9 @@ export class SessionKeeper {
     const { portsMax = 1, others } = this.#options
     const addresses = portsMax + Math.max(others?.tokens.size ?? 0, this.#isFollowing ? 1 : 0)
     const search = new SessionSearch({
-      open: () => this.#openAny(addresses),
+      open: () => this.#opener.openAny(addresses, this.#formers.size),
       addresses,
-      signal: this.#closing.signal,
+      signal: this.#opener.closing,
     })
     this.#search = search
     try {
@@ -228,52 +218,9 @@ export class SessionKeeper {
     }
   }
 
-  async #pause(pauseMs: number): Promise<void> {
-    // Only `close` ends the pause early, and the next line checks that.
-    await delay(pauseMs, undefined, { signal: this.#closing.signal }).catch(() => undefined)
-    if (this.#isClosed) throw new SessionClosedError({ reason: 'asked' })
-  }
-
-  /** Opens a session on the next node that accepts it. */
-  async #openAny(addresses: number): Promise<Session> {
-    const { size } = this.#formers
-    // Earlier failures must not delay a move for long: the trust in the locks runs out meanwhile.
-    const moveMs = Math.max(this.#pace.movePauseMs, (size - 1) * BROKEN_PAUSE_MS)
-    const pauseMs = size === 0 ? this.#pace.pauseMs : moveMs
-    if (pauseMs > 0) await this.#pause(pauseMs)
-    const since = this.#clock.now()
-    for (let failures = 1; ; failures += 1) {
-      try {
-        return await this.#openOne()
-      } catch (error) {
-        const mayPass = isStopping(error) && this.#clock.now() - since < STOPPING_MS
-        if (this.#isClosed || (failures >= addresses && !mayPass)) throw error
-        if (failures >= addresses) await this.#pause(50 * failures)
-      }
-    }
-  }
-
-  async #openOne(): Promise<Session> {
-    const { signal } = this.#closing
-    const first = this.#openSignal
-    const port = await this.#options.openPort(
-      first === undefined ? signal : AbortSignal.any([signal, first]),
-      this.#options.others?.tokens,
-    )
-    const { onCallbackError } = this
-    const { name } = this.#options
-    const limits = this.#limits
-    const session = await openSession({
-      port,
-      limits,
-      clock: this.#clock,
-      name,
-      onCallbackError,
-      backUp: async (first, lock) => this.reconnect && this.#second.backUp(first, lock),
-      signal,
-      ...(this.reconnect ? { machine: this.#survivalOn(port) } : {}),
-    })
-    const openedAt = this.#clock.now()
+  /** Listens to each session from the moment at which it opens. */
+  #watch(session: Session): void {
+    const openedAt = this.#opener.clock.now()
     this.#own.add(session)
     this.#newest ??= session
     this.#open.add(session)
@@ -286,17 +233,10 @@ export class SessionKeeper {
     session.onAdrift(() => {
       if (this.#second.is(session)) session.abandon('the connection of the second session is lost')
       else {
-        this.#pace.broke(this.#clock.now() - openedAt)
+        this.#opener.pace.broke(this.#opener.clock.now() - openedAt)
         this.#replace(session)
       }
     })
-    return session
-  }
-
-  #survivalOn({ outliveMs = 0 }: SessionPort): SessionMachineOptions {
-    const ticket = randomBytes(24).toString('hex')
-    const backups = (this.#options.portsMax ?? 1) > 1 || this.#options.others !== undefined
-    return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups }
   }
 
   #onLeaving(session: Session, forMs: Millis): void {
@@ -314,7 +254,7 @@ export class SessionKeeper {
     const status = others && (await statusAt(session).catch(() => undefined))
     if (status !== undefined) {
       this.#isFollowing = status.members.length > 1
-      void others?.learn(status, this.#closing.signal)
+      void others?.learn(status, this.#opener.closing)
     }
     if (this.#current !== session) return
     // An adrift session would end, although the same address may lead to another node.
@@ -344,10 +284,10 @@ export class SessionKeeper {
         await this.next(undefined)
         return
       } catch (error) {
-        if (this.#isClosed) throw error
+        if (this.#opener.isClosed) throw error
         // A node that has saved the locks may take longer to restart than `patienceMs`.
         const isAwaited = former.asFormer.isSaved && former.ended === undefined
-        if (isAwaited) await this.#pause(RESTART_PAUSE_MS)
+        if (isAwaited) await this.#opener.pause(RESTART_PAUSE_MS)
         else if (!SessionClosedError.is(error) || tries >= REOPEN_TRIES) throw error
       }
     }
@@ -362,22 +302,11 @@ export class SessionKeeper {
   }
 }
 
-/** Each connection that breaks during a move adds this pause. It is short, because the trust in the locks runs out. */
-const BROKEN_PAUSE_MS = 20
-
 /** The pause between two searches for a node that restarts. */
 const RESTART_PAUSE_MS = 100
 
 /** So many sessions in a row may end before they have taken the locks over. */
 const REOPEN_TRIES = 4
-
-/** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
-const STOPPING_MS = 2_000
-
-function isStopping(error: unknown): boolean {
-  if (!SessionClosedError.is(error)) return false
-  return error.reason === 'connection-lost' || error.reason === 'node-stopped'
-}
 
 function warn(error: unknown): void {
   process.emitWarning(error instanceof Error ? error : String(error), 'HoldfastCallbackWarning')

@@ -1,6 +1,6 @@
 import type { SourceFile } from './tree.ts'
 
-const FIELDS_MAX = 25
+const FIELDS_MAX = 24
 
 // The formatter puts each member on a line of its own, two spaces in, and the closing brace at the margin.
 const declaration = /^(?:export )?(?:abstract )?(class|interface) (\w+)[^{]*\{\n(.*?)^\}/gms

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { findWideStates } from '../src/fields.ts'
 import { readFiles } from '../src/tree.ts'
 
-test('no object with state has more than 25 fields', () => {
+test('no object with state has more than 24 fields', () => {
   const sources = readFiles((path) => /\/src\/.*\.ts$/.test(path))
   expect(sources.length).toBeGreaterThan(500)
   expect(findWideStates(sources)).toEqual([])
@@ -14,8 +14,8 @@ test.each([
   ['class A', 'last(): void {}', 0],
   ['export interface A', 'last?: number', 1],
   ['interface A', 'readonly last: number', 0],
-])('`%s` with 25 fields and `%s` has %d faults', (head, last, faults) => {
-  const fields = Array.from({ length: 25 }, (_, at) => `  readonly field${at}: number\n`)
+])('`%s` with 24 fields and `%s` has %d faults', (head, last, faults) => {
+  const fields = Array.from({ length: 24 }, (_, at) => `  readonly field${at}: number\n`)
   const text = `${head} {\n${fields.join('')}  ${last}\n}\n`
   expect(findWideStates([{ path: 'a.ts', text }])).toHaveLength(faults)
 })

@@ -21,15 +21,13 @@ import { isSessionCall } from './check-call.ts'
 import { isSessionEvent } from './check-event.ts'
 import { hotCalls } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
-import type { LockReport, SessionCall, SessionEvent } from './messages.ts'
+import type { SessionCall, SessionEvent } from './messages.ts'
 import { Joiner, listOf, piecesOf } from './pieces.ts'
 
 /** The largest number of calls or events in one frame. */
 const ITEMS_MAX = 1_024
 /** The longest reason, in characters. A longer one is cut. */
 const REASON_MAX = 2_048
-/** How many locks a report names that block one lock, or wait for it. Further ones are left out. */
-const BLOCKERS_MAX = 128
 /** The most bytes that a frame needs besides its only item. */
 const AROUND_ITEM_MAX = 32
 
@@ -100,26 +98,13 @@ export function createEventReader(options: WireOptions): WireReader<SessionEvent
   })
 }
 
-/** Shortens the texts and lists that are only for people, because their makers set no limit. */
+/** Shortens a long reason. A reason is only for people, and its maker sets no limit. */
 function bounded(event: SessionEvent): SessionEvent {
-  if (event.kind === 'report' && event.locks !== undefined) {
-    return { ...event, locks: event.locks.map(withFewBlockers) }
-  }
   if ('reason' in event && event.reason !== undefined && event.reason.length > REASON_MAX) {
     // A cut may leave half a character, which cannot be sent.
     return { ...event, reason: event.reason.slice(0, REASON_MAX).toWellFormed() } as SessionEvent
   }
   return event
-}
-
-function withFewBlockers(lock: LockReport): LockReport {
-  const { blockedBy, blocks } = lock
-  if (blockedBy === undefined && blocks === undefined) return lock
-  return {
-    ...lock,
-    ...(blockedBy === undefined ? {} : { blockedBy: blockedBy.slice(0, BLOCKERS_MAX) }),
-    ...(blocks === undefined ? {} : { blocks: blocks.slice(0, BLOCKERS_MAX) }),
-  }
 }
 
 /** `cut` returns the pieces of an item that is too long for a frame. */

@@ -305,23 +305,10 @@ describe('session frames', () => {
     expect(through(sent)).toEqual(sent)
   })
 
-  test('cut what is only told to people: a long reason, and all but the first blockers', () => {
-    const facts = { queue: 'granted', mode: 'EX', forMs: 1 } as const
-    const blocker = { node: 'n1', session: '1', lock: 3, ...facts }
-    const blockers = Array(1_000).fill(blocker)
-    const sent: readonly SessionEvent[] = [
-      { kind: 'refused', call: 1, reason: `x${'😀'.repeat(5_000)}` },
-      { kind: 'report', call: 2, locks: [{ ...lock(1), blockedBy: blockers, blocks: blockers }] },
-    ]
-    expect(through(sent)).toEqual([
-      // The last character would have been cut in two.
-      { kind: 'refused', call: 1, reason: `x${'😀'.repeat(1_023)}\ufffd` },
-      {
-        kind: 'report',
-        call: 2,
-        locks: [{ ...lock(1), blockedBy: blockers.slice(0, 128), blocks: blockers.slice(0, 128) }],
-      },
-    ])
+  test('cut a long reason, which is only told to people', () => {
+    const sent: SessionEvent = { kind: 'refused', call: 1, reason: `x${'😀'.repeat(5_000)}` }
+    // The last character would have been cut in two.
+    expect(through([sent])).toEqual([{ ...sent, reason: `x${'😀'.repeat(1_023)}\ufffd` }])
   })
 
   test('a piece that belongs to nothing is a fault', () => {

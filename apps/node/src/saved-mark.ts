@@ -1,6 +1,12 @@
 /**
- * A mark beside the loopback token tells the next node on that port that programs trust saved locks. That node may
- * have another data folder, and then grants nothing for a while.
+ * Warns the next node on the same loopback port that programs still hold locks from the node before it.
+ *
+ * A node that is alone saves its locks in its data folder when it stops in order. The programs keep these locks during
+ * the restart. The next node may start with another data folder, and would then grant the same locks a second time.
+ *
+ * So the stopping node also writes a *mark*: a small file for its port, outside the data folder, beside the loopback token.
+ * The next node may find a fresh mark without the saved locks that belong to it. That node grants nothing until the programs'
+ * trust in those locks has expired (`machine/restart/restoring.ts`).
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'

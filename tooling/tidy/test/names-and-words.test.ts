@@ -9,6 +9,12 @@ import { findWordFaults } from '../src/words.ts'
 const glue = (...parts: readonly string[]): string => parts.join('')
 
 describe('the repository', () => {
+  test('has a glossary of at most 25 words', () => {
+    const words = readText('packages/lock-engine/README.md').match(/^\| \*\*.+?\*\* \|/gm) ?? []
+    expect(words.length).toBeGreaterThan(0)
+    expect(words.length).toBeLessThanOrEqual(25)
+  })
+
   test('names its files for what they do', () => {
     expect(findNameFaults(listPaths())).toEqual([])
   })

@@ -60,7 +60,8 @@ test('the first node of a grown cluster joins it again after a restart without a
   const warnings = onEvent.mock.calls.flat().filter(({ kind }) => kind === 'outgrown')
   expect(warnings).toEqual([{ kind: 'outgrown', voters: ['n2', 'n3'] }])
   await running.get('n1')?.close()
-  const first = await start('n1')
+  // With `quickStart` a busy machine may end the listening before the others have dialed.
+  const first = await start('n1', { quickStart: false })
   const seen = new Set<string>()
   await vi.waitFor(async () => {
     seen.add(await membersAt(first))

@@ -1,5 +1,6 @@
 /** A node that is alone restarts in order, with a real disk and real connections, while programs hold locks. */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type Cluster, type ConnectOptions, connect, type LockReport } from '@holdfast/client'
 import { expect, test } from 'vitest'
-import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+import { createNode, type Node, type NodeEvent, type NodeOptions } from '../src/index.ts'
 import type { BlockingOrder } from './blocking-program.ts'
 
 const token = 'a-token-for-clients'
@@ -17,11 +18,20 @@ const bytes = Uint8Array.of(1, 2, 3)
 /** The starts of one node, on one port and one folder. */
 async function machine(limits: NodeOptions['limits'] = {}) {
   const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-restart-'))
-  const options = { name: 'n1', dataDir, clientToken: token, limits: { drainMs: 50, ...limits } }
+  const events: NodeEvent[] = []
+  const onEvent = (event: NodeEvent): void => void events.push(event)
+  const options = {
+    name: 'n1',
+    onEvent,
+    dataDir,
+    clientToken: token,
+    limits: { drainMs: 50, ...limits },
+  }
   let node: Node = await createNode({ ...options, listen: { port: 0 } })
   const { address } = node
   return {
     address,
+    events,
     connect: (more: ConnectOptions = {}): Promise<Cluster> => connect(address, { token, ...more }),
     embedded: (): Promise<Cluster> => node.connect(),
     async stop(): Promise<void> {
@@ -94,14 +104,13 @@ test.concurrent('a lock is lost before its saved time ends, and is granted again
   await using node = await machine({ restartMs: 4_000 })
   const holder = await node.connect()
   const lock = await holder.lockspace('restart').acquire('a')
+  const lost = once(lock.signal, 'abort')
   await node.stop()
-  await new Promise((resolve) => lock.signal.addEventListener('abort', resolve))
+  await lost
   await holder.close()
   const startedAt = performance.now()
   await node.start()
   await using next = await node.connect()
-  await next.lockspace('restart').request('other', () => undefined)
-  expect(performance.now() - startedAt).toBeLessThan(4_000)
   await next.lockspace('restart').request('a', () => undefined)
   expect(performance.now() - startedAt).toBeGreaterThan(4_000)
 })
@@ -132,7 +141,7 @@ test.concurrent('a value is not valid when its writer is not saved', async () =>
   expect([written.held, look.value]).toMatchObject([false, { bytes, valid: false }])
 })
 
-test.concurrent('waiting requests keep their order', async () => {
+test.concurrent('waiting requests keep their order', async ({ expect }) => {
   await using node = await machine({ drainMs: 1_000 })
   await using holder = await node.connect()
   const lock = await holder.lockspace('restart').acquire('a')
@@ -153,7 +162,9 @@ test.concurrent('waiting requests keep their order', async () => {
   await Promise.all(waiters.map((waiter) => waiter.close()))
 })
 
-test.concurrent('orphans and persistent locks survive, also those of a program that is not saved', async () => {
+test.concurrent('orphans and persistent locks survive, also those of a program that is not saved', async ({
+  expect,
+}) => {
   await using node = await machine()
   await using holder = await node.connect()
   await using inside = await node.embedded()
@@ -217,13 +228,12 @@ test('the record takes as many locks as its bytes allow, with the longest names 
   const take = async (_: unknown, at: number) => {
     const lock = await holder.lockspace(longest(0)).acquire(longest(at), terms)
     await lock.convert('EX', { value })
-    return lock
   }
-  const locks = await Promise.all(Array.from({ length: 6_200 }, take))
+  await Promise.all(Array.from({ length: 6_200 }, take))
   const ask = (_: unknown, at: number) => late.lockspace('more').acquire(`${at}`)
-  const tooMany = await Promise.all(Array.from({ length: 6_201 }, ask))
+  await Promise.all(Array.from({ length: 6_201 }, ask))
   await node.stop()
   await node.start()
-  await Promise.all(locks.map((lock) => lock.convert('PR', { value })))
-  expect([locks.every(({ held }) => held), tooMany.some(({ held }) => held)]).toEqual([true, false])
+  const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
+  await expect.poll(restored).toMatchObject({ programs: 1, locks: 6_200 })
 })

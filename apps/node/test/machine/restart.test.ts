@@ -1,5 +1,6 @@
 /** A node that is alone saves locks for its next start. The names K1 to K7 are those of `restart/saved-record.ts`. */
-import { expect, test } from 'vitest'
+import type { Recovery } from '@holdfast/recovery'
+import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
 
 const ticket = 'a-ticket-of-this-test'
@@ -213,6 +214,18 @@ test('a session that only waits has its place after all holders have come back',
   cluster.call('n1', first, { kind: 'unlock', lock: 1 })
   cluster.call('n1', second, { kind: 'continue', session: `n1/${waiter}`, ticket: own })
   expect(cluster.kindsHeard('n1', second)).toEqual(['opened', 'inherited', 'continued'])
+})
+
+test('the node saves its locks also when the view of its departure takes longer than the time to drain', () => {
+  const { cluster, holder } = held({ limits: { drainMs: 100 } })
+  cluster.give('n1', { kind: 'leave' })
+  const { machine } = cluster.nodes.get('n1') ?? {}
+  // Stands for the takeover of very many locks.
+  const slow = vi.spyOn(machine?.recovery as Recovery, 'describe').mockReturnValue('busy')
+  cluster.run(500)
+  slow.mockRestore()
+  cluster.runUntil(() => machine?.stopped === true)
+  expect(cluster.heard('n1', holder).at(-1)).toMatchObject({ kind: 'closed', keptMs: 10_000 })
 })
 
 test('a lockspace keeps its attributes, although another program opens it first', () => {

@@ -40,9 +40,8 @@ export class Departure {
 
   /** True when the node leaves, and means to save its sessions for its next start. */
   get willSave(): boolean {
-    const { self, membership, locks, saving } = this.#node
-    if (!this.times.underWay || !saving.isPossible) return false
-    return locks.isRecovered && isAlone(membership.view, self)
+    const { self, membership, saving } = this.#node
+    return this.times.underWay && saving.isPossible && isAlone(membership.view, self)
   }
 
   begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
@@ -76,7 +75,9 @@ export class Departure {
     // A session must hear the answer to its last unlock before its end.
     locks.routeOutputs(now)
     const movesResources = !times.isHandedOver && othersStay(membership.view, self)
-    if (times.prolong(isActing() && (movesResources || desk.hasMovingLocks), now)) {
+    // A node that is alone takes its own resources over, and can save them only after that.
+    const awaitsSave = this.willSave && !locks.isRecovered
+    if (times.prolong(isActing() && (movesResources || awaitsSave || desk.hasMovingLocks), now)) {
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     }
     if (times.endsDrainTime(now)) this.#endSessions(now)
@@ -86,8 +87,8 @@ export class Departure {
   }
 
   #endSessions(now: Instant): void {
-    const { desk, saving } = this.#node
-    if (this.willSave) saving.begin(now)
+    const { desk, locks, saving } = this.#node
+    if (this.willSave && locks.isRecovered) saving.begin(now)
     else desk.closeAll('node-stopped', now)
   }
 

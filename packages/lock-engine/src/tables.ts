@@ -97,7 +97,10 @@ export class Tables implements MasterServices, LockTables {
     this.holders = new HolderTable(
       this,
       (key) => this.masters.masteryOf(key),
-      (lock) => this.continuations.onAnswered(lock),
+      (lock) => {
+        this.continuations.onAnswered(lock)
+        this.queries.onAnswered(lock)
+      },
     )
     this.lone = new LoneLocks(this, this, loneLocks)
     this.takeover = {

@@ -53,7 +53,7 @@ export interface LockLayerContext {
   /** Takes an operator's question from another node, or its answer. Returns false for a message of the lock engine. */
   takeQuestion(from: NodeId, message: unknown, now: Instant): boolean
   onSession(output: SessionOutput, now: Instant): void
-  onHandedOver(): void
+  onHandedOver(epoch: Epoch): void
   /** All trees grant in the membership's newest view, and the links to its members exist. */
   onRecovered(view: View, now: Instant): void
 }
@@ -200,7 +200,7 @@ export class LockLayer {
         if (membership.view?.epoch === output.epoch) this.#node.onRecovered(membership.view, now)
         break
       case 'handed-over':
-        this.#node.onHandedOver()
+        this.#node.onHandedOver(output.epoch)
         break
       case 'rejected':
         outbox.observe({ ...output, from: nameOf(membership.view, output.from) })

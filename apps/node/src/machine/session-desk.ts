@@ -46,6 +46,8 @@ export interface SessionDeskContext {
   willSave(): boolean
   /** True while the disk writes the locks for the next start. */
   isSaving(): boolean
+  /** True after that write. The next start would undo each later change of a lock. */
+  hasSaved(): boolean
   answer(session: SessionNumber, query: SessionQuery, now: Instant): void
   /** Carries out an operator's order, and answers the session. */
   order(session: SessionNumber, order: SessionOrder, now: Instant): void
@@ -383,7 +385,8 @@ export class SessionDesk {
 
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
     const { self, engine, outbox } = this.#context
-    if (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined) {
+    const isTooLate = this.#context.hasSaved() && call.kind !== 'query'
+    if (isTooLate || (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined)) {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))

@@ -36,6 +36,8 @@ export class MachineCluster {
   readonly nodes = new Map<string, Running>()
   /** The last record of each node. */
   readonly records = new Map<string, unknown>()
+  /** Pairs as `n1>n2`. The first node's lock messages to the second get lost, and its heartbeats arrive. */
+  readonly stalled = new Set<string>()
   readonly #names: readonly string[]
   readonly #weights: Readonly<Record<string, number>>
   readonly #timing: MembershipTiming
@@ -209,7 +211,9 @@ export class MachineCluster {
 
   #carryOut(from: Running, output: NodeOutput): void {
     if (output.kind === 'send') {
-      const { packet, to } = output
+      const { to } = output
+      const { link: _, ...heartbeats } = output.packet
+      const packet = this.stalled.has(`${from.name}>${to.node}`) ? heartbeats : output.packet
       if (this.#cut.has(from.name) || this.#cut.has(to.node)) return
       const source = { node: from.name, incarnation: from.incarnation }
       this.#later(this.latencyMs, () =>

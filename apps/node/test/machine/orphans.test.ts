@@ -76,3 +76,52 @@ test('a node that leaves adopts no orphan, because the program could not keep th
   cluster.give('n1', { kind: 'leave' })
   expect(answerTo(cluster, { kind: 'adopt', ...how })).toMatchObject({ outcome: 'refused' })
 })
+
+/** n2 leaves and still has its program. Its resource has gone to `master`. */
+function leaving(): ReturnType<typeof held> & { readonly master: string; readonly other: string } {
+  const { cluster, holder } = held()
+  cluster.give('n2', { kind: 'leave' })
+  cluster.run(500)
+  const isN1 = cluster.nodes.get('n1')?.machine.engine.locks(1).length === 1
+  return { cluster, holder, master: isN1 ? 'n1' : 'n3', other: isN1 ? 'n3' : 'n1' }
+}
+
+/** The messages that have stalled arrive after so many ms, unless n2 has gone by then. */
+function goOnAfter(cluster: MachineCluster, ms: number): void {
+  cluster.run(ms)
+  cluster.stalled.clear()
+  cluster.run(5_000)
+}
+
+test.each([
+  ['arrives late', 400, { mode: 'PW', value: { bytes: Uint8Array.of(9), valid: true } }],
+  ['never arrives', 6_000, { mode: 'EX', value: { valid: false } }],
+] as const)('an orphan has no outdated valid value when its last write %s', (_, ms, wanted) => {
+  const { cluster, holder, master } = leaving()
+  cluster.stalled.add(`n2>${master}`)
+  const terms = { mode: 'PW', noQueue: false, queueFair: false, useValue: true } as const
+  cluster.call('n2', holder, { kind: 'convert', lock: 1, ...terms, value: Uint8Array.of(9) })
+  cluster.call('n2', holder, { kind: 'close' })
+  goOnAfter(cluster, ms)
+  expect(answerTo(cluster, { kind: 'adopt', ...how, mode: wanted.mode })).toMatchObject(wanted)
+})
+
+test('a purge has no answer before the master has freed the orphan, because the master would keep it', () => {
+  const { cluster, holder, master, other } = leaving()
+  cluster.stalled.add(`n2>${master}`)
+  cluster.call('n2', holder, { kind: 'close' })
+  const operator = cluster.session(other)
+  const purge = cluster.call(other, operator, { kind: 'purge' })
+  goOnAfter(cluster, 6_000)
+  expect(cluster.answer(other, operator, purge)).toMatchObject({ kind: 'refused' })
+})
+
+test('a node stays with its orphan while the resource moves on from a master that leaves, too', () => {
+  const { cluster, holder, master, other } = leaving()
+  cluster.stalled.add(`${master}>${other}`)
+  cluster.give(master, { kind: 'leave' })
+  cluster.run(200)
+  cluster.call('n2', holder, { kind: 'close' })
+  goOnAfter(cluster, 400)
+  expect(cluster.nodes.get(other)?.machine.engine.held()).toMatchObject([{ orphan: true }])
+})

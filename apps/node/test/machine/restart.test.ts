@@ -250,3 +250,62 @@ test('an operator cannot revoke a session while the disk writes its locks', () =
   const call = cluster.call('n1', operator, { kind: 'revoke', target: `n1/${holder}` })
   expect(cluster.answer('n1', operator, call)).toMatchObject({ kind: 'refused' })
 })
+
+function leaveOrphans(cluster: MachineCluster, count: number): number {
+  const session = cluster.session('n1')
+  for (let lock = 1; lock <= count; lock += 1) {
+    const named = { lock, resource: { ...resource, name: `left-${lock}` } }
+    cluster.call('n1', session, {
+      kind: 'request',
+      mode: 'EX',
+      persistent: true,
+      ...named,
+      ...terms,
+    })
+  }
+  return session
+}
+
+test('K6: a node that has saved its orphans refuses a purge, because they would come back', () => {
+  const { cluster, holder } = held()
+  cluster.call('n1', leaveOrphans(cluster, 1), { kind: 'close' })
+  // The node stays after the save, for its promise to a program that it cannot save.
+  const unsaved = cluster.session('n1')
+  cluster.request('n1', unsaved, 1, 'other')
+  cluster.call('n1', unsaved, { kind: 'ping', sent: 0 })
+  cluster.give('n1', { kind: 'leave' })
+  cluster.runUntil(() => cluster.kindsHeard('n1', holder).includes('closed'))
+  const operator = cluster.session('n1')
+  const purge = cluster.call('n1', operator, { kind: 'purge' })
+  expect(cluster.answer('n1', operator, purge)).toMatchObject({ kind: 'refused' })
+})
+
+test('the node saves all orphans of a session whose end takes several turns', () => {
+  const { cluster } = held({ engineLimits: { portion: 10 } })
+  const session = leaveOrphans(cluster, 100)
+  cluster.give('n1', { kind: 'leave' })
+  cluster.run(1_749)
+  cluster.call('n1', session, { kind: 'close' })
+  cluster.now += 1
+  stop(cluster)
+  startAgain(cluster)
+  cluster.run(100)
+  expect(orphansIn(cluster)).toBe(100)
+})
+
+test('no request loses a deadlock to a saved request that its program has not made again', () => {
+  const { cluster, holder } = held()
+  const other = cluster.session('n1')
+  const own = 'a-ticket-of-the-other'
+  cluster.call('n1', other, { kind: 'ticket', ticket: own, outliveMs: 0 })
+  cluster.request('n1', other, 1, 'second')
+  cluster.request('n1', holder, 2, 'second')
+  stop(cluster)
+  startAgain(cluster)
+  const heir = cluster.session('n1')
+  cluster.call('n1', heir, { kind: 'continue', session: `n1/${other}`, ticket: own })
+  cluster.run(10)
+  const call = cluster.request('n1', heir, 2, 'job')
+  cluster.run(3_000)
+  expect(cluster.completion('n1', heir, call)).toBeUndefined()
+})

@@ -1,11 +1,18 @@
-/** Purges over the cluster: every member frees the orphans of its former sessions. */
+/**
+ * Purges over the cluster: every member frees the orphans of its former sessions. It answers when their masters have freed
+ * them. Until then a master would keep them if the member left, and a member that is alone would save them.
+ */
 import type { NodeId } from '@holdfast/primitives'
+import type { HeldLock } from '../holder/lock.ts'
+import type { SessionCalls } from '../holder/session-calls.ts'
+import { isThere } from '../holder/subtree.ts'
 import { nameBytesMax } from '../limits.ts'
 import { type EngineCall, refusalOf } from '../messages.ts'
 import type { ClusterView, Services } from '../services.ts'
 import type { QueryMessage } from './query-messages.ts'
 
 export type PurgeCall = Extract<EngineCall, { readonly kind: 'purge' }>
+type Ask = Extract<QueryMessage, { readonly kind: 'purge-ask' }>
 type Told = Extract<QueryMessage, { readonly kind: 'purge-told' }>
 
 interface Pending {
@@ -20,11 +27,16 @@ const changedMeanwhile =
 
 export class Purges {
   readonly #engine: Services & ClusterView
+  readonly #calls: SessionCalls
   readonly #pending = new Map<number, Pending>()
   #asks = 0
+  /** The purged orphans of this node that are not gone yet, and the answers that wait for them. */
+  readonly #going = new Set<HeldLock>()
+  #answers: { readonly to: NodeId; readonly told: Told }[] = []
 
-  constructor(engine: Services & ClusterView) {
+  constructor(engine: Services & ClusterView, calls: SessionCalls) {
     this.#engine = engine
+    this.#calls = calls
   }
 
   install(): void {
@@ -32,6 +44,7 @@ export class Purges {
       this.#engine.event(session, refusalOf(call, changedMeanwhile))
     }
     this.#pending.clear()
+    this.#answers = []
   }
 
   sessionEnded(session: number): void {
@@ -61,6 +74,24 @@ export class Purges {
         this.#engine.send(to, { kind: 'purge-ask', ask, ...(space === undefined ? {} : { space }) })
       }
     }
+  }
+
+  onAsk(from: NodeId, { ask, space }: Ask): void {
+    const { left, count } = this.#calls.purge(space)
+    for (const lock of left) this.#going.add(lock)
+    this.#answers.push({ to: from, told: { kind: 'purge-told', ask, count } })
+    this.#answerIfGone()
+  }
+
+  /** The master of a lock has answered, or the lock is gone. */
+  onAnswered(lock: HeldLock): void {
+    if (this.#going.size === 0 || isThere(lock)) return
+    if (this.#going.delete(lock)) this.#answerIfGone()
+  }
+
+  #answerIfGone(): void {
+    if (this.#going.size > 0) return
+    for (const { to, told } of this.#answers.splice(0)) this.#engine.send(to, told)
   }
 
   onTold(from: NodeId, { ask, count }: Told): void {

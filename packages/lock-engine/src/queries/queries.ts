@@ -8,6 +8,7 @@
  * Pending queries and purges end with the view: their sessions get a refusal with a reason.
  */
 import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
+import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { Answering } from './answering.ts'
@@ -19,7 +20,6 @@ import type { QueryCall } from './query-call.ts'
 import type { QueryMessage } from './query-messages.ts'
 
 export class Queries {
-  readonly #calls: SessionCalls
   readonly #engine: Services & ClusterView
   readonly #names = new NodeNames()
   readonly #answering: Answering
@@ -28,10 +28,9 @@ export class Queries {
 
   constructor(engine: Services & ClusterView, locks: LocksHere, calls: SessionCalls) {
     this.#engine = engine
-    this.#calls = calls
     this.#answering = new Answering(engine, locks)
     this.#asking = new Asking(engine, this.#names)
-    this.#purges = new Purges(engine)
+    this.#purges = new Purges(engine, calls)
   }
 
   install(): void {
@@ -54,6 +53,10 @@ export class Queries {
     else this.#purges.call(session, call)
   }
 
+  onAnswered(lock: HeldLock): void {
+    this.#purges.onAnswered(lock)
+  }
+
   sessionEnded(session: number): void {
     this.#asking.sessionEnded(session)
     this.#purges.sessionEnded(session)
@@ -68,11 +71,9 @@ export class Queries {
       case 'query-told':
         this.#asking.onTold(from, message)
         break
-      case 'purge-ask': {
-        const count = this.#calls.purge(message.space)
-        this.#engine.send(from, { kind: 'purge-told', ask: message.ask, count })
+      case 'purge-ask':
+        this.#purges.onAsk(from, message)
         break
-      }
       case 'purge-told':
         this.#purges.onTold(from, message)
         break

@@ -11,7 +11,9 @@ export function restoreLock(
 ): boolean {
   if ('order' in saved) {
     const { order: _, ...terms } = saved
-    tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: false })
+    // No program waits for this request, so it is in no deadlock.
+    const placeholder = { ...terms, noQueue: false, noDeadlockWait: true }
+    tables.holders.calls.restore(session, { ...placeholder, kind: 'request', call: 0 })
     tables.handleOwnMessages()
     return true
   }

@@ -102,27 +102,18 @@ function keepsPlace(held: HeldLock): boolean {
   return isWaiting(held) && !has(held.traits, flag.persistent)
 }
 
-/** The present orphans, and those that the end of each other session will leave. */
+/** The present orphans, and those that the end of each other session will leave. That end may be under way. */
 function orphansOf(
   { holders: { registry } }: Tables,
   chosen: ReadonlyMap<number, Chosen>,
 ): ReadonlyMap<number, readonly HeldLock[]> {
-  const bySession = new Map<number, HeldLock[]>()
-  for (const [session, { locks, isContinued }] of registry.sessions) {
-    if (chosen.has(session) || isContinued === true) continue
-    const kept = [...keptAsOrphans(locks.values())]
-    bySession.set(
-      session,
-      kept.filter(({ granted }) => granted !== undefined),
-    )
-  }
-  for (const orphan of registry.orphans) {
-    if (orphan.unlock !== undefined) continue
-    const others = bySession.get(orphan.session)
-    if (others === undefined) bySession.set(orphan.session, [orphan])
-    else others.push(orphan)
-  }
-  return bySession
+  const staying = new Set([...keptAsOrphans(registry.locks.each()), ...registry.orphans])
+  const saved = [...staying].filter(({ session, granted, unlock }) => {
+    const isElsewhere = chosen.has(session) || registry.sessions.get(session)?.isContinued === true
+    return !isElsewhere && granted !== undefined && unlock === undefined
+  })
+  saved.sort((a, b) => a.number - b.number)
+  return Map.groupBy(saved, ({ session }) => session)
 }
 
 /** Leaves out each lock that has a partner or an adopter, because the two would conflict when both come back. */
@@ -195,7 +186,6 @@ function savedRequest(held: HeldLock, locks: Locks): SavedRequest {
     anyOrder: term(flag.anyOrder),
     alternatePR: term(flag.alternatePR),
     alternateCW: term(flag.alternateCW),
-    noDeadlockWait: term(flag.noDeadlockWait),
     order,
   })
 }

@@ -25,7 +25,7 @@ export const savedLocksMax: number = Math.floor(savedBytesMax / savedFieldBytes)
 type Request = Extract<LockCall, { readonly kind: 'request' }>
 type Place = 'lock' | 'resource' | 'parent' | 'mode' | 'range' | 'owner' | 'priority'
 type Traits = 'useValue' | 'notify' | 'noDeadlockBlock' | 'persistent' | 'alone' | 'keep'
-type WaitingTerms = 'anyOrder' | 'alternatePR' | 'alternateCW' | 'noDeadlockWait'
+type WaitingTerms = 'anyOrder' | 'alternatePR' | 'alternateCW'
 
 /** The request that brings a lock back, and what its grant had. */
 export interface SavedLock extends Pick<Request, Place | Traits> {
@@ -101,7 +101,6 @@ const isSavedRequest = hasShape<SavedRequest>(
     anyOrder: isFlag,
     alternatePR: isFlag,
     alternateCW: isFlag,
-    noDeadlockWait: isFlag,
   },
 )
 

@@ -3,16 +3,19 @@
  * upgrade frees none of them. The master needs no message for that, and a program can adopt such an orphan at any moment.
  *
  * All sessions of the node that has left have ended. So a persistent lock is an orphan, also when the news has not come.
+ * Its last write may not have come either, so the value of such a writer is not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
+import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
 import { rootOf } from '../resource-key.ts'
 import type { Tables } from '../tables.ts'
+import { invalidated } from '../value-block.ts'
 
 /** The sessions of such orphans get numbers from here on, far above those of the node's own sessions. */
 const firstSession = 2_000_000_000
@@ -39,6 +42,8 @@ export class LeftOrphans {
     const taken = new Map<number, TakenSession>()
     for (const copy of this.#tables.masters.copies.ofHolder(from)) {
       if (this.#isLeftOrphan(copy)) {
+        const { resource, granted } = copy
+        if (!isOrphan(copy) && canWriteValue(granted)) resource.value = invalidated(resource.value)
         const into = taken.get(copy.session) ?? this.#newSession(copy)
         taken.set(copy.session, into)
         this.#replace(copy, this.#hold(copy, into))

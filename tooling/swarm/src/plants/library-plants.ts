@@ -136,8 +136,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'orphans-not-saved',
     file: 'packages/lock-engine/src/saved/save.ts',
-    find: 'if (orphan.unlock !== undefined) continue',
-    replace: 'continue',
+    find: 'return !isElsewhere && granted',
+    replace: 'return registry.sessions.has(session) && !isElsewhere && granted',
     note: 'a node that restarts alone forgets its orphans',
     schedule: 'upgraded-alone',
   },

@@ -11,7 +11,7 @@
  * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
  */
 
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 import { MOVE_MS_MAX } from '../endings.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
@@ -38,13 +38,17 @@ export class DepartureTimes {
   #hasManyLocks = false
   /** True once the node has said goodbye. */
   isGone = false
-  /** True when every member that stays has opened the resources of this node. */
-  isHandedOver = false
+  /** The last view in which every member that stays has opened the resources of this node. */
+  handedOverIn: Epoch | undefined
 
   /** `promiseMs` is the longest time for which the program of a closed session may trust its locks. */
   constructor(drainMs: Millis | undefined, promiseMs: () => Millis) {
     this.#givenDrainMs = drainMs
     this.#promiseMs = promiseMs
+  }
+
+  get isHandedOver(): boolean {
+    return this.handedOverIn !== undefined
   }
 
   get underWay(): boolean {

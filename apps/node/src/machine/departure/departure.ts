@@ -3,7 +3,7 @@
  *
  *     begin ──► the sessions hear `leaving`, and the resources move to other nodes
  *     the time to drain ends ──► the remaining sessions end, or a node that is alone saves them (`../restart/`)
- *     no locks but orphans are left, or the time is over ──► the membership hears `handed-over`
+ *     no locks but orphans are left, and their masters have them, or the time is over ──► the membership hears `handed-over`
  */
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
@@ -94,6 +94,17 @@ export class Departure {
   /** A node that is alone stays the master of its orphans, also after it has saved them. */
   get #isQuiet(): boolean {
     const { desk, locks, saving } = this.#node
-    return desk.quiet && (saving.phase === 'over' || locks.engine.quiet)
+    if (!desk.quiet) return false
+    return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
+  }
+
+  /**
+   * A master keeps an orphan as it knows it, and only in an open tree. No answer confirms a down-conversion or the end of
+   * a session, so the node waits for its links.
+   */
+  get #doMastersKnowOrphans(): boolean {
+    const { membership, locks } = this.#node
+    if (!locks.engine.hasOrphans) return true
+    return this.times.handedOverIn === membership.view?.epoch && locks.links.pending === 0
   }
 }

@@ -16,6 +16,7 @@
  * - K5: Stale locks come back with new tokens, and with values that are not valid. They are stale when another start may
  *   have served since the save: a later start has written the record, or the record is older than `keptMs`.
  * - K6: No orphan comes back after a later start has written the record, because that start may have freed the orphan.
+ *   The start that has saved refuses all further calls on locks.
  * - K7: A start replaces saved locks that programs still trust only by the same locks, and for at least the same time.
  */
 import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'

@@ -6,7 +6,8 @@
  * the calls 2, 4, 8 and more places ahead, which only make cycles shorter.
  *
  * A request with the flag `alone` holds no other lock, so only the holders of this resource and earlier calls block it.
- * The first such request of each mode therefore stands for all.
+ * The first such request of each mode therefore stands for all. Only between two calls of one party does another one close
+ * a cycle, because no edge leads from a party to itself.
  */
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
@@ -15,13 +16,15 @@ import { keepsOrder } from '../master/blockers.ts'
 import { orderOf } from '../master/pending-call.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Blocker, Looked } from './graph.ts'
-import { blockerOf, isBlockSeen, isWaitSeen } from './seen.ts'
+import { blockerOf, isBlockSeen, isWaitSeen, partyOf } from './seen.ts'
 import { walk } from './walk.ts'
 
 interface Place {
   readonly copy: MasterCopy
   readonly queue: MasterCopy['queue']
   readonly order: number
+  /** The first request with `alone` that waits for this call, before the next other call. */
+  aloneBehind?: MasterCopy
 }
 
 export class Line {
@@ -42,11 +45,17 @@ export class Line {
     if (granted === undefined && has(traits, flag.alone)) {
       if (!isWaitSeen(copy)) return
       if (wanted.range === undefined && alternateOf(wanted) === undefined) {
-        if (!this.#firstAlone.has(wanted.mode)) this.#firstAlone.set(wanted.mode, copy)
+        this.#noteAlone(copy, wanted.mode)
         return
       }
     }
     this.#places.push(placeOf(copy))
+  }
+
+  #noteAlone(copy: MasterCopy, mode: LockMode): void {
+    if (!this.#firstAlone.has(mode)) this.#firstAlone.set(mode, copy)
+    const last = this.#places.at(-1)
+    if (last !== undefined && keepsOrder(copy)) last.aloneBehind ??= copy
   }
 
   /** The earlier calls that block this one by the order alone. */
@@ -54,8 +63,10 @@ export class Line {
     if (!keepsOrder(waiter)) return
     const end = this.#countBefore(waiter)
     for (let at = end - 1; at >= 0; at -= 1) {
-      const { copy } = this.#places[at] as Place
+      const { copy, aloneBehind } = this.#places[at] as Place
       yield told(copy, waiter)
+      if (aloneBehind !== undefined && partyOf(copy) === partyOf(waiter))
+        yield told(aloneBehind, waiter)
       if (isBefore(copy, waiter) && isWaitSeen(copy) && keepsOrder(copy)) break
     }
     for (let distance = 2; distance <= end; distance *= 2) {

@@ -103,3 +103,15 @@ describe('calls queued before a call', () => {
     },
   )
 })
+
+test('a request that is alone closes a cycle between two calls of one session, also behind its like', () => {
+  const world = new World()
+  const [session, other] = [world.session(1), world.session(1)]
+  world.hold(other, 'hot', 'EX', { alone: true })
+  world.request(other, 'hot', 'EX', { alone: true })
+  const first = world.request(session, 'hot', 'PR', { alone: false })
+  const between = world.request(other, 'hot', 'EX', { alone: true })
+  const second = world.request(session, 'hot', 'PR', { alone: false })
+  world.pass(5_000)
+  expect([first, between, second].flatMap(outcomes)).toEqual(['deadlock'])
+})

@@ -110,6 +110,19 @@ test('when the connection ends, the lock goes on in the second session, and othe
   expect([second.trusts(800 + worth - 1), second.trusts(800 + worth)]).toEqual([true, false])
 })
 
+test('a late answer about backups does not end the move, so an unlock still waits for the locks below it', () => {
+  backUp()
+  const { former } = first.machine
+  const late = call(give(second, { kind: 'back-up', former, locks: [99] }, 803), 'continue')
+  first.disconnect(805)
+  const move = call(second.continue(first, 805), 'continue')
+  give(second, { kind: 'call', call: unlock(second, held) }, 806)
+  const answer = (number: number) =>
+    kinds(second.event({ kind: 'continued', call: number, isKnown: true }, 807))
+  expect(answer(late)).not.toContain('send unlock')
+  expect(answer(move)).toContain('send unlock')
+})
+
 test('a program that wakes up and reads that its node has lost its authority goes on with the backup', () => {
   backUp()
   const late = 800 + worth

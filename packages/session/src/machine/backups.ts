@@ -145,7 +145,8 @@ export class Backups {
   /** Takes the listeners and calls of the locks from a session that has ended or leaves. */
   use(former: FormerSession): readonly UsedBackup[] {
     const mine = [...this.#mine]
-    this.#asked.clear()
+    // The answers to these calls may still come. They must not count as the end of the move.
+    for (const locks of this.#asked.values()) locks.clear()
     this.#unwanted.clear()
     return mine.flatMap(([lock, { blocked }]) => {
       const moved = former.take(lock)

@@ -108,6 +108,8 @@ export class TakeoverSteps {
       // This node masters the name, and is its directory node from now on (D2).
       directory.index(key, record)
     } else if (takeover.current.isAwaited(key, takenOver)) {
+      // An entry of an older view must create no tree, because the present directory node may never hear of it (D1).
+      if (record.kind === 'entry' && takenOver < view.epoch) return
       const root = takeover.master.accept(from, record)
       if (root !== undefined) directory.index(root, { master: view.self, takenOver })
     }

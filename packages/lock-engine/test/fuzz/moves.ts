@@ -25,7 +25,8 @@ export function drawMoves(random: Random, { names, nodes, running }: MoveScene):
   return moves
 }
 
-/** The same for one start of a node all its life. */
-export function weightOf(seed: number | string, serial: number): number {
-  return createRandom(`${seed}/weight ${serial}`).pick([0, 1, 1, 1, 1, 3])
+/** In half of the lives a node keeps its weight. In the others each view draws it anew, as drains and joins change it. */
+export function weightOf(seed: number | string, serial: number, views: number): number {
+  const when = createRandom(`${seed}/weights`).chance(1, 2) ? '' : ` in ${views}`
+  return createRandom(`${seed}/weight ${serial}${when}`).pick([0, 1, 1, 1, 1, 3])
 }

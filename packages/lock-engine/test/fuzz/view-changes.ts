@@ -250,7 +250,7 @@ class Run {
       id,
       serial,
       leaving: this.#leaving.has(serial),
-      weight: weightOf(this.#seed, serial),
+      weight: weightOf(this.#seed, serial, this.#world.chain.views.length),
     }))
     const moves = drawMoves(this.#random, {
       names: this.#resources,

@@ -46,3 +46,19 @@ test.each([1, 2, 3].flatMap((dead) => steps.map((step) => [dead, step] as const)
     expect(new Set(masters).size).toBe(1)
   },
 )
+
+test('a name without locks gets no second master when the report of its move comes a view late', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  world.unlock(world.hold(world.session(1), name, 'EX'))
+  world.settle()
+  const move = world.propose({ notes: [moveNote(name, 1, 2)] })
+  world.installAll(move)
+  world.activateAll(move)
+  world.cluster.settle((from, to) => from.id !== 3 || to.id !== 2)
+  // Node 4 indexes the name from now on, and only node 3 has heard of the move.
+  world.changeView({ weights: { 3: 0 } })
+  world.hold(world.session(2), name, 'EX')
+  const second = world.request(world.session(1), name, 'EX')
+  world.settle()
+  expect(lastOutcome(second)).toBeUndefined()
+})

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { kinds } from './fuzz/calls.ts'
 import type { LifeOptions } from './fuzz/life.ts'
-import { live, shortest } from './fuzz/view-changes.ts'
+import { live, shortest } from './fuzz/live.ts'
 
 interface Shape extends Omit<LifeOptions, 'seed'> {
   readonly name: string
@@ -30,6 +30,16 @@ const shapes: readonly Shape[] = [
     portion: 1,
     kinds: ['plain', 'trees'],
     lives: 200,
+  },
+  {
+    name: 'restless',
+    nodes: 4,
+    resources: 8,
+    steps: 500,
+    idleMs: 5_000,
+    restless: true,
+    kinds: ['plain'],
+    lives: 100,
   },
   { name: 'idle', nodes: 5, resources: 2, steps: 1500, idleMs: 5_000, lives: 40 },
   {

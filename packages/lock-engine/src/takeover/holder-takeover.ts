@@ -3,14 +3,16 @@
  * answer. The README of this folder has the order of the steps.
  */
 
+import type { NodeId } from '@holdfast/primitives'
 import { endUnsent } from '../holder/completions.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
-import type { HeldLock, KnownTree } from '../holder/lock.ts'
+import { type HeldLock, isConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { Job } from '../long-work.ts'
 import type { Services } from '../services.ts'
 import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
 import { moveTree } from './moved-locks.ts'
+import type { MovedTrees } from './moved-trees.ts'
 import type { ViewChange } from './rule.ts'
 import type { Transfer } from './transfer.ts'
 
@@ -25,6 +27,15 @@ export class HolderTakeover {
   constructor(engine: Services, table: HolderTable) {
     this.#engine = engine
     this.#table = table
+  }
+
+  /** Call this before `install`, which forgets each master that is not certain. */
+  *noteUncertain(movedTrees: MovedTrees, self: NodeId): Job {
+    for (const { key, mastery, locks } of this.#table.registry.trees.values()) {
+      const isTakenOver = mastery !== undefined && mastery.takenOver > 0 && mastery.master !== self
+      if (isTakenOver && ![...locks].some(isConfirmed)) movedTrees.add(key, mastery)
+      yield
+    }
   }
 
   *install(change: ViewChange): Job<readonly Transfer[]> {

@@ -9,12 +9,12 @@ import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer, valueWritersMax, type WriterRecord } from './transfer.ts'
 
 /**
- * Trees that this node handed over, until the new master confirms them (`taken`).
+ * Trees whose new master may not know of them yet, until it confirms them (`taken`). This node has handed such a tree over. Or
+ * it has reported a lock on the tree, and has given that lock up since.
  *
- * Before that, this node may be the only one that knows where a tree is. The tree's holders may be dead,
- * and the transfers to the new master may be in flight. So this node repeats the entry for the directory of
- * each further view. Otherwise a share of the directory that moves could open without the name, and appoint
- * a second master. An entry from the new master itself replaces the repeated one.
+ * The records may still be in flight, and will create the tree when they come. This node may be the only one that knows that.
+ * So it repeats the entry for the directory of each further view. Otherwise a share of the directory that moves could open
+ * without the name, and appoint a second master. A newer entry from any master replaces the repeated one.
  */
 export class MovedTrees {
   readonly #trees = new Map<ResourceKey, Mastery>()
@@ -28,13 +28,17 @@ export class MovedTrees {
     if (mastery?.master === from && mastery.takenOver === takenOver) this.#trees.delete(root)
   }
 
-  /** Returns the entries for the directory of the new view. */
+  /** Returns the entries for the directory of the new view. The master gets each one, too, and answers `taken`. */
   *install(change: ViewChange): Job<Transfer[]> {
     const transfers: Transfer[] = []
     for (const [key, mastery] of this.#trees) {
       // A tree that moves on leaves the master to which this node handed it over.
       if (change.apply(key, mastery) !== mastery) this.#trees.delete(key)
-      else transfers.push(entryFor(change.directory(key), key, mastery))
+      else {
+        for (const to of new Set([change.directory(key), mastery.master])) {
+          transfers.push(entryFor(to, key, mastery))
+        }
+      }
       yield
     }
     return transfers

@@ -52,6 +52,7 @@ export class TakeoverSteps {
     takeover.current.install(change)
     tables.setView(view)
     tables.activity.install(view, tables.now)
+    yield* takeover.holder.noteUncertain(takeover.master.movedTrees, view.self)
     const values = yield* takeover.master.install(change)
     yield* takeover.directory.install(change)
     const locks = yield* takeover.holder.install(change)
@@ -107,9 +108,10 @@ export class TakeoverSteps {
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).
       directory.index(key, record)
+    } else if (record.kind === 'entry' && takenOver < view.epoch) {
+      // The sender's records have come. Its entry creates no tree, because the directory node may never hear of that (D1).
+      this.#tables.send(from, { kind: 'taken', key, takenOver })
     } else if (takeover.current.isAwaited(key, takenOver)) {
-      // An entry of an older view must create no tree, because the present directory node may never hear of it (D1).
-      if (record.kind === 'entry' && takenOver < view.epoch) return
       const root = takeover.master.accept(from, record)
       if (root !== undefined) directory.index(root, { master: view.self, takenOver })
     }

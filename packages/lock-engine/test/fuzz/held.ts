@@ -22,6 +22,17 @@ export function checkHeld(processes: readonly Process[]): void {
   }
 }
 
+/** Call this when all nodes have recovered. A tree without locks counts, because its node would grant at once. */
+export function checkMasters(processes: readonly Process[]): void {
+  const masters = new Map<string, number>()
+  for (const { id, engine } of processes) {
+    for (const [, name = ''] of engine.describe().matchAll(/^(\S+) open:/gm)) {
+      if (masters.has(name)) throw new Error(`${name} has two masters: ${masters.get(name)}, ${id}`)
+      masters.set(name, id)
+    }
+  }
+}
+
 function heldOn({ id, engine }: Process): readonly Held[] {
   return engine.held().flatMap(({ resource, granted, range, owner, unlocking, orphan }) => {
     if (granted === undefined || unlocking || orphan) return []

@@ -12,6 +12,8 @@ export interface LifeOptions {
   readonly repeats?: boolean
   /** Messages arrive more quickly than calls are made. */
   readonly calm?: boolean
+  /** Now and then several views pass before the transfers of the first one arrive. */
+  readonly restless?: boolean
   /** How long masters keep resources without locks, ms; 50 unless given. */
   readonly idleMs?: number
   /** Pieces of long work that an engine does in one turn. Default: all of it. */

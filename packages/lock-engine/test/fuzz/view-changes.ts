@@ -10,42 +10,22 @@ import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import type { View } from '../harness/view-chain.ts'
 import { bytesOf, type Completion, type Session, World } from '../harness/world.ts'
-import { shorten } from '../model/shorten.ts'
 import { Calls, type Kind } from './calls.ts'
-import { checkHeld, leftBehind } from './held.ts'
+import { checkHeld, checkMasters, leftBehind } from './held.ts'
 import type { KnownLock } from './known-lock.ts'
-import { inWords, kindOf, type Life, type LifeOptions, stepsOf } from './life.ts'
+import { inWords, type LifeOptions } from './life.ts'
 import { drawMoves, weightOf } from './moves.ts'
 import { aboveOf, depthOf } from './names.ts'
 import { type NewLockCall, Promises } from './promises.ts'
 import { QueueOrder } from './queue-order.ts'
 
-/** Each step has randomness of its own, so that a life can be lived again with fewer steps. */
-export function live(options: LifeOptions, steps: readonly number[] = stepsOf(options)): Life {
-  const run = new Run(options)
-  let fault: string | undefined
-  try {
-    for (const step of steps) run.step(step)
-    run.heal()
-  } catch (error) {
-    fault = error instanceof Error ? error.message : String(error)
-  }
-  return { fault, trace: run.trace, marks: run.marks }
-}
-
-/** The life with the fewest steps that shows the same kind of fault. */
-export function shortest(options: LifeOptions, fault: string): Life {
-  const kind = kindOf(fault)
-  const steps = shorten(stepsOf(options), (some) => kindOf(live(options, some).fault) === kind)
-  return live(options, steps)
-}
-
-class Run {
+export class Run {
   readonly trace: string[] = []
   readonly marks = new Map<string, number>()
   #random: Random
   readonly #seed: string
   readonly #isCalm: boolean
+  readonly #isRestless: boolean
   readonly #world: World
   readonly #promises = new Promises()
   readonly #resources: readonly string[]
@@ -66,6 +46,7 @@ class Run {
     const { seed, nodes, resources, repeats = false, tellsAll = false } = options
     const { idleMs = 50, portion = 1_000 } = options
     this.#isCalm = options.calm ?? false
+    this.#isRestless = options.restless ?? false
     this.#seed = seed
     this.#random = createRandom(seed)
     this.#nodes = nodes
@@ -103,6 +84,13 @@ class Run {
     this.#world.cluster.random = this.#random
     if (this.#candidates().length === 0) this.#boot()
     const draw = this.#isCalm && this.#random.chance(2, 3) ? 0 : this.#random.below(1000)
+    if (this.#isRestless && number % 40 > 29 && draw < 400) this.#changeViewAtOnce()
+    else if (this.#isRestless && number % 40 < 2) this.#world.cluster.settle()
+    else this.#act(draw)
+    if (number % 4 === 0) this.#look()
+  }
+
+  #act(draw: number): void {
     if (draw < 500) this.#world.cluster.deliverOne()
     else if (draw < 800) this.#callSomething()
     else if (draw < 815) this.#openSession()
@@ -112,7 +100,6 @@ class Run {
     else if (draw < 950) this.#installSomething()
     else if (draw < 985) this.#activateSomething()
     else this.#disturb()
-    if (number % 4 === 0) this.#look()
   }
 
   /** Checks the held locks of all nodes, and the order of queued calls. */
@@ -136,6 +123,7 @@ class Run {
     this.#world.cluster.random = this.#random
     this.trace.push('heal')
     this.#agreeForGood()
+    checkMasters(this.#ups())
     this.#look()
     this.#promises.checkWaiters()
     this.#adoptAll()
@@ -185,8 +173,7 @@ class Run {
 
   #cancelAll(): void {
     for (const lock of this.#held()) {
-      const session = this.#world.sessions[lock.session - 1]
-      if (lock.pending && session !== undefined) this.#cancel(session, lock)
+      if (lock.pending) this.#cancel(this.#world.sessions[lock.session - 1] as Session, lock)
     }
   }
 
@@ -316,6 +303,18 @@ class Run {
     this.trace.push(`install ${view.epoch} on ${process.id}.${process.serial}`)
     this.#installed.get(view.epoch)?.add(process.serial)
     this.#world.cluster.install(process, view)
+  }
+
+  /** No message arrives meanwhile. */
+  #changeViewAtOnce(): void {
+    this.#proposeSomething()
+    const view = this.#world.chain.views.at(-1) as View
+    for (const process of this.#ups()) {
+      const isMember = view.members.some(({ serial }) => serial === process.serial)
+      if (isMember && process.view !== view) this.#install(process, view)
+    }
+    if (this.#random.chance(3, 4)) this.#tryActivate(view)
+    for (let count = 0; count < 3; count += 1) this.#activateSomething()
   }
 
   #activateSomething(): void {

@@ -62,3 +62,45 @@ test('a name without locks gets no second master when the report of its move com
   world.settle()
   expect(lastOutcome(second)).toBeUndefined()
 })
+
+const movingName = namesIndexed('test', [
+  [[2, 3, 4], 2],
+  [[3, 4], 4],
+]).next().value
+
+test('a name gets no second master when its only report comes a view late, for a call that is cancelled', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  world.hold(world.session(1), movingName, 'EX')
+  const waiter = world.request(world.session(3), movingName, 'EX')
+  world.settle()
+  world.halt(1)
+  const takeover = world.propose()
+  world.installAll(takeover)
+  world.activateAll(takeover)
+  world.cancel(waiter)
+  world.changeView({ weights: { 2: 0 } })
+  expect(mastersOf(world, movingName)).toHaveLength(1)
+})
+
+test('a name gets no second master when its holder dies before the directory node has its report', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  world.hold(world.session(1), movingName, 'NL')
+  world.hold(world.session(3), movingName, 'NL')
+  world.halt(1)
+  for (const weights of [{}, { 2: 0 }]) {
+    const view = world.propose({ weights })
+    world.installAll(view)
+    world.activateAll(view)
+  }
+  world.cluster.settle((from, to) => from.id !== 3 || to.id !== 4)
+  world.halt(3, { mute: true })
+  world.changeView({ weights: { 2: 0 } })
+  expect(mastersOf(world, movingName)).toHaveLength(1)
+})
+
+/** The nodes that have a copy, after nodes 2 and 4 have both asked for a lock. */
+function mastersOf(world: World, resource: string): readonly unknown[] {
+  for (const node of [2, 4]) world.request(world.session(node), resource, 'NL')
+  world.settle()
+  return world.running.filter(({ engine }) => engine.locks(10).length > 0).map(({ id }) => id)
+}

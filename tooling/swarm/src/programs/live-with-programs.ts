@@ -141,7 +141,12 @@ function withThread(setup: ProgramSetup, { options }: World, random: Random): Pr
   }
 }
 
-function leftOfPrograms({ nodes }: World): string | undefined {
+function leftOfPrograms(world: World): string | undefined {
+  const { nodes } = world
+  // A node that restarts alone may still bring locks back.
+  const leaver = nodes.find((one) => one.machine?.status(one.localNow()).state === 'leaving')
+  const away = leaver === undefined ? missingView(world, nodes) : `${leaver.name} leaves`
+  if (away !== undefined) return away
   const node = nodes.find(({ machine }) => machine?.engine.held().some(({ orphan }) => !orphan))
   return node && `${node.name} still has a lock that is no orphan`
 }

@@ -50,6 +50,16 @@ test('with -o the lock is free when the command itself has ended', async () => {
   process.kill(left)
 })
 
+test.runIf(process.platform === 'linux')('the work ends when `run` itself is killed', async () => {
+  const running = run('killed', 'sh', '-c', 'setsid sleep 600 & echo pid $!; wait')
+  const left = await pidSaid(running)
+  await expect
+    .poll(() => listProcesses().filter(({ parent }) => parent === running.child.pid))
+    .toHaveLength(2)
+  running.child.kill('SIGKILL')
+  await expect.poll(() => isRunning(left)).toBe(false)
+})
+
 test('a request to end reaches the processes below a shell', async () => {
   const asked = `process.on('SIGTERM', () => { console.log('asked'); process.exit() }); console.log('up'); setInterval(() => {}, 1e3)`
   const running = run('told', 'sh', '-c', '"$0" -e "$1" & wait', node, asked)

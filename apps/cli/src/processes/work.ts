@@ -7,6 +7,9 @@
  *   in this way. But some programs, such as Python, close the pipe before they start others.
  * - The parents of each process lead to this process, or its environment has a mark. The mark finds a process
  *   whose parent has ended. But a list of processes can miss one that starts while the list is made.
+ *
+ * SIGKILL would end this process and free its lock, while the work goes on. So a *guard* waits for the end of this process, and
+ * then kills the work. The guard is a shell until then, because that costs little memory.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -24,6 +27,7 @@ const VARIABLE = 'HOLDFAST_RUN'
 const PIPE = 100
 
 const LOOK_MS_MAX = 500
+const KILL_ROUNDS = 5
 
 export interface Work {
   readonly root: ChildProcess
@@ -45,12 +49,13 @@ export function startWork(command: readonly string[], environment: NodeJS.Proces
     shell: false,
   })
   const signs = { mark, pipe: openFileOf(root.pid, PIPE), seen: new Map<number, string>() }
+  const guard = startGuard(signs)
   const pipeEnd = endOfPipe(root)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findWork(signs)
+  const running = (): readonly number[] => findWork(signs).filter((pid) => pid !== guard)
   return {
     root,
     running,
@@ -62,6 +67,38 @@ export function startWork(command: readonly string[], environment: NodeJS.Proces
         if (!isPipeOpen) await delay(pauseMs)
       }
     },
+  }
+}
+
+/** Returns the number of the guard's process. A system without `/bin/sh` gets no guard. */
+function startGuard({ mark, pipe = '' }: Signs): number | undefined {
+  const code = 'import(process.argv[1]).then((work) => work.killWork(...process.argv.slice(2)))'
+  const node = [process.execPath, '-e', code, import.meta.url, mark, pipe]
+  const guard = spawn('/bin/sh', ['-c', 'read end; exec "$@"', 'holdfast-guard', ...node], {
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+  })
+  guard.on('error', () => undefined).unref()
+  if (guard.stdin instanceof Socket) guard.stdin.unref()
+  process.once('exit', () => guard.kill('SIGKILL'))
+  return guard.pid
+}
+
+/**
+ * The guard calls this. Others may have the lock already, so the work gets no time to finish.
+ * @public
+ */
+export function killWork(mark: string, pipe: string): void {
+  const signs = { mark, pipe, seen: new Map<number, string>() }
+  // A process may start another one meanwhile. A process of another user stays in each round.
+  for (let round = 0; round < KILL_ROUNDS; round += 1) {
+    for (const pid of findWork(signs)) {
+      try {
+        process.kill(pid, 'SIGKILL')
+      } catch {
+        // The process has ended, or belongs to another user.
+      }
+    }
   }
 }
 

@@ -47,7 +47,7 @@ export async function createConsumer(
 }
 
 /** This commit stands for the last release until `changeset publish` has tagged one. */
-const BEFORE_FIRST_RELEASE = '1c5dce87cb5e783f3e2eba54695ef29207dbd9e8'
+const BEFORE_FIRST_RELEASE = 'f7011e08f686639bb169ee91498c2c42d254045e'
 
 /** A project with packages of the last release, which are packed from the history of this repository. */
 export async function createLastRelease(ours: readonly string[]): Promise<Consumer> {

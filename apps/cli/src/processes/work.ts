@@ -85,7 +85,7 @@ function startGuard({ mark, pipe = '' }: Signs): number | undefined {
 }
 
 /**
- * The guard calls this. Others may have the lock already, so the work gets no time to finish.
+ * Only the guard calls this function. Other programs may have the lock already, so the work gets no time to finish.
  * @public
  */
 export function killWork(mark: string, pipe: string): void {

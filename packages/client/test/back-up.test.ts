@@ -17,7 +17,7 @@ test('a lock and its parent survive their node, and a lock beside them does not'
   await using cluster = await connect(nodes)
   const space = cluster.lockspace('s')
   const [parent, other] = [await space.acquire('a'), await space.acquire('b')]
-  const child = await space.acquire('c', { parent })
+  const child = await space.acquire('c', { parent, persistent: true })
   const both = await Promise.all([child.backUp(patient), child.backUp(patient)])
   expect(both).toEqual([true, true])
   nodes.cut(nodes.line(0))
@@ -38,12 +38,11 @@ test('a conversion ends the backup, and the program can take the next one at onc
 })
 
 test.each([
-  ['the program knows one node', { portsMax: 1 }, {}],
-  ['the program does not reconnect', { reconnect: false }, {}],
-  ['the lock is persistent', {}, { persistent: true }],
-])('the program keeps a lock that gets no backup: %s', async (_, ofCluster, ofLock) => {
+  ['the program knows one node', { portsMax: 1 }],
+  ['the program does not reconnect', { reconnect: false }],
+])('the program keeps a lock that gets no backup: %s', async (_, ofCluster) => {
   await using cluster = await connect(new SeveralNodes(['n1', 'n2']), ofCluster)
-  const lock = await cluster.lockspace('s').acquire('a', ofLock)
+  const lock = await cluster.lockspace('s').acquire('a')
   expect(await inTime(lock.backUp(patient))).toBe(false)
   await lock.unlock()
   await expect(lock.backUp()).rejects.toThrow(LockUnlockedError)

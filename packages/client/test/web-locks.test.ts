@@ -268,14 +268,28 @@ describe('query', () => {
     for (const { release } of holders) release('done')
   })
 
-  test('knows a name of any length in the program that uses it', async () => {
+  test('may have a name of any length, which all programs see', async () => {
     const [long, other] = ['x'.repeat(100_000), `${'x'.repeat(99_999)}y`]
     const holder = await hold(here, long)
     expect(await there.request(other, { ifAvailable: true }, (lock) => lock?.name)).toBe(other)
     expect(await there.request(long, { ifAvailable: true }, (lock) => lock)).toBeNull()
     expect((await here.query()).held).toMatchObject([{ name: long }])
-    expect((await there.query()).held[0]?.name).toMatch(/^-sha256:[0-9a-f]{64}$/)
+    expect((await there.query()).held).toMatchObject([{ name: long }])
     holder.release('done')
+  })
+
+  test('shows a long name while it waits or is stolen, and leaves no lock behind', async () => {
+    const name = `${'é'.repeat(300)}\ud800`
+    const holder = await hold(here, name, { steal: true })
+    const impatience = new AbortController()
+    const waiting = here.request(name, { signal: impatience.signal }, () => undefined)
+    await here.query()
+    expect(await there.query()).toMatchObject({ held: [{ name }], pending: [{ name }] })
+    impatience.abort()
+    holder.release('done')
+    await Promise.allSettled([waiting, holder.ended])
+    const names = async () => (await clusters[0]?.locks())?.map(({ resource }) => resource.name)
+    await expect.poll(names).toEqual(['all', 'all'])
   })
 })
 

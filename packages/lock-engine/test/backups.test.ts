@@ -193,15 +193,14 @@ test('a writer that is lost spoils the value, although a backup in its earlier m
   expect(read(world, 4)).toMatchObject({ outcome: 'granted', valid: false })
 })
 
-test('there is no backup without the ticket, of a persistent lock, or of one whose parent has none', () => {
+test('there is no backup without the ticket, or of a lock whose parent has none', () => {
   const { world, main, lock } = backUp(3)
-  const persistent = world.request(main, 'b', 'PR', { persistent: true })
   const above = world.request(main, 'c', 'PR')
   world.settle()
   const below = world.hold(main, 'd', 'PR', { parent: above })
   const heir = world.session(4)
   world.continue(heir, main, 'a guess of somebody else', [lock.number])
-  world.continue(heir, main, TICKET, [persistent.number, below.number, 77])
+  world.continue(heir, main, TICKET, [below.number, 77])
   world.settle()
   expect(heir.inherited.size).toBe(0)
   world.continue(heir, main, TICKET, [below.number, above.number])

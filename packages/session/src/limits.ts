@@ -23,6 +23,11 @@ export interface ClientLimits {
   readonly openMs: Millis
   /** How long a lock is held, at least, before it gets a backup on another node, ms. Default 300. */
   readonly backUpAfterMs: Millis
+  /**
+   * How many locks may have a backup, which costs the nodes as much as a second lock. While a program holds more, only
+   * `lock.backUp()` takes new backups. Default 10,000.
+   */
+  readonly backupsMax: number
 }
 
 /** The default of each limit. */
@@ -32,6 +37,7 @@ export const CLIENT_LIMITS: ClientLimits = {
   guardMs: 50,
   openMs: 5_000,
   backUpAfterMs: 300,
+  backupsMax: 10_000,
 }
 
 /** The given limits, and the default for each that is absent or `undefined`. */
@@ -48,6 +54,7 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
     guardMs: option.millis,
     openMs: option.millis,
     backUpAfterMs: option.millis,
+    backupsMax: option.limit,
   },
 )
 

@@ -1,6 +1,7 @@
 /** Two sessions of one program on two nodes: the second has backups of the locks of the first. */
 import { beforeEach, expect, test } from 'vitest'
 import type { LockListener, SessionInput, SessionOutput } from '../src/index.ts'
+import { clientLimits } from '../src/limits.ts'
 import type { LockCall, SessionEvent } from '../src/messages.ts'
 import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
@@ -395,4 +396,35 @@ test('a call on a lock ends the backup below it first, and then its own', () => 
   expect(locksIn(first.put(unlock(first, held)), 'drop-backups')).toEqual([[below.lock]])
   expect(none(below.lock)).toMatchObject([{ kind: 'drop-backups', locks: [held.lock] }])
   expect(kinds(none(held.lock))).toEqual(['send unlock'])
+})
+
+test('a program with more locks than `backupsMax` gets a backup only on request, up to that number', () => {
+  const survival = { ticket: 'a-ticket-of-this-test', outliveMs: 0 }
+  first = readyBench(clientLimits({ backupsMax: 1 }), { survival, backups: true })
+  const requests = [first.request(1), first.request(1)]
+  for (const request of requests) first.grant(request, 2)
+  give(first, { kind: 'second', isOpen: true }, 3)
+  expect(locksIn([...first.tick(400), ...first.tick(800)], 'back-up')).toEqual([])
+  const outputs = requests.flatMap(({ lock }) => give(first, { kind: 'back-up-now', lock }, 801))
+  expect(locksIn(outputs, 'back-up')).toEqual([[requests[0]?.lock]])
+})
+
+test('the second session stays when each look finds another unlock that waits for it', () => {
+  const survival = { ticket: 'a-ticket-of-this-test', outliveMs: 0 }
+  first = bench(undefined, { survival, backups: true })
+  first.event({ ...opened, leaseMs: 10_000 } as SessionEvent, 0)
+  first.pong(0, 5_000)
+  const requests = [first.request(1), first.request(1), first.request(1), first.request(1)]
+  for (const request of requests) first.grant(request, 2)
+  give(first, { kind: 'second', isOpen: true }, 3)
+  const wishes = requests.flatMap((request, at) => {
+    const now = 400 * (at + 1)
+    give(first, { kind: 'back-up-now', lock: request.lock }, now)
+    expect(kinds(first.put(unlock(first, request)))).toEqual(['drop-backups'])
+    const outputs = first.tick(now)
+    first.pong(now, 5_000)
+    give(first, { kind: 'no-backups', locks: [request.lock] }, now)
+    return wishesIn(outputs)
+  })
+  expect(wishes).toEqual([])
 })

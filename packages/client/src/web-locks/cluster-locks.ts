@@ -4,6 +4,7 @@ import type { Name } from '../name.ts'
 import { offAbort, onAbort } from '../on-abort.ts'
 import { type LockRequest, readRequest } from './arguments.ts'
 import { LockTree } from './lock-tree.ts'
+import { joinPieces } from './long-names.ts'
 import { nameOf, reportedName } from './resource-name.ts'
 import { runCallback, runUnder } from './run-under.ts'
 import { asInterface } from './web-idl.ts'
@@ -36,6 +37,7 @@ export class ClusterLocks {
       })
     } finally {
       this.#open.delete(request)
+      this.#tree.end(request)
     }
   }
 
@@ -68,13 +70,14 @@ export class ClusterLocks {
   async query(): Promise<LockManagerSnapshot> {
     const { reports, session } = await this.#tree.report()
     const names = new Map([...this.#open].map(({ name }) => [reportedName(name), name]))
+    const long = joinPieces(reports.map(({ resource }) => resource.name))
     const snapshot: LockManagerSnapshot = { held: [], pending: [] }
     for (const { resource, node, session, queue, granted, wanted } of reports) {
       const mode = queue === 'granted' ? granted : wanted
-      // A thief has NL for a moment before it asks for the lock.
+      // A thief has NL for a moment before it asks for the lock. The pieces of long names have NL, too.
       if (mode === 'NL') continue
       snapshot[queue === 'granted' ? 'held' : 'pending'].push({
-        name: names.get(resource.name) ?? nameOf(resource.name),
+        name: names.get(resource.name) ?? nameOf(long.get(resource.name) ?? resource.name),
         mode: mode === 'PR' ? 'shared' : 'exclusive',
         clientId: `${node}/${session}`,
       })

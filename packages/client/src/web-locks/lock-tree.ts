@@ -24,8 +24,10 @@ import {
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
+import type { AcquireOptions } from '../request-options.ts'
 import { UNREAD } from '../who-has.ts'
 import type { LockRequest } from './arguments.ts'
+import { piecesOf } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'
 
 const rootName = 'all'
@@ -56,6 +58,8 @@ export class LockTree {
   lastQuery: Promise<unknown> | undefined
   /** How many roots were lost with their session, or are on a node that leaves. */
   #rootsLeft = 0
+  /** The locks that spell the long name of a request. */
+  readonly #pieces = new Map<LockRequest, Promise<readonly (Lock | undefined)[]>>()
 
   constructor(cluster: Cluster, space: Name) {
     this.#cluster = cluster
@@ -87,9 +91,11 @@ export class LockTree {
     }
   }
 
-  async #ask({ name, mode, ifAvailable, signal }: LockRequest): Promise<Lock> {
+  async #ask(request: LockRequest): Promise<Lock> {
+    const { mode, ifAvailable, signal } = request
     const parent = await this.#rootInTurn(() => !ifAvailable && signal?.aborted !== true)
-    return await this.#lockspace.acquire(resourceOf(name), {
+    signal?.throwIfAborted()
+    return await this.#acquire(request, {
       parent,
       mode: mode === 'shared' ? 'PR' : 'PW',
       noQueue: ifAvailable,
@@ -104,10 +110,10 @@ export class LockTree {
    * Steals the lock. A thief takes NL, which is granted at once, and converts it. Conversions are served before
    * all requests, in their order. So the last thief has the lock in the end.
    */
-  async #steal({ name }: LockRequest): Promise<Lock> {
+  async #steal(request: LockRequest): Promise<Lock> {
     const stealing = this.#rootInTurn(() => false).then(async (parent) => {
       const options = { parent, mode: 'NL', anyOrder: true } as const
-      const lock = await this.#lockspace.acquire(resourceOf(name), options)
+      const lock = await this.#acquire(request, options)
       return { lock, converted: lock.convert('EX', { noDeadlockWait: true }) }
     })
     this.#turn = stealing
@@ -116,6 +122,25 @@ export class LockTree {
     const { lock, converted } = await stealing
     await converted
     return lock
+  }
+
+  /** The pieces of a long name go first, so that a query finds them with the lock. */
+  #acquire(request: LockRequest, options: AcquireOptions & { parent: Lock }): Promise<Lock> {
+    const { parent } = options
+    this.end(request)
+    const pieces = piecesOf(request.name).map((piece) =>
+      this.#lockspace.acquire(piece, { parent, mode: 'NL', anyOrder: true }).catch(() => undefined),
+    )
+    if (pieces.length > 0) this.#pieces.set(request, Promise.all(pieces))
+    return this.#lockspace.acquire(resourceOf(request.name), options)
+  }
+
+  /** Call this when a request has ended. Gives the pieces of its name back. */
+  end(request: LockRequest): void {
+    void this.#pieces.get(request)?.then((pieces) => {
+      for (const piece of pieces) piece?.release()
+    })
+    this.#pieces.delete(request)
   }
 
   /** While no node is up, searches again for as long as the caller waits. All callers share each search. */

@@ -5,25 +5,32 @@
  *
  *     -                        the empty name
  *     -16: and UTF-16          a name with a lone surrogate, which UTF-8 does not have
- *     -sha256: and 64 digits   a name that is too long
+ *     -sha256: and 64 digits   a name that is too long: see `long-names.ts`
  */
 import { createHash } from 'node:crypto'
 import { nameOfBytes } from '@holdfast/session'
 
-const nameBytesMax = 255
+export const NAME_BYTES_MAX = 255
 const utf16 = Buffer.from('-16:')
 
 /** The resource for a name, as bytes. Two names never have the same one. */
 export function resourceOf(name: string): Uint8Array {
-  if (name === '') return Buffer.from('-')
-  const bytes = name.isWellFormed()
-    ? Buffer.from(name)
-    : Buffer.concat([utf16, Buffer.from(name, 'utf16le')])
-  if (bytes.length <= nameBytesMax) return bytes
-  return Buffer.from(`-sha256:${createHash('sha256').update(bytes).digest('hex')}`)
+  const bytes = bytesOf(name)
+  return bytes.length <= NAME_BYTES_MAX ? bytes : Buffer.from(hashedName(bytes))
 }
 
-/** The name for a resource in a report. For a name that was too long, only the digits are known. */
+/** The bytes of a name, however many they are. */
+export function bytesOf(name: string): Buffer {
+  if (name === '') return Buffer.from('-')
+  if (name.isWellFormed()) return Buffer.from(name)
+  return Buffer.concat([utf16, Buffer.from(name, 'utf16le')])
+}
+
+export function hashedName(bytes: Uint8Array): string {
+  return `-sha256:${createHash('sha256').update(bytes).digest('hex')}`
+}
+
+/** The name for a resource in a report, or for the joined pieces of a long name. */
 export function nameOf(resource: string): string {
   const bytes = Buffer.from(resource, 'latin1')
   if (resource === '-') return ''

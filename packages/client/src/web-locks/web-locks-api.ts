@@ -47,7 +47,7 @@ export interface LockManagerSnapshot {
 /** A lock in the answer of `query`. */
 export interface LockInfo {
   /**
-   * The name that was given to `request`. For a name of another program with more than 255 bytes, only
+   * The name that was given to `request`. For a name of another program with more than 1 MiB, only
    * `-sha256:` and the digits are known.
    */
   name: string

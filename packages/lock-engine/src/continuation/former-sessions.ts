@@ -202,8 +202,8 @@ export class FormerSessions {
   }
 }
 
-/** A persistent lock would leave two orphans. And the state of a lock with a pending call is not certain. */
-function canHaveBackup({ granted, traits, pending, cancel, unlock }: HeldLock): boolean {
+/** The state of a lock with a pending call is not certain. */
+function canHaveBackup({ granted, pending, cancel, unlock }: HeldLock): boolean {
   const isAtRest = pending === undefined && cancel === undefined && unlock === undefined
-  return granted !== undefined && isAtRest && !has(traits, flag.persistent)
+  return granted !== undefined && isAtRest
 }

@@ -4,11 +4,12 @@
  *
  *   the first lock ends, and nobody used the backup ──► the backup is an ordinary lock
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
+ *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */
 import { flag, has } from '../flags.ts'
 import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
-import { isStranded, noteSurvival, partnerOf } from './survival.ts'
+import { isOrphan, isStranded, noteSurvival, partnerOf } from './survival.ts'
 
 /** True for a backup that has its partner, and that nobody uses. Lists leave it out. */
 export function isBackup(copy: MasterCopy): boolean {
@@ -45,6 +46,7 @@ export function unpair(copy: MasterCopy): MasterCopy | undefined {
   noteSurvival(partner, { partner: undefined })
   copy.traits &= ~flag.backup
   partner.traits &= ~flag.backup
+  if (isOrphan(partner)) partner.resource.noteOrphan(partner)
   return partner
 }
 

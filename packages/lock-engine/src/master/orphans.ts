@@ -1,6 +1,6 @@
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
-import { isOrphan, isStranded, type Survivor } from './survival.ts'
+import { isAbandoned, isStranded, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable extends Survivor {
@@ -9,6 +9,9 @@ export interface Adoptable extends Survivor {
   readonly granted: LockMode | undefined
   readonly placed: boolean
 }
+
+/** A master takes the orphans of a node that has left. Their sessions get numbers above this, far above its own. */
+export const firstTakenSession = 2_000_000_000
 
 /** The owner of a wanted orphan: `anybody`, an owner, or none (undefined). */
 export type Whose = typeof anybody | string | undefined
@@ -19,7 +22,7 @@ export class Orphans<Item extends Adoptable> {
   /** Each heap is ordered by serial. */
   readonly #byKind = new Map<string, Schedule<Item>>()
 
-  /** Call this again when the lock was taken off the resource and put back. */
+  /** Call this again when the lock was taken off the resource and put back, or has lost its backup. */
   add(item: Item): void {
     const { granted, owner } = item
     if (granted === undefined) return
@@ -50,7 +53,7 @@ export class Orphans<Item extends Adoptable> {
 
 function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   return new Schedule(
-    (item) => isOrphan(item) && !isStranded(item) && item.placed && item.granted === mode,
+    (item) => isAbandoned(item) && !isStranded(item) && item.placed && item.granted === mode,
   )
 }
 

@@ -32,6 +32,11 @@ export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
 }
 
+/** True for an orphan that its program has left for good. While the orphan has a backup, the program may go on with that. */
+export function isAbandoned(copy: Survivor): boolean {
+  return isOrphan(copy) && partnerOf(copy) === undefined
+}
+
 export function isStranded({ survival }: Survivor): boolean {
   return survival?.stranded === true
 }

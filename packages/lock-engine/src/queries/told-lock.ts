@@ -9,7 +9,7 @@ import { isBackup } from '../master/backups.ts'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isOrphan } from '../master/survival.ts'
+import { isAbandoned } from '../master/survival.ts'
 import {
   type LockFacts,
   namesMax,
@@ -23,7 +23,7 @@ export function factsOf(copy: MasterCopy): LockFacts {
   const marks = {
     persistent: has(traits, flag.persistent) || undefined,
     kept: has(traits, flag.keep) || undefined,
-    orphan: isOrphan(copy) || undefined,
+    orphan: isAbandoned(copy) || undefined,
   }
   const wants = { wanted: wanted?.mode, wantedRange: wanted?.range }
   return defined<LockFacts>({

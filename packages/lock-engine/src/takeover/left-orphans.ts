@@ -10,15 +10,14 @@ import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
+import { isBackup, isBackupInUse, pairAgain } from '../master/backups.ts'
 import { newCopy } from '../master/new-copy.ts'
+import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
+import { isOrphan, noteSurvival } from '../master/survival.ts'
 import { rootOf } from '../resource-key.ts'
 import type { Tables } from '../tables.ts'
 import { invalidated } from '../value-block.ts'
-
-/** The sessions of such orphans get numbers from here on, far above those of the node's own sessions. */
-const firstSession = 2_000_000_000
 
 /** The part of the tables that this step changes. */
 type OrphanTables = Pick<Tables, 'masters' | 'holders' | 'view' | 'put'>
@@ -52,18 +51,18 @@ export class LeftOrphans {
     }
   }
 
-  /** A lock with an adopter or a partner lives on in that one. */
+  /** A lock with an adopter lives on in that one, and a backup in its partner. An unused backup leaves no orphan. */
   #isLeftOrphan(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits, survival } = copy
     if (!placed || granted === undefined || resource.tree.state !== 'open') return false
-    const isPaired = survival?.adopted?.from !== undefined || partnerOf(copy) !== undefined
+    const isPaired = survival?.adopted?.from !== undefined || isBackup(copy) || isBackupInUse(copy)
     if (isPaired || this.#tables.masters.adoptions.isAdopted(copy)) return false
     return isOrphan(copy) || has(traits, flag.persistent)
   }
 
   #newSession({ holder: from, session: former }: MasterCopy): TakenSession {
     this.#sessions += 1
-    const session = firstSession + this.#sessions
+    const session = firstTakenSession + this.#sessions
     this.#tables.put({ kind: 'orphans-taken', session, from, former })
     return { session, locks: new Map() }
   }
@@ -120,6 +119,7 @@ export class LeftOrphans {
     copy.range = former.range
     copy.token = former.token
     noteSurvival(copy, { orphan: true })
+    pairAgain(former, copy)
     resource.remove(former)
     masters.copies.delete(former)
     resource.insert(copy)

@@ -6,8 +6,9 @@ import { flag, has } from '../flags.ts'
 import { type LockId, lockKey } from '../lock-id.ts'
 import { pairUp } from '../master/backups.ts'
 import type { MasterTable } from '../master/master-table.ts'
+import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { noteSurvival, partnerOf } from '../master/survival.ts'
+import { noteAdopted, noteSurvival, partnerOf } from '../master/survival.ts'
 import type { RebuiltResource } from './rebuild-state.ts'
 
 /** The keys of the former locks that these copies have adopted. */
@@ -24,6 +25,7 @@ export function joinPairs(
   const { resource } = rebuilt
   pairByNames(table, rebuilt)
   pairByTokens([...resource.allCopies()])
+  if (resource.orphans !== undefined) findLeftOrphans([...resource.copies()])
   for (const adopter of resource.allCopies()) {
     const former = table.copies.on(resource, adopter.survival?.adopted?.from)
     if (former !== undefined) adoptAgain(table, rebuilt, former, adopter)
@@ -65,6 +67,19 @@ function pairByTokens(copies: readonly MasterCopy[]): void {
     const backup = same.find(({ traits }) => has(traits, flag.backup))
     const lock = same.find(({ traits }) => !has(traits, flag.backup))
     if (lock !== undefined && backup !== undefined) pairUp(lock, backup)
+  }
+}
+
+/** An orphan gets a new name when its node leaves. So a backup that is in use by now finds that orphan by its token. */
+function findLeftOrphans(copies: readonly MasterCopy[]): void {
+  const unpaired = copies.filter(
+    (copy) => partnerOf(copy) === undefined && copy.token !== undefined,
+  )
+  const taken = unpaired.filter(({ session }) => session > firstTakenSession)
+  const orphans = new Map(taken.map((copy) => [copy.token, copy]))
+  for (const copy of unpaired) {
+    const orphan = orphans.get(copy.token)
+    if (orphan !== undefined && orphan !== copy) noteAdopted(copy, orphan)
   }
 }
 

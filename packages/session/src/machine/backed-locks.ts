@@ -8,11 +8,13 @@
  * `backup-order.ts` has the rules for those calls.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
+import type { ClientLimits } from '../limits.ts'
+import type { LockCall } from '../messages.ts'
 import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
 import type { Asked, AskedOfLock, LockListener, Trusted } from './session-words.ts'
 
-/** A session with more locks, or more calls under way, gets no backups, because they would cost too much. */
-const LOCKS_MAX = 1_000
+/** With more calls under way, a lock gets its backup only at a look, because each `hurry` reads all calls. */
+const HURRY_CALLS_MAX = 1_000
 /** After so many looks, the session asks again for a backup that it did not get. */
 const REST_LOOKS = 25
 /**
@@ -29,13 +31,16 @@ export interface BackedLocksServices extends BackupOrderServices {
   readonly trust: Trusted
 }
 
+export type BackupLimits = Pick<ClientLimits, 'backUpAfterMs' | 'backupsMax'>
+
 export class BackedLocks {
   readonly #services: BackedLocksServices
   readonly #pauseMs: Millis
+  readonly #backupsMax: number
   readonly #backed: BackupOrder
   /** Locks that got no backup: how often, and for how many more looks each is left alone. */
   readonly #resting = new Map<number, { readonly refusals: number; looks: number }>()
-  /** The locks at the last look. */
+  /** The locks without a backup at the last look. */
   #seen: ReadonlySet<number> = new Set()
   #lookAt: Instant = Number.NEGATIVE_INFINITY
   #hasSecond = false
@@ -43,30 +48,32 @@ export class BackedLocks {
   #waiting: number | 'told' | undefined
   /** How many looks in a row found no lock that needs a backup. */
   #idleLooks = 0
-  /** The end of the trust at each look since calls began to wait for the end of a backup. Keeps the first two. */
-  #trustsWhileWaiting: Instant[] = []
+  /** A call that waits for the end of a backup, and the end of the trust at the first two looks that saw it. */
+  #heldBack: { readonly call: LockCall; readonly trusts: Instant[] } | undefined
 
-  /** A lock that the session has at two looks gets a backup. `pauseMs`: how long is between them, at least. */
-  constructor(services: BackedLocksServices, pauseMs: Millis) {
+  /** A lock that the session has at two looks gets a backup. At least `backUpAfterMs` pass between them. */
+  constructor(services: BackedLocksServices, { backUpAfterMs, backupsMax }: BackupLimits) {
     this.#services = services
-    this.#pauseMs = pauseMs
+    this.#pauseMs = backUpAfterMs
+    this.#backupsMax = backupsMax
     this.#backed = new BackupOrder(services)
   }
 
   /** True when no lock has a backup, so that all locks end with this session. */
   get isEmpty(): boolean {
-    return this.#backed.isEmpty
+    return this.#backed.size === 0
   }
 
   /** Asks for backups of the locks that the session had at the last look, too. Short locks never get one. */
   look(now: Instant): void {
     if (now < this.#lookAt) return
     this.#lookAt = now + this.#pauseMs
-    const { held, put } = this.#services
-    const locks = this.#hasTooMany ? [] : held.keys()
+    const { held, pending, put } = this.#services
+    const all = Math.max(held.size, pending.size) > this.#backupsMax ? NONE : held.keys()
+    const locks = all.filter((lock) => !this.#backed.has(lock))
     const due = this.#choose(locks.filter((lock) => this.#seen.has(lock)))
     this.#seen = new Set(locks)
-    this.#idleLooks = this.#backed.isEmpty ? this.#idleLooks + 1 : 0
+    this.#idleLooks = this.isEmpty ? this.#idleLooks + 1 : 0
     const isStuck = this.#isSecondStuck()
     const isIdle = this.#hasSecond && this.#idleLooks > IDLE_LOOKS
     if (isStuck || (isIdle && due.length === 0)) put({ kind: 'second-session', wish: 'close' })
@@ -90,29 +97,26 @@ export class BackedLocks {
     } else this.#waiting = pending.values().find(({ call }) => call.kind === 'request')?.call.call
   }
 
-  /** Asks for backups of a lock and of those above it, without waiting for a look. */
+  /** Asks for backups of a lock and of those above it, without waiting for a look. The session may hold any number of others. */
   hurry(lock: number): void {
-    const { held } = this.#services
-    if (this.#hasTooMany) return
+    const { held, pending } = this.#services
+    if (this.#backed.size >= this.#backupsMax || pending.size > HURRY_CALLS_MAX) return
     const locks = [...this.#above(held.get(lock)), lock].filter((one) => held.has(one))
     for (const one of locks) this.#resting.delete(one)
     this.#ask(this.#choose(locks))
   }
 
-  get #hasTooMany(): boolean {
-    const { held, pending } = this.#services
-    return Math.max(held.size, pending.size) > LOCKS_MAX
-  }
-
   /**
-   * True when calls wait for the second node while the first node still renews its promise. Without renewals the first
+   * True when a call waits for the second node while the first node still renews its promise. Without renewals the first
    * node may be a failed master, and the program needs its backups. The first pong does not count, because it may
    * report a renewal from before the failure.
    */
   #isSecondStuck(): boolean {
+    const call = this.#backed.firstWaiting
+    if (this.#heldBack?.call !== call) this.#heldBack = call && { call, trusts: [] }
     const until = this.#services.trust.promisedUntil
-    const trusts = this.#backed.hasWaitingCalls ? [...this.#trustsWhileWaiting, until] : []
-    this.#trustsWhileWaiting = trusts.slice(0, 2)
+    const trusts = this.#heldBack?.trusts ?? []
+    if (trusts.length < 2) trusts.push(until)
     return until > (trusts[1] ?? until) + this.#pauseMs / 2
   }
 
@@ -163,7 +167,7 @@ export class BackedLocks {
 
   /** True when the call has to wait until a backup has gone. */
   holdsBack({ call, listener }: AskedOfLock): boolean {
-    return !this.#backed.isEmpty && this.#backed.holdsBack(call, this.#above(listener))
+    return !this.isEmpty && this.#backed.holdsBack(call, this.#above(listener))
   }
 
   /** These locks have no backup now. */
@@ -179,7 +183,7 @@ export class BackedLocks {
    * value as not valid when the lock itself was lost.
    */
   left(lock: number): void {
-    if (this.#backed.isEmpty && this.#resting.size === 0) return
+    if (this.isEmpty && this.#resting.size === 0) return
     this.#resting.delete(lock)
     this.#backed.drop(lock)
   }

@@ -28,6 +28,8 @@ interface Backed {
 export class BackupOrder {
   readonly #services: BackupOrderServices
   readonly #backed = new Map<number, Backed>()
+  /** For each lock, the locks with a backup at any level below it. No set is empty. */
+  readonly #below = new Map<number, Set<number>>()
   /** The calls that wait, by the top lock of their tree. */
   readonly #waiting = new Map<number, LockCall[]>()
 
@@ -35,12 +37,13 @@ export class BackupOrder {
     this.#services = services
   }
 
-  get isEmpty(): boolean {
-    return this.#backed.size === 0
+  get size(): number {
+    return this.#backed.size
   }
 
-  get hasWaitingCalls(): boolean {
-    return this.#waiting.size > 0
+  /** The first waiting call of the tree that has waited longest. */
+  get firstWaiting(): LockCall | undefined {
+    return this.#waiting.values().next().value?.[0]
   }
 
   has(lock: number): boolean {
@@ -54,6 +57,7 @@ export class BackupOrder {
 
   add(lock: number, above: readonly number[]): void {
     this.#backed.set(lock, { above, state: 'kept' })
+    for (const one of above) this.#below.set(one, (this.#below.get(one) ?? new Set()).add(lock))
   }
 
   /** True when the call has to wait. `above`: the locks above its lock. */
@@ -71,19 +75,19 @@ export class BackupOrder {
   /** Ends the backups of this lock and of all below it. */
   drop(top: number): void {
     if (!this.keeps(top)) return
-    for (const [lock, backed] of this.#backed) {
-      const isMeant = lock === top || backed.above.includes(top) // B1
-      if (isMeant && backed.state === 'kept') backed.state = 'due'
+    const locks = [top, ...(this.#below.get(top) ?? [])] // B1
+    for (const lock of locks) {
+      const backed = this.#backed.get(lock)
+      if (backed?.state === 'kept') backed.state = 'due'
     }
-    this.#dropDue()
+    this.#dropDue(locks)
   }
 
-  #dropDue(): void {
-    const parents = new Set<number>()
-    for (const { above } of this.#backed.values()) for (const lock of above) parents.add(lock)
+  #dropDue(candidates: readonly number[]): void {
     const locks: number[] = []
-    for (const [lock, backed] of this.#backed) {
-      if (backed.state !== 'due' || parents.has(lock)) continue // B2
+    for (const lock of candidates) {
+      const backed = this.#backed.get(lock)
+      if (backed?.state !== 'due' || this.#below.has(lock)) continue // B2
       backed.state = 'going'
       locks.push(lock)
     }
@@ -95,6 +99,11 @@ export class BackupOrder {
     const above = this.#backed.get(lock)?.above
     if (above === undefined) return
     this.#backed.delete(lock)
+    for (const one of above) {
+      const below = this.#below.get(one)
+      if (below?.delete(lock) === true && below.size === 0) this.#below.delete(one)
+    }
+    this.#dropDue(above)
     const top = above[0] ?? lock
     const waiting = this.#waiting.get(top)
     if (waiting === undefined) return
@@ -102,13 +111,13 @@ export class BackupOrder {
     const ready = waiting.splice(0, blocked < 0 ? waiting.length : blocked)
     if (waiting.length === 0) this.#waiting.delete(top)
     for (const call of ready) this.#services.send(call)
-    if (above.length > 0) this.#dropDue()
   }
 
   /** Forgets all backups. Returns their locks, and the calls that waited. */
   clear(): { readonly locks: readonly number[]; readonly calls: readonly LockCall[] } {
     const all = { locks: [...this.#backed.keys()], calls: [...this.#waiting.values()].flat() }
     this.#backed.clear()
+    this.#below.clear()
     this.#waiting.clear()
     return all
   }

@@ -1,6 +1,7 @@
 /** What a continuation needs from its session. */
-import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
+import type { Instant, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import type { BackupLimits } from './backed-locks.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import type { SentCall } from './outgoing.ts'
 import type { Asked, CompletionEvent, LockListener, SessionOutput } from './session-words.ts'
@@ -25,6 +26,6 @@ export interface ContinuationServices {
 
 export interface ContinuationOptions {
   readonly survival: SurvivalOptions | undefined
-  /** How long a lock is held before it gets a backup. `undefined`: it gets none. */
-  readonly backUpAfterMs: Millis | undefined
+  /** `undefined`: no lock gets a backup. */
+  readonly backups: BackupLimits | undefined
 }

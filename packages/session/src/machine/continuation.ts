@@ -66,10 +66,10 @@ export class Continuation implements FormerSession {
   #isConnected = true
   #isAnswered = false
 
-  constructor(services: ContinuationServices, { survival, backUpAfterMs }: ContinuationOptions) {
+  constructor(services: ContinuationServices, { survival, backups }: ContinuationOptions) {
     this.#services = services
     this.#survival = survival
-    if (backUpAfterMs !== undefined) this.#backed = new BackedLocks(services, backUpAfterMs)
+    if (backups !== undefined) this.#backed = new BackedLocks(services, backups)
     this.#backups = new Backups(services)
     this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)

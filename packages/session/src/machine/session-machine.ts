@@ -89,7 +89,7 @@ class OwnedSession implements SessionMachine {
     this.#numbers = numbers
     this.#continuation = new Continuation(this.#services, {
       survival,
-      backUpAfterMs: backups ? limits.backUpAfterMs : undefined,
+      backups: backups ? limits : undefined,
     })
   }
 

@@ -143,10 +143,13 @@ export const heir: Job = async (desk) => {
     if (!OrphanNotFoundError.is(error)) throw error
     return space.acquire(name, options)
   })
-  const entry = { process, key: `estate/${name}`, lock }
+  const entry: Entry<Lock> = { process, key: `estate/${name}`, lock, isSteady: true }
   ledger.enter(entry)
   ledger.assertNewest(entry)
-  await holding(desk, entry, () => delay(drawHoldMs(random)))
+  await holding(desk, entry, async () => {
+    if (random.chance(1, 2)) entry.isBackedUp = await lock.backUp()
+    await delay(entry.isBackedUp === true ? random.below(3_000) : drawHoldMs(random))
+  })
 }
 
 /** The ledger's view of a lock that a recipe does not show. `look` lets the library read the clock. */

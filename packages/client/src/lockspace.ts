@@ -80,7 +80,7 @@ export type LockBody<Result> = (lock: Lock) => Result | PromiseLike<Result>
 
 /** Which orphans to free. Default: all. */
 export interface PurgeOptions {
-  /** The small number of the node, as `status` shows it. Only orphans of its sessions are freed. */
+  /** The small number of a member, as `status` shows it. The purge frees only the orphans that this member holds. */
   readonly node?: number
 }
 

@@ -166,7 +166,7 @@ export type EngineCall =
       readonly call: number
       /** Only the orphans in this lockspace. */
       readonly space?: string
-      /** Only the orphans of former sessions of this node, by its id. */
+      /** Only the orphans that this member holds, by its id. Masters hold the orphans of a node that has left. */
       readonly node?: number
     }
   /** Opens a lockspace. All sessions that open it agree on its attributes. Answered by `space` or `refused`. */

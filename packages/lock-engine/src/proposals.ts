@@ -1,10 +1,9 @@
+/** Collects the notes that this node proposes for the next view: moves of trees, and a request for new fencing tokens. */
+
 /** A note that only asks for a new view. */
 const renewal = 'new tokens'
 
-/**
- * The notes that this node proposes for the next view: moves of trees, and a request for new fencing tokens. Each
- * proposal has all notes, because the membership keeps only the last one.
- */
+/** Each proposal has all notes, because the membership keeps only the last proposal. */
 export class Proposals {
   readonly #propose: (notes: readonly string[]) => void
   #moves: readonly string[] = []

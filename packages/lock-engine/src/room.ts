@@ -1,6 +1,6 @@
 /**
- * Limits the number of locks on this node. Each look that finds memory short sets the limit a little below the present
- * number of locks. So some locks have to go before the node grants new ones.
+ * Limits the number of locks on this node. When a check finds the memory short, the limit falls a little below the present
+ * number of locks. So programs have to unlock some locks before the node grants new ones.
  */
 export class Room {
   readonly #limit: number
@@ -20,7 +20,7 @@ export class Room {
     return this.#isShort
   }
 
-  /** Call this after each look at the memory, with the number of locks at that time. */
+  /** Call this after each check of the memory, with the number of locks at that time. */
   onMemory(isShort: boolean, locks: number): void {
     this.#isShort = isShort
     this.#locksMax = isShort ? Math.min(this.#limit, Math.floor(locks * STAYING)) : this.#limit

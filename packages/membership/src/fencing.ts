@@ -7,7 +7,7 @@ const PAUSE_MAX_MS: Millis = 30_000
 /**
  * Asks the operator's external fence about each ghost, if there is a fence.
  *
- * With a fence, the locks of a ghost are given on only when the fence has confirmed that the ghost is
+ * With a fence, the view becomes active only when the fence has confirmed that the ghost is
  * stopped. The confirmation replaces the wait for the voters' promises only if it covers the clients of the
  * ghost, too. Clients are other processes, and trust their locks for as long as those promises last.
  */

@@ -1,3 +1,4 @@
+/** Installs a decided view in this process. The process ends when the view has evicted it. */
 import { noteActive, tellActivated } from './active-epoch.ts'
 import { formerTimingOverAt, longestPromiseMs, waitOutMs } from './agreed-timing.ts'
 import { countEvictions } from './back-off.ts'

@@ -1,3 +1,13 @@
+/**
+ * The membership machine. This file gives each input and each timer to its handler. `heartbeat.ts` begins the way of
+ * a heartbeat. A change of view goes through these files:
+ *
+ *   `failure-detector.ts`, `evidence.ts`       the leader decides which members to evict
+ *   `review.ts`, `next-view.ts`                the leader plans the next view
+ *   `paxos/proposer.ts`, `paxos/acceptor.ts`   a quorum of the voters accepts that view
+ *   `installation.ts`                          each process installs the view
+ *   `activation.ts`                            the leader waits until the ghosts have stopped, and activates the view
+ */
 import {
   createRandom,
   type Epoch,

@@ -1,3 +1,4 @@
+/** Checks each message of a peer, notes that its sender is alive, and gives the message to its handler. */
 import { unreachable } from '@holdfast/primitives'
 import { onInstalled } from './activation.ts'
 import { noteHeard, onJoin, onJoinAnswer } from './admission.ts'

@@ -1,3 +1,4 @@
+/** Decides when the leader proposes the next view. `next-view.ts` decides what that view contains. */
 import type { NodeName } from '@holdfast/primitives'
 import { electorate } from './electorate.ts'
 import { isHalfSure, liveVoters, membersToEvict } from './evidence.ts'

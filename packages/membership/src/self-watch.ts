@@ -1,3 +1,7 @@
+/**
+ * A process watches its own clock and its own lease. A process that ran late has not read its sockets, so it must not
+ * suspect its peers yet.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { LATENESS_MAX } from './limits.ts'
 import type { State } from './state.ts'

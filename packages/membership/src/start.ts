@@ -1,3 +1,4 @@
+/** The start of a process: checks the options, loads the record, and sets the first timers. */
 import { createTimerTable } from '@holdfast/primitives'
 import { formerTimingOverAt, longestPromiseMs } from './agreed-timing.ts'
 import { namesOf } from './cluster-order.ts'

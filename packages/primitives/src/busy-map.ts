@@ -1,4 +1,4 @@
-/** After so many deletions the entries move to a new `Map`. */
+/** `BusyMap` starts a new `Map` after this many deletions. */
 const DELETIONS_MAX = 4_096
 /** A larger map is not copied, because that would take too long. V8 seldom replaces its table. */
 const COPIED_MAX = 1_024

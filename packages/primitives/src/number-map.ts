@@ -1,4 +1,4 @@
-/** Where an entry may be. A search looks at no other slots, so the chosen numbers cannot slow it down. */
+/** Each key of a `NumberMap` has a few slots. A search reads only those, so no choice of keys can slow it down. */
 const SLOT_BITS = 3
 const SLOTS_OF_KEY = 1 << SLOT_BITS
 /** A table of this size stays as it is when its entries go, because as many may come again. */

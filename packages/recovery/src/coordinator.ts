@@ -9,9 +9,11 @@
  *   both, and step 3  6. open            grant on the resources that this node took over
  *   of every member   7. opened          tell each leaving member that this node has opened
  *
+ * Step 4 waits only for the transfers of locks. So it comes before step 3 when many directory entries are left to send.
+ *
  * Steps 1 to 4 only give up and report, so they need no active view. While its own lease is valid, a node may
- * go on as the master of resources that did not move. No other node becomes their master while the node is in
- * the view. Steps 5 and 6 take over what another node had, so they need an active view.
+ * go on as the master of resources that did not move. Another node opens them only after this node has handed them
+ * over, or has lost its lease. Steps 5 and 6 take over what another node had, so they need an active view.
  *
  * Invariants, each checked in simulation:
  *

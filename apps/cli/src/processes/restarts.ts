@@ -1,6 +1,6 @@
 /**
- * Lets a second `holdfast up` ask the first one to start its dead nodes again. The two meet in the data folder,
- * which only the first one may use.
+ * Lets a second `holdfast up` ask the first one to start its dead nodes again. The second command writes a file into the
+ * data folder, and the first command watches that folder.
  */
 import { watch, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,7 @@
+/**
+ * Keeps the locks of a session that has ended, for as long as its program may still trust them. The session desk frees the
+ * locks when `takeDue` returns the session.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from './inputs.ts'
 

@@ -1,3 +1,4 @@
+/** Reads the agreed view for the lock layer and the session desk, which need only a part of it. */
 import { isNewcomer, type View } from '@holdfast/membership'
 import type { NodeId, NodeName } from '@holdfast/primitives'
 import type { RecoveryView } from '@holdfast/recovery'

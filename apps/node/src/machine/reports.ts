@@ -1,3 +1,4 @@
+/** The reports of a node for operators: its status, the facts of its membership, and the locks that it masters. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type {
   MemberStatus,
@@ -132,7 +133,6 @@ export function told(fact: MembershipFact, membership: Membership, now: Instant)
   return [...facts, { kind: 'duplicate-name', node: fact.node, addresses: [...addresses] }]
 }
 
-/** The locks that this node masters. */
 export function lockReports(
   source: { readonly self: NodeName; readonly engine: LockEngine; readonly view: View | undefined },
   limit: number,

@@ -5,9 +5,9 @@
  * number. So the list of a call ends at the nearest earlier call that itself waits for all before it. The list also has
  * the calls 2, 4, 8 and more places ahead, which only make cycles shorter.
  *
- * A request with the flag `alone` holds no other lock, so only the holders of this resource and earlier calls block it.
- * The first such request of each mode therefore stands for all. Only between two calls of one party does another one close
- * a cycle, because no edge leads from a party to itself.
+ * The party of a request with the flag `alone` has no other lock or call. So the lists name only the first such request of
+ * each mode, which stands for the later ones. One exception: a request with `alone` may stand between two calls of one
+ * party. Then that request closes a cycle, so the list of the later call names it.
  */
 import { alternateOf } from '../conversion.ts'
 import { flag, has } from '../flags.ts'

@@ -1,3 +1,4 @@
+/** Blocking notices: the master notifies a holder that its lock blocks another call. `docs/calls.md` has the rules. */
 import { flag, has } from '../flags.ts'
 import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'

@@ -1,6 +1,6 @@
 /**
- * Purges over the cluster: every member frees the orphans of its former sessions. It answers when their masters have freed
- * them. Until then a master would keep them if the member left, and a member that is alone would save them.
+ * Purges over the cluster: each member frees the orphans that it holds. A member answers only when the masters have freed
+ * those orphans. After an earlier answer, the member could stop, and the masters or its next start would keep the orphans.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'

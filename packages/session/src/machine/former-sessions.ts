@@ -1,12 +1,12 @@
 /**
- * The sessions that this one continues, until the node has answered for each of them. After several broken connections
- * there are several. The heir asks the newest first. In two cases it waits for that answer before it asks the older
- * ones:
+ * The former sessions that this heir continues, until the node has answered `continue` for each of them. Several broken
+ * connections leave several former sessions. The heir asks for the newest one first. In two cases the heir waits for that
+ * answer before it asks for the older ones:
  *
- * - The newer session had backups, and may have begun to use one. The master may not have heard that yet. An older
- *   session would still offer the first lock, and the late message would take that lock from the heir. After the
- *   answer, the masters have heard all messages of the newer session.
- * - The newer session has repeated a request that an older one still has. Then two locks have one number, and the newer
+ * - The newer session had backups. Its message that it uses a backup (`took`) may still be on the way to the master. The heir
+ *   could inherit the backup's partner from an older session, and the late `took` would then take that lock away. After the
+ *   answer, the masters have got all messages of the newer session.
+ * - The newer session has repeated a request that an older session still has. Then two locks have one number, and the newer
  *   lock is the program's. The heir refuses the older lock, unless the program still waits for the grant.
  */
 import type { SentCall } from './outgoing.ts'

@@ -1,3 +1,7 @@
+/**
+ * Until when a program may trust its locks. Each pong extends that time. The session counts from the sending of the ping,
+ * so a late pong cannot make the program trust longer than the node keeps the locks.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import type { StandInNews, Trusted } from './session-words.ts'

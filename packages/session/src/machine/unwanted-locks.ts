@@ -2,8 +2,9 @@
  * Inherited locks that the program does not want, because it has lost them or never heard of their grant. The heir
  * sends `give-up` for each, and the node frees it as at the end of a session.
  *
- * The node frees only whole subtrees. So it keeps such a lock when a child has arrived in the meantime, and would
- * refuse to unlock the lock's parent. Therefore the heir gives all of them up again, together, at the end of the move.
+ * The node frees a lock only together with all locks below it. So the node keeps an unwanted lock whose child has arrived
+ * meanwhile. The program could then not unlock any lock above that one. So at the end of the move, the heir gives up all
+ * unwanted locks again, together.
  */
 import { REVOKED_MAX } from '../limits.ts'
 import { isOfLock } from './call-ends.ts'

@@ -2,9 +2,8 @@
  * The layout of an item in a frame of any kind: a byte, its *head*, and the part that the head announces.
  *
  *   0       a length and MessagePack
- *   1       the same, for a second kind of item: each kind of frame says which
- *   2 to    the fields in the fixed form that has this head
- *   255
+ *   1       the same; between nodes the item is a datagram, and in a session a piece of a long event
+ *   2-255   the fields of the fixed form with this number
  */
 import type { Check } from '@holdfast/primitives'
 import type { ByteReader } from './byte-reader.ts'

@@ -1,10 +1,11 @@
 /**
  * The times of a departure.
  *
- * The node leaves when the other members have opened its trees, and its sessions have no locks. It waits at most twice
- * the time to drain. In the first half, sessions finish or move. In the second half, the programs' trust in the remaining
- * locks expires. While many locks are still moving to other nodes, the time begins again,
- * for up to a minute. It also does while a program with locks blocks its event loop, because that program cannot move them yet.
+ * The node leaves when the other members have opened its trees, and its sessions have no locks. Its wait has two parts:
+ *
+ * 1. The *time to drain*, in which sessions finish or move. While locks are still moving, this time begins again, for up
+ *    to a minute. A program that blocks its event loop counts as moving, because it cannot move its locks yet.
+ * 2. At most `promiseMs`, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
  *
  * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
  * others wait until the voters' promises have run out: `promiseMs`, less the age of the last heartbeat. So the

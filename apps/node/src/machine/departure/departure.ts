@@ -1,9 +1,10 @@
 /**
- * The orderly stop of a node, step by step. `departure-times.ts` says how long each step may take.
+ * The orderly stop of a node. `departure-times.ts` says how long each step may take.
  *
- *     begin ──► the sessions hear `leaving`, and the resources move to other nodes
- *     the time to drain ends ──► the remaining sessions end, or a node that is alone saves them (`../restart/`)
- *     no locks but orphans are left, and their masters have them, or the time is over ──► the membership hears `handed-over`
+ * 1. The node sends `leaving` to its sessions, and hands its trees over to other nodes.
+ * 2. At the end of the time to drain, the node ends the remaining sessions. A node that is alone saves them (`../restart/`).
+ * 3. The node waits until only orphans are left, and their masters know of them. This wait has a time limit.
+ * 4. The node gives the membership the input `handed-over`, and the membership says goodbye.
  */
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'

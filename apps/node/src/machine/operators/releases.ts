@@ -1,4 +1,7 @@
-/** The release of each member, so that an operator sees how far an upgrade has come. Each start tells each other one once. */
+/**
+ * The release of each member, so that an operator sees how far an upgrade has come. A node sends its release once to each
+ * process that is new to it.
+ */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { Question, Questions } from './questions.ts'

@@ -67,8 +67,8 @@ export interface Lockspace {
   /** Takes over an orphan with any flag, and returns at once, like `enqueue`. */
   adopt(options: AdoptOptions): LockHandle
   /**
-   * Frees the orphans of this lockspace, and resolves with their number. `node` selects those that sessions of
-   * one node left behind, by the small number of the node in the status. Rejects with `CallRefusedError`.
+   * Frees the orphans of this lockspace, and resolves with their number. `node` selects those that one
+   * member holds, by the small number of the node in the status. Rejects with `CallRefusedError`.
    */
   purge(options?: PurgeOptions): Promise<number>
   /** The same lockspace with an owner for all its locks. A call may still name another owner. */
@@ -80,7 +80,7 @@ export type LockBody<Result> = (lock: Lock) => Result | PromiseLike<Result>
 
 /** Which orphans to free. Default: all. */
 export interface PurgeOptions {
-  /** The small number of the node, as `status` shows it. Only orphans of its sessions are freed. */
+  /** The small number of a member, as `status` shows it. The purge frees only the orphans that this member holds. */
   readonly node?: number
 }
 

@@ -419,7 +419,7 @@ test('the second session stays when each look finds another unlock that waits fo
   give(first, { kind: 'second', isOpen: true }, 3)
   const wishes = requests.flatMap((request, at) => {
     const now = 400 * (at + 1)
-    give(first, { kind: 'back-up-now', lock: request.lock }, now)
+    give(first, { kind: 'back-up-now', lock: request.lock }, now - 1)
     expect(kinds(first.put(unlock(first, request)))).toEqual(['drop-backups'])
     const outputs = first.tick(now)
     first.pong(now, 5_000)

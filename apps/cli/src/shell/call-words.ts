@@ -118,7 +118,7 @@ const revoke: Fields<FieldsOf<'revoke'>> = {
     about: 'the session or lock to revoke',
     place: 1,
   },
-  why: named('why', textKind('TEXT', 'a text'), 'the reason, for the owner and the log'),
+  why: named('why', textKind('TEXT', 'a text'), 'the reason, for the program and the log'),
 }
 
 /** The words of each call. The compiler reports a new call or field without a word. */

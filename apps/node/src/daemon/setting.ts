@@ -144,7 +144,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'weight',
-    about: 'the part of the mastering it asks for beside the others (default 1; 0 = none)',
+    about: 'the share of the names that this node masters (default 1; 0 = none)',
     ...usually(1, whole(0, 10)),
   },
   { key: 'witness', about: 'only vote: hold no locks and serve no clients', ...isOn },
@@ -160,7 +160,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'permanent',
-    about: 'take the vote along at an orderly stop: this node will not come back',
+    about: 'at an orderly stop, remove this node from the voters: it will not come back',
     ...isOn,
   },
   {

@@ -1,6 +1,6 @@
 /**
- * Purges over the cluster: every member frees the orphans of its former sessions. It answers when their masters have freed
- * them. Until then a master would keep them if the member left, and a member that is alone would save them.
+ * Purges over the cluster: each member frees the orphans that it holds. A member answers only when the masters have freed
+ * those orphans. After an earlier answer, the member could stop, and the masters or its next start would keep the orphans.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
@@ -61,7 +61,7 @@ export class Purges {
     const fault = spaceFault(space)
     if (fault !== undefined) this.#engine.event(session, refusalOf(call, fault))
     else if (asked.length === 0) {
-      const reason = `node ${node} is no member, and the orphans of a node go with it`
+      const reason = `node ${node} is no member, so it holds no orphans: list the locks to see which node holds them`
       this.#engine.event(session, refusalOf(call, reason))
     } else if (this.#pending.size >= purgesMax) {
       const reason = `this node makes ${purgesMax} purges already: try again later`

@@ -2,7 +2,7 @@
  * The orphans of a node that has left in order. Each master becomes the holder of those on its own resources, so that an
  * upgrade frees none of them. The master needs no message for that, and a program can adopt such an orphan at any moment.
  *
- * All sessions of the node that has left have ended. So a persistent lock is an orphan, also when the news has not come.
+ * All sessions of the node that has left have ended. So a persistent lock is an orphan, also when its holder has not said so.
  * Its last write may not have come either, so the value of such a writer is not valid.
  */
 import type { NodeId } from '@holdfast/primitives'

@@ -15,6 +15,8 @@ import type { Asked, AskedOfLock, LockListener, Trusted } from './session-words.
 
 /** With more calls under way, a lock gets its backup only at a look, because each `hurry` reads all calls. */
 const HURRY_CALLS_MAX = 1_000
+/** One look asks for at most so many backups, so that the nodes have time for other work. */
+const ASKED_MAX = 2_560
 /** After so many looks, the session asks again for a backup that it did not get. */
 const REST_LOOKS = 25
 /**
@@ -120,16 +122,16 @@ export class BackedLocks {
     return until > (trusts[1] ?? until) + this.#pauseMs / 2
   }
 
-  /** The locks that should get a backup now, each after its parent. A backup needs that of its parent. */
+  /** The locks that should get a backup now. A backup needs that of its parent, so give the locks oldest first. */
   #choose(locks: readonly number[]): readonly number[] {
     if (locks.length === 0) return NONE
     const { held, pending } = this.#services
     const busy = locksOf(pending.each())
     const due: number[] = []
-    const all = locks
-      .filter((lock) => !busy.has(lock))
-      .map((lock) => ({ lock, above: this.#above(held.get(lock)) }))
-    for (const { lock, above } of all.sort((a, b) => a.above.length - b.above.length)) {
+    for (const lock of locks) {
+      if (due.length === ASKED_MAX) break
+      if (busy.has(lock)) continue
+      const above = this.#above(held.get(lock))
       if (!above.every((one) => this.#backed.keeps(one)) || !this.#isDue(lock)) continue
       due.push(lock)
       if (this.#hasSecond) this.#backed.add(lock, above)

@@ -189,6 +189,12 @@ describe('a lock that goes with one above it', () => {
     return { ...given, row, signal, go }
   }
 
+  test('has an unlock that may join that of the subtree', async () => {
+    const { node, row } = await family()
+    row.release()
+    expect(await node.next('unlock')).toMatchObject({ force: true })
+  })
+
   test('aborts its signal, and is unlocked as by a second unlock', async () => {
     const { node, row, signal, go, callbackErrors } = await family()
     await go()

@@ -71,7 +71,8 @@ export class BackedLocks {
     if (now < this.#lookAt) return
     this.#lookAt = now + this.#pauseMs
     const { held, pending, put } = this.#services
-    const all = Math.max(held.size, pending.size) > this.#backupsMax ? NONE : held.keys()
+    const isTooMany = Math.max(held.size, pending.size) > this.#backupsMax
+    const all = isTooMany || held.size === this.#backed.size ? NONE : held.keys()
     const locks = all.filter((lock) => !this.#backed.has(lock))
     const due = this.#choose(locks.filter((lock) => this.#seen.has(lock)))
     this.#seen = new Set(locks)

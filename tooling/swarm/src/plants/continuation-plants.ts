@@ -116,6 +116,14 @@ export const continuationPlants: readonly Bug[] = [
     note: 'a program trusts a lock by its next session before that session has the lock',
   },
   {
+    name: 'backup-leaves-an-orphan',
+    file: 'packages/lock-engine/src/holder/subtree.ts',
+    find: 'has(traits, flag.persistent) && !has(traits, flag.backup)',
+    replace: 'has(traits, flag.persistent)',
+    note: 'a persistent lock and its backup leave two orphans',
+    schedule: 'estates-move',
+  },
+  {
     name: 'revoked-locks-end-with-connection',
     file: 'apps/node/src/machine/session-desk.ts',
     find: "this.#endByNode(session, 'revoked', now, detail)",

@@ -104,7 +104,7 @@ const tree: Job = async (desk) => {
   const owner = random.chance(1, 2) ? random.pick(['one team', 'another team']) : undefined
   const space = owner ? cluster.lockspace('tree').as(owner) : cluster.lockspace('tree')
   const parent = await space.acquire('file', { mode: 'CR' })
-  const entries: Entry[] = []
+  const entries: Entry<Lock>[] = []
   let isUnlocking = false
   const takeRange = async (): Promise<Lock> => {
     const options = { parent, mode: random.pick(MODES), range: drawRange(random) }
@@ -118,7 +118,8 @@ const tree: Job = async (desk) => {
   await delay(drawHoldMs(random) + drawHoldMs(random))
   isUnlocking = true
   for (const entry of entries) ledger.leave(entry)
-  await parent.unlock({ subtree: true })
+  const child = random.chance(1, 3) ? entries[0]?.lock : undefined
+  await Promise.all([parent.unlock({ subtree: true }), child?.unlock()])
   for (const result of await asked) {
     if (result.status === 'rejected') {
       if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)

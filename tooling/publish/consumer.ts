@@ -81,10 +81,18 @@ async function packAll(sources: string, folder: string): Promise<Readonly<Record
   )
 }
 
-/** Downloads a release of Node.js and gives its path. */
-export async function nodeOf(version: string): Promise<string> {
-  const { stdout } = await run('npx', ['-y', `node@${version}`, '-p', 'process.execPath'])
-  return stdout.trim()
+/** Why other releases of Node.js cannot be installed, or `undefined`. */
+export const whyNoOtherNodes: string | undefined = await run('micromamba', ['--version']).then(
+  () => undefined,
+  () => 'micromamba is not installed: it fetches the releases of Node.js from conda-forge',
+)
+
+/** Installs a release of Node.js from conda-forge into the consumer's folder, and gives its path. */
+export async function nodeOf(version: string, { folder }: Consumer): Promise<string> {
+  const prefix = join(folder, `.node-${version}`)
+  const from = ['--override-channels', '--channel', 'conda-forge']
+  await run('micromamba', ['create', '--yes', '--prefix', prefix, ...from, `nodejs=${version}`])
+  return join(prefix, 'bin', 'node')
 }
 
 /** What the installed packages are and weigh. */

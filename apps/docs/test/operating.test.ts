@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readConfiguration } from '@holdfast/node/settings'
 import { expect, onTestFinished, test } from 'vitest'
-import { parseAllDocuments } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 import { freePort } from './free-port.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
@@ -104,6 +104,11 @@ interface StatefulSet {
   }
 }
 
+const tokens = {
+  HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes',
+  HOLDFAST_CLIENT_TOKEN: 'a-token-for-the-clients',
+}
+
 test('a node takes the settings that Kubernetes gives it', () => {
   const documents = parseAllDocuments(read('examples/deploy/kubernetes.yaml'))
   expect(documents.flatMap(({ errors }) => errors)).toEqual([])
@@ -116,11 +121,7 @@ test('a node takes the settings that Kubernetes gives it', () => {
     key,
     value.replace('$(HOLDFAST_NAME)', name),
   ])
-  const environment = {
-    ...Object.fromEntries(given ?? []),
-    HOLDFAST_PEER_TOKEN: 'a-token-for-the-nodes',
-    HOLDFAST_CLIENT_TOKEN: 'a-token-for-the-clients',
-  }
+  const environment = { ...Object.fromEntries(given ?? []), ...tokens }
   const settings = readConfiguration({ flags: {}, environment })
   expect(settings).toMatchObject({
     ok: true,
@@ -128,6 +129,15 @@ test('a node takes the settings that Kubernetes gives it', () => {
   })
   if (settings.ok)
     expect(settings.settings.peers.map(({ node }) => node)).toEqual(['holdfast-1', 'holdfast-2'])
+})
+
+test.each(['n1', 'n2', 'n3'])('%s takes the settings that Compose gives it', (name) => {
+  const { services } = parse(read('examples/deploy/compose.yaml'), { merge: true })
+  const environment = { ...services[name].environment, ...tokens }
+  expect(readConfiguration({ flags: {}, environment })).toMatchObject({
+    ok: true,
+    settings: { name, advertise: `wss://${name}:7400`, peers: { length: 2 } },
+  })
 })
 
 test('a node takes the settings of the image', () => {

@@ -1,7 +1,7 @@
 /** The packages in a project of somebody else, with each supported Node.js and with the tools that people use. */
 import { readFile } from 'node:fs/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type Consumer, createConsumer, nodeOf, weigh } from '../consumer.ts'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { type Consumer, createConsumer, nodeOf, weigh, whyNoOtherNodes } from '../consumer.ts'
 
 const tools = { esbuild: '0.28', jest: '30', vitest: '5' }
 let consumer: Consumer
@@ -14,8 +14,9 @@ afterAll(() => consumer.remove())
 /** The first release that is supported, and the latest of each line. */
 describe.each(['22.12.0', '22', '24', '26'])('Node.js %s', (version) => {
   let node: string
-  beforeAll(async () => {
-    node = await nodeOf(version)
+  beforeEach(async ({ skip }) => {
+    skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
+    node ??= await nodeOf(version, consumer)
   })
 
   test.each(['import.mjs', 'require.cjs', 'blocked.mjs'])('%s takes locks', async (file) => {
@@ -58,9 +59,10 @@ test('a program in a bundle that may block is told to leave the client out of it
   expect(said).toContain('tell your bundler that @holdfast/client is external')
 })
 
-test('an older Node.js is told so in a sentence', async () => {
+test('an older Node.js is told so in a sentence', async ({ skip }) => {
+  skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
   const sentence = 'Holdfast needs Node.js 22.12 or later, and this is 20.20.2'
-  const node = await nodeOf('20.20.2')
+  const node = await nodeOf('20.20.2', consumer)
   for (const file of ['import.mjs', 'require.cjs', 'node_modules/@holdfast/cli/dist/main.js']) {
     const said = await consumer.run(node, [file])
     expect(said).toContain(sentence)

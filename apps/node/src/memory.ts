@@ -1,12 +1,8 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
+import { getHeapSpaceStatistics } from 'node:v8'
 import type { NodeEvent } from './events.ts'
+import { heapBytesMax, MIB } from './heap-size.ts'
 import type { NodeInput } from './machine/index.ts'
-
-const MIB = 2 ** 20
-
-/** The heap limit of V8 includes new objects, for which V8 reserves three times 64 MiB. */
-const NEW_OBJECTS_BYTES = 3 * 64 * MIB
 
 /** Twice the size of a lone lock. Other locks take up to 3 KiB, so the node also watches its memory. */
 const LOCK_BYTES = 512
@@ -14,12 +10,6 @@ const LOCK_BYTES = 512
 /** The parts of the heap at which the node refuses new locks, and at which it accepts them again. */
 const SHORT_AT = 0.75
 const FREE_AT = 0.7
-
-/** How many bytes of long-lived objects this process can have. `--max-old-space-size` sets it. */
-function heapBytesMax(): number {
-  const { heap_size_limit: limit } = getHeapStatistics()
-  return Math.max(limit / 8, limit - NEW_OBJECTS_BYTES)
-}
 
 /** How many locks a node accepts by default. */
 export function locksForHeap(): number {

@@ -1,5 +1,6 @@
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
+import { heapBytesMax, MIB } from '../src/heap-size.ts'
 import { isShortAt } from '../src/memory.ts'
 import { startNodeProcess } from './node-process.ts'
 
@@ -47,4 +48,18 @@ test('a node whose memory runs short refuses new locks, keeps the others, and ta
 
 test('a node lowers its limit only above three quarters of the heap, and lifts it at 70 %', () => {
   expect([0.76, 0.75, 0.71, 0.7].map(isShortAt)).toEqual([true, undefined, undefined, false])
+})
+
+// The limits and the true sizes are those that these releases report with so much memory, in MiB.
+test.each([
+  ['24 in a small container', 512, '', 259, 256],
+  ['24 in a container of 1 GiB', 1_024, '', 560, 512],
+  ['24 on a large machine', 16_384, '', 4_288, 4_096],
+  ['22 on a large machine', 16_384, '', 4_144, 4_096],
+  ['22 with a small heap', 16_384, '--max-old-space-size=512 --max_old_space_size=128', 176, 128],
+  ['24 with little room for new objects', 16_384, '--max-semi-space-size=20', 4_192, 4_096],
+])('a node knows its heap within a tenth: Node.js %s', (_, memory, flags, limit, truth) => {
+  const found = heapBytesMax({ limit: limit * MIB, memory: memory * MIB, flags }) / MIB
+  expect(found).toBeLessThanOrEqual(truth)
+  expect(found).toBeGreaterThan(0.9 * truth)
 })

@@ -58,7 +58,8 @@ test.each([
   ['22 on a large machine', 16_384, '', 4_144, 4_096],
   ['22 with a small heap', 16_384, '--max-old-space-size=512 --max_old_space_size=128', 176, 128],
   ['24 with little room for new objects', 16_384, '--max-semi-space-size=20', 4_192, 4_096],
-])('a node knows its heap within a tenth: Node.js %s', (_, memory, flags, limit, truth) => {
+])('a node knows its heap within a tenth: Node.js %s', (...row) => {
+  const [, memory, flags, limit, truth] = row
   const found = heapBytesMax({ limit: limit * MIB, memory: memory * MIB, flags }) / MIB
   expect(found).toBeLessThanOrEqual(truth)
   expect(found).toBeGreaterThan(0.9 * truth)

@@ -37,3 +37,34 @@ function tellListeners(this: AbortSignal): void {
     else listener.handleEvent()
   }
 }
+
+/**
+ * A controller that aborts with the first of these signals, which must be short-lived. Node.js never frees a signal of
+ * `AbortSignal.any` that has a listener and does not abort. So use this for a signal that a program gets.
+ */
+export function abortingWith(signals: readonly AbortSignal[]): AbortController {
+  const controller = new AbortController()
+  for (const signal of signals) {
+    const abort = (): void => controller.abort(signal.reason)
+    if (signal.aborted) abort()
+    else onAbort(signal, abort)
+  }
+  return controller
+}
+
+/**
+ * Resolves when one of the signals aborts, or when another wait ends. `begin` starts that wait, and returns a function that
+ * stops it. Leaves no listener behind.
+ */
+export async function untilAbort(
+  signals: readonly (AbortSignal | undefined)[],
+  begin: (end: () => void) => () => void,
+): Promise<void> {
+  if (signals.some((signal) => signal?.aborted)) return
+  const { promise, resolve } = Promise.withResolvers<void>()
+  for (const signal of signals) onAbort(signal, resolve)
+  const stop = begin(resolve)
+  await promise
+  stop()
+  for (const signal of signals) offAbort(signal, resolve)
+}

@@ -1,9 +1,11 @@
 /** Gives a message of another engine, or of this one, to the table that it is for. */
+
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Directory } from './directory/directory.ts'
 import type { HolderTable } from './holder/holder-table.ts'
 import type { LockMessage } from './lock-messages.ts'
 import type { MasterTable } from './master/master-table.ts'
+import type { Activity } from './remastering/activity.ts'
 import { type ResourceKey, rootOf } from './resource-key.ts'
 import type { ClusterView, Services } from './services.ts'
 import type { MovedTrees } from './takeover/moved-trees.ts'
@@ -13,6 +15,7 @@ export interface LockTables extends Services, ClusterView {
   readonly directory: Directory
   readonly holders: HolderTable
   readonly movedTrees: MovedTrees
+  readonly activity: Activity
 }
 
 export interface Delivery {
@@ -34,6 +37,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       break
     case 'retired':
       if (isOfThisView) masters.trees.retired(message.key)
+      tables.activity.forget(message.key)
       break
     case 'master-is':
     case 'appointed':

@@ -8,7 +8,7 @@ export interface EngineLimits {
   readonly locksMax: number
   /** Names without locks whose masters this node remembers. Default 65,536. */
   readonly knownMastersMax: number
-  /** How long a resource without locks stays with its master, ms. Default 10,000. */
+  /** How long a resource without locks stays with its master, ms, unless they are too many for `locksMax`. Default 10,000. */
   readonly idleMs: Millis
   /** Lookups without a pause for a name that keeps moving. Default 3. */
   readonly lookupsAtOnce: number

@@ -20,6 +20,11 @@ export class Room {
     return this.#isShort
   }
 
+  /** True when the node keeps more names without locks than it should. Then they go at once, and not after `idleMs`. */
+  isCrowdedBy(idleNames: number): boolean {
+    return this.#isShort || idleNames > this.#limit
+  }
+
   /** Call this after each check of the memory, with the number of locks at that time. */
   onMemory(isShort: boolean, locks: number): void {
     this.#isShort = isShort

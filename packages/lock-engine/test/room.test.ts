@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { Room } from '../src/room.ts'
+import { World } from './harness/world.ts'
 
 test('while memory is short, some locks have to go before others come', () => {
   const room = new Room(1_000)
@@ -22,4 +23,37 @@ test('a node without locks takes none while something else fills its memory', ()
   const room = new Room(1_000)
   room.onMemory(true, 0)
   expect(room.fault(0)).toBeDefined()
+})
+
+test.each([
+  ['lone locks', {}, 160],
+  ['locks with an owner', { owner: 'billing' }, 10],
+])('a node forgets the names of %s at once when they are too many', (_, options, kept) => {
+  const world = new World({ limits: { locksMax: 160 } })
+  const session = world.session(1)
+  const use = (name: number): number => {
+    world.unlock(world.hold(session, `order-${name}`, 'EX', options))
+    world.settle()
+    const counting = session.process.engine.census()
+    for (;;) {
+      const step = counting.next()
+      if (step.done === true) return step.value.mastered
+    }
+  }
+  for (let name = 1; name < kept; name += 1) use(name)
+  world.pass(1_000)
+  expect(use(kept)).toBe(kept)
+  use(kept + 1)
+  world.pass(1_000)
+  expect(use(kept)).toBeLessThanOrEqual(kept)
+})
+
+test('a master keeps no counts of a name that it has given up', () => {
+  const world = new World({ nodes: 2 })
+  const [here, there] = [world.session(1), world.session(2)]
+  const locks = [world.hold(here, 'once', 'PR'), world.hold(there, 'once', 'PR')]
+  for (const lock of locks) world.unlock(lock)
+  world.settle()
+  for (let second = 0; second < 30; second += 1) world.pass(1_000)
+  expect(here.process.engine.deadline()).toBeUndefined()
 })

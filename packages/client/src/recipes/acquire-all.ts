@@ -6,12 +6,14 @@
  * Every program takes the locks in the order of their names' bytes. So two calls never wait for each other, in
  * whatever order their names are given.
  */
+
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
+import { abortingWith } from '../on-abort.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
@@ -61,7 +63,7 @@ export async function acquireAll(
   const locks = names.flatMap((name) => held.get(nameOf(name)) ?? [])
   return {
     locks,
-    signal: AbortSignal.any(locks.map((lock) => lock.signal)),
+    signal: abortingWith(locks.map((lock) => lock.signal)).signal,
     assertHeld() {
       for (const lock of locks) lock.assertHeld()
     },

@@ -8,10 +8,12 @@
  * The leader has the lock in PW, and writes its term into the value block. Followers read that value in NL or
  * CR, which the leader's lock allows.
  */
+
 import { assertOptions, assertWork } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
+import { untilAbort } from '../on-abort.ts'
 import { json } from '../values.ts'
 import { isWaitOptions, type WaitOptions } from './deadline.ts'
 
@@ -106,7 +108,8 @@ class LockElection implements Election {
       const leader = leaderIn(lock)
       if (leader !== undefined && leader.token !== last) yield leader
       last = leader?.token ?? last
-      await newsOf(lock, options)
+      // A new leader notifies its followers.
+      await untilAbort([lock.signal, options.signal], (end) => lock.onBlocking(() => end()))
     }
   }
 
@@ -131,14 +134,4 @@ function leaderIn(lock: Lock): Leader | undefined {
   if (reading.state !== 'valid') return undefined
   const { token, about } = reading.value
   return { token: BigInt(token), about }
-}
-
-/** Resolves when there may be a new leader, or when the signal aborts. */
-function newsOf(lock: Lock, { signal }: FollowOptions): Promise<void> {
-  const end = AbortSignal.any(signal === undefined ? [lock.signal] : [lock.signal, signal])
-  return new Promise((resolve) => {
-    if (end.aborted) resolve()
-    end.addEventListener('abort', () => resolve(), { once: true })
-    lock.onBlocking(() => resolve())
-  })
 }

@@ -7,12 +7,14 @@
  * lock for `atLeastMs`. That must be longer than the difference of the clocks, and shorter than the time
  * between two runs.
  */
+
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
+import { untilAbort } from '../on-abort.ts'
 import { bytes } from '../values.ts'
 import { deadline } from './deadline.ts'
 
@@ -69,20 +71,9 @@ export async function runOnce(
     await job(lock)
     if (!lock.held) lock.signal.throwIfAborted()
   } finally {
-    const ends = signal === undefined ? [lock.signal] : [lock.signal, signal]
-    await pause(atLeastMs - (performance.now() - since), AbortSignal.any(ends))
+    const leftMs = atLeastMs - (performance.now() - since)
+    await untilAbort([lock.signal, signal], (end) => waitByTimer(leftMs, end))
   }
   if (takeOver && lock.held) await lock.unlock({ value: done })
   return true
-}
-
-/** Ends early when the signal aborts. */
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  const { promise, resolve } = Promise.withResolvers<void>()
-  const end = (): void => resolve()
-  signal.addEventListener('abort', end)
-  const stop = waitByTimer(ms, end)
-  await promise
-  stop()
 }

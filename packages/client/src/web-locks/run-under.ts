@@ -1,4 +1,5 @@
 import type { Lock } from '../lock.ts'
+import { abortingWith } from '../on-abort.ts'
 import type { LockMode, LockRequest } from './arguments.ts'
 import { asInterface } from './web-idl.ts'
 
@@ -56,11 +57,11 @@ export async function runUnder(
   // The lock may have been lost since its grant. In that case the callback does not run.
   lock.assertHeld()
   request.signal?.throwIfAborted()
-  const theft = new AbortController()
+  const theft = abortingWith([lock.signal])
   lock.onBlocking((wanted) => {
     if (wanted === 'EX') theft.abort(stolen(request.name))
   })
-  const signal = AbortSignal.any([lock.signal, theft.signal])
+  const { signal } = theft
   const run = async (): Promise<unknown> => {
     try {
       return await runCallback(request, new WebLock(request, signal, lock))

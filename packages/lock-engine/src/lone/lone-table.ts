@@ -3,6 +3,9 @@ import { eraOf } from '../fencing-tokens.ts'
 import type { EngineView } from '../view.ts'
 import { type Common, counterOf, type LoneLock } from './lone-lock.ts'
 
+/** The table remembers so many shared records. Otherwise lockspaces that are used once would fill the memory. */
+const COMMONS_MAX = 4_096
+
 /** All lone locks of one node, by the names of their resources. Each session also has its own. */
 export class LoneTable {
   /** By lockspace and name. So a lookup does not have to build a key. */
@@ -61,6 +64,7 @@ export class LoneTable {
     if (last !== undefined && isLast) return last
     const key = `${era}/${takenOver}/${entryAt}/${space}`
     const shared = this.#commons.get(key) ?? common
+    if (this.#commons.size >= COMMONS_MAX) this.forgetShared()
     this.#commons.set(key, shared)
     this.#common = shared
     return shared

@@ -81,7 +81,7 @@ export class Activity {
   /** Trees that other nodes use. The longest unused come first. */
   readonly #trees = new Map<ResourceKey, Tree>()
   /** Trees that other nodes used in this period. */
-  readonly #touched: Tree[] = []
+  readonly #touched = new Set<Tree>()
   /** Trees that have just moved, and until when they stay where they are. The earliest come first. */
   readonly #rests = new Map<ResourceKey, Instant>()
   #weights: ReadonlyMap<NodeId, number> = new Map()
@@ -104,7 +104,7 @@ export class Activity {
     this.#endRests(now)
     for (const move of notes.map(moveIn)) {
       if (move === undefined) continue
-      this.#trees.delete(move.key)
+      this.forget(move.key)
       this.#rests.delete(move.key)
       this.#rests.set(move.key, now + this.#tuning.restMs)
     }
@@ -121,12 +121,19 @@ export class Activity {
     else use.count += 1
     if (node === this.#self || tree.touched === this.#period) return
     tree.touched = this.#period
-    this.#touched.push(tree)
+    this.#touched.add(tree)
   }
 
   /** True when other nodes use the tree, or did so a while ago. */
   isUsed(root: ResourceKey): boolean {
     return this.#trees.has(root)
+  }
+
+  /** Call this when the node has given a tree up. Otherwise names that are used once would fill the memory. */
+  forget(root: ResourceKey): void {
+    const tree = this.#trees.get(root)
+    this.#trees.delete(root)
+    if (tree !== undefined) this.#touched.delete(tree)
   }
 
   #begin(key: ResourceKey, now: Instant): Tree {
@@ -171,7 +178,7 @@ export class Activity {
     const moves = this.#isLeaving ? [] : this.#moves(interest)
     const { periodMs } = this.#tuning
     this.#period += 1 + Math.floor((now - this.#periodEnds) / periodMs)
-    this.#touched.length = 0
+    this.#touched.clear()
     this.#forgetUnused()
     this.#periodEnds = this.#trees.size === 0 ? undefined : now + periodMs
     return moves
@@ -188,8 +195,7 @@ export class Activity {
   }
 
   #isRipe(tree: Tree): boolean {
-    const isCounted = this.#trees.get(tree.key) === tree && tree.since < this.#period
-    return isCounted && !this.#rests.has(tree.key)
+    return tree.since < this.#period && !this.#rests.has(tree.key)
   }
 
   #betterMaster(tree: Tree, interest: InterestIn): NodeId | undefined {

@@ -88,14 +88,18 @@ export class MasterTakeover {
   }
 
   #keep(tree: Tree, change: ViewChange): readonly Transfer[] {
-    const { early } = this.#table
+    const { early, trees } = this.#table
+    if (tree.state === 'retiring') {
+      // The name may have another master by now, and this view may move it back here. So the old tree goes at once.
+      trees.retired(tree.key)
+      return []
+    }
     for (const message of early.take(tree)) {
       if (!change.lost.has(message.from)) early.add(tree, message)
     }
     const { key, takenOver, entryAt } = tree
     // Tokens of a newer epoch are above all others, so the counter begins again.
     tree.counter = 0
-    if (tree.state === 'retiring') return []
     const to = change.directory(key)
     if (change.keepsEntry(entryAt, to)) return []
     tree.entryAt = to
@@ -121,15 +125,6 @@ export class MasterTakeover {
     }
     this.#table.drop(tree)
     return transfers
-  }
-
-  /** Repeats `retire` for trees that are being given up, because the directory node may not have it. */
-  *resume(): Job {
-    const { trees } = this.#table
-    for (const tree of trees) {
-      if (tree.state === 'retiring') trees.sendRetire(tree)
-      yield
-    }
   }
 
   /** Adds a transfer to a closed tree. The first one creates the tree, and returns its root for the directory. */

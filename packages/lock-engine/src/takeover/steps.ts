@@ -87,7 +87,6 @@ export class TakeoverSteps {
   *resume(): Job {
     const { continuations, takeover } = this.#tables
     continuations.install(this.#lost)
-    yield* takeover.master.resume()
     yield* takeover.holder.resume()
     yield* this.#handleOwnMessages()
   }

@@ -65,6 +65,11 @@ export class DirectoryTakeover {
     }
     const mastery = change.apply(key, entry)
     if (mastery === entry) return undefined
+    if (!this.#table.isOpen(key)) {
+      // The entry may be an outdated report (D2). Each node that still refers to the name reports its new master.
+      this.#table.forget(key)
+      return undefined
+    }
     this.#table.entries.set(key, { ...mastery, toldIn: epoch })
     return mastery.master === self ? undefined : entryFor(mastery.master, key, mastery)
   }
@@ -78,7 +83,8 @@ export class DirectoryTakeover {
     const { view } = this.#engine
     if (this.#engine.directoryOf(key) !== view.self || this.#table.isOpen(key)) return
     const known = this.#table.entries.get(key)
-    if (known !== undefined && known.toldIn > toldIn) return
+    // Reports tell of the beginning of their view, so an appointment in the same view is newer.
+    if (known !== undefined && known.toldIn >= toldIn) return
     const entry = { master, takenOver, toldIn }
     const stands = takenOver === view.epoch || this.#change?.apply(key, entry) === entry
     if (stands) this.#table.entries.set(key, entry)

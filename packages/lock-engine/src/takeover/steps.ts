@@ -96,13 +96,15 @@ export class TakeoverSteps {
    * repeat it. After a superseded takeover the sender reports again.
    */
   accept(from: NodeId, record: unknown): void {
-    const { view, directory, takeover } = this.#tables
+    const { view, directory, lone, takeover } = this.#tables
     if (!isTransferRecord(record)) {
       this.#tables.observe({ kind: 'rejected', from, reason: 'not a transfer record' })
       return
     }
     const { key, takenOver } = record
     if (record.kind === 'entry' && record.master !== view.self) {
+      // A lone lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
+      lone.unfoldKey(key)
       takeover.directory.accept(key, record, record.toldIn)
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).

@@ -1,5 +1,6 @@
 /** A node dies at some step of a move. Node 1 is the old master, node 2 the new one, and node 3 indexes the name. */
 import { expect, test } from 'vitest'
+import { allBut, type Link } from '../harness/cluster.ts'
 import { moveNote, namesIndexed } from '../harness/directory-node.ts'
 import { holdersIn } from '../harness/tables.ts'
 import { lastOutcome, World } from '../harness/world.ts'
@@ -104,3 +105,28 @@ function mastersOf(world: World, resource: string): readonly unknown[] {
   world.settle()
   return world.running.filter(({ engine }) => engine.locks(10).length > 0).map(({ id }) => id)
 }
+
+test('an appointment outranks a report of the same view, also when so many views pass that all names close', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  const changeSlowly = (notes: readonly string[], ...slow: readonly Link[]): void => {
+    const view = world.propose({ notes })
+    world.installAll(view)
+    world.activateAll(view)
+    world.cluster.settle(allBut(...slow))
+  }
+  const first = world.hold(world.session(1), name, 'NL')
+  changeSlowly([moveNote(name, 1, 2)], '1>3')
+  world.unlock(first)
+  world.cluster.settle(allBut('1>3'))
+  // Node 2 retires the name, and node 4 becomes its master. The reports of node 1 are still in flight.
+  world.cluster.now += 20_000
+  world.cluster.goOn(world.node(2))
+  world.cluster.settle(allBut('1>3'))
+  const holder = world.request(world.session(4), name, 'EX')
+  world.cluster.settle(allBut('1>3'))
+  for (let count = 0; count < 17; count += 1) changeSlowly([], '1>3')
+  world.settle()
+  const second = world.request(world.session(1), name, 'EX')
+  world.settle()
+  expect([holder, second].map(lastOutcome)).toEqual(['granted', undefined])
+})

@@ -136,7 +136,7 @@ export const lockPlants: readonly Bug[] = [
   {
     name: 'directory-answers-too-early',
     file: 'packages/lock-engine/src/directory/directory.ts',
-    find: 'else if (entry !== undefined || this.isOpen(key)) this.#appoint',
+    find: 'else if (this.isOpen(key)) this.#appoint',
     replace: 'else if (key !== undefined) this.#appoint',
     note: 'a moved part of the directory answers before it was told its entries',
   },

@@ -43,7 +43,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       tables.movedTrees.taken(from, message.key, message.takenOver)
       break
     case 'request':
-      if (!masters.onRequest(from, message)) correctDirectory(tables, rootOf(message.key))
+      if (!masters.onRequest(from, message, epoch)) correctDirectory(tables, rootOf(message.key))
       break
     case 'convert':
     case 'unlock':

@@ -52,7 +52,12 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
     case 'took':
       masters.onHolder(from, message)
       break
+    case 'heard':
+      masters.trees.onHeard(from, message)
+      break
     default:
+      if (message.kind === 'denied' && message.wasQueued === true)
+        tables.send(from, { kind: 'heard', lock: message.lock, ask: message.ask })
       holders.onMaster(from, message, epoch)
   }
 }

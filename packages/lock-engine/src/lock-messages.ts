@@ -165,6 +165,8 @@ export type MasterMessage =
       readonly demoted?: boolean
       readonly held?: Held
       readonly words?: string
+      /** The request was queued, so the master wants `heard`. */
+      readonly wasQueued?: boolean
       readonly takenOver: Epoch
     }
   | { readonly kind: 'unlocked'; readonly lock: number; readonly ask: number }
@@ -200,8 +202,13 @@ export interface Adopted {
   readonly priority?: number
 }
 
+/** Messages that let their receiver forget something. No call waits for them, and older releases send none. */
+export type Receipt =
+  /** The holder has heard the denial of its queued request. */
+  { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
+
 /** A message about one lock between its holder, its master and the directory node. */
-export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage
+export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Receipt
 
 export const isMode: Check<LockMode> = isOneOf(lockModes)
 export const isValue: Check<Uint8Array> = isBytes(valueBytesMax)
@@ -279,7 +286,7 @@ const isMessage = isOpenUnion<LockMessage>({
   ],
   denied: [
     { ...answer, why: isDenialReason, takenOver: number },
-    { demoted: isFlag, held: isHeld, words: isText(wordsLengthMax) },
+    { demoted: isFlag, held: isHeld, words: isText(wordsLengthMax), wasQueued: isFlag },
   ],
   unlocked: [answer, {}],
   'cancel-done': [
@@ -290,6 +297,7 @@ const isMessage = isOpenUnion<LockMessage>({
   blocking: [{ lock: number, mode: isMode }, {}],
   adopted: [{ lock: number }, {}],
   taken: [{ key: isKey, takenOver: number }, {}],
+  heard: [answer, {}],
 })
 
 /** True when a value from another node has the exact form of a lock message. */

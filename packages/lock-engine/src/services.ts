@@ -62,6 +62,8 @@ export interface MasterServices extends Services, ClusterView {
   looked(calls: number): void
   /** To the master table: a request was refused during a pass, so its copy is gone. */
   ended(copy: MasterCopy): void
+  /** To the trees: a queued request is denied, and its holder does not know that yet. */
+  awaitHeard(copy: MasterCopy): void
   /** To `remastering/`: a node used a tree that this node masters. */
   used(root: ResourceKey, by: NodeId): void
   /** To the proposals: the newest token of a tree has this counter. See `fencing-tokens.ts`. */

@@ -185,6 +185,10 @@ export class Tables implements MasterServices, LockTables {
     this.masters.copies.delete(copy)
   }
 
+  awaitHeard(copy: MasterCopy): void {
+    this.masters.trees.awaitHeard(copy)
+  }
+
   used(key: ResourceKey, by: NodeId): void {
     this.activity.count(key, by, this.now)
   }

@@ -156,7 +156,10 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
   const { holder, lock, ask, resource } = copy
   keepGranted(master, copy)
   const { takenOver } = resource.tree
-  master.send(holder, { kind: 'denied', lock, ask, ...denial, ...correctionsOf(copy), takenOver })
+  const wasQueued = copy.granted === undefined && copy.pending !== undefined
+  if (wasQueued) master.awaitHeard(copy)
+  const told = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
+  master.send(holder, { kind: 'denied', lock, ask, ...told, takenOver })
   forgetPending(copy)
 }
 

@@ -43,6 +43,7 @@ export class MasterTakeover {
     this.#finalWrites = this.#finalWrites.filter(
       ({ takenOver }) => !this.#master.isSuperseded(takenOver),
     )
+    trees.forgetUnheard(change.lost)
     for (const tree of trees) {
       const mastery = { master: change.view.self, takenOver: tree.takenOver }
       const next = change.apply(tree.key, mastery)

@@ -135,6 +135,7 @@ const messages: Readonly<Record<string, Fields>> = {
     ask: uint,
     why,
     words: rare(words),
+    wasQueued: rare(flag),
     demoted: rare(flag),
     held: rare(held),
     takenOver,
@@ -145,6 +146,7 @@ const messages: Readonly<Record<string, Fields>> = {
   blocking: { lock, mode },
   adopted: { lock },
   taken: { key, takenOver },
+  heard: { lock, ask: uint },
 }
 
 const resource = { key, takenOver }

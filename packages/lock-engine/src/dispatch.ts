@@ -6,6 +6,7 @@ import type { LockMessage } from './lock-messages.ts'
 import type { MasterTable } from './master/master-table.ts'
 import { type ResourceKey, rootOf } from './resource-key.ts'
 import type { ClusterView, Services } from './services.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import type { MovedTrees } from './takeover/moved-trees.ts'
 
 export interface LockTables extends Services, ClusterView {
@@ -13,6 +14,7 @@ export interface LockTables extends Services, ClusterView {
   readonly directory: Directory
   readonly holders: HolderTable
   readonly movedTrees: MovedTrees
+  readonly endedAdopters: EndedAdopters
 }
 
 export interface Delivery {
@@ -54,6 +56,9 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       break
     case 'heard':
       masters.trees.onHeard(from, message)
+      break
+    case 'let-go':
+      tables.endedAdopters.onLetGo(from, message.lock)
       break
     default:
       if (message.kind === 'denied' && message.wasQueued === true)

@@ -205,7 +205,9 @@ export interface Adopted {
 /** Messages that let their receiver forget something. No call waits for them, and older releases send none. */
 export type Receipt =
   /** The holder has heard the denial of its queued request. */
-  { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
+  | { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
+  /** The former holder of an adopted lock tells the adopter's node that it has let go of this lock. */
+  | { readonly kind: 'let-go'; readonly lock: number }
 
 /** A message about one lock between its holder, its master and the directory node. */
 export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Receipt
@@ -298,6 +300,7 @@ const isMessage = isOpenUnion<LockMessage>({
   adopted: [{ lock: number }, {}],
   taken: [{ key: isKey, takenOver: number }, {}],
   heard: [answer, {}],
+  'let-go': [{ lock: number }, {}],
 })
 
 /** True when a value from another node has the exact form of a lock message. */

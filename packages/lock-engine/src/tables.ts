@@ -31,6 +31,7 @@ import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
 import { DirectoryTakeover } from './takeover/directory-takeover.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import { HolderTakeover } from './takeover/holder-takeover.ts'
 import { LoneTakeover } from './takeover/lone-takeover.ts'
 import { MasterTakeover } from './takeover/master-takeover.ts'
@@ -165,6 +166,10 @@ export class Tables implements MasterServices, LockTables {
 
   get movedTrees(): MovedTrees {
     return this.takeover.master.movedTrees
+  }
+
+  get endedAdopters(): EndedAdopters {
+    return this.takeover.holder.endedAdopters
   }
 
   // --- what the master reports --------------------------------------------------------------------------

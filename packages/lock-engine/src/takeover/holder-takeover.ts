@@ -8,8 +8,10 @@ import { endUnsent } from '../holder/completions.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import { type HeldLock, isConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
+import type { LockId } from '../lock-id.ts'
 import type { Job } from '../long-work.ts'
 import type { Services } from '../services.ts'
+import { EndedAdopters } from './ended-adopters.ts'
 import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
 import { moveTree } from './moved-locks.ts'
 import type { MovedTrees } from './moved-trees.ts'
@@ -19,6 +21,7 @@ import type { Transfer } from './transfer.ts'
 export class HolderTakeover {
   readonly #engine: Services
   readonly #table: HolderTable
+  readonly endedAdopters: EndedAdopters = new EndedAdopters()
   /** Resources that got a new master in the installed view. */
   #moved: KnownTree[] = []
   /** The holder repeats these records in each view, until `lastActive` reaches their takeover. */
@@ -45,12 +48,15 @@ export class HolderTakeover {
     const writes = [...finalWritesAgain(this.#finalWrites, change)]
     for (const tree of registry.trees.values()) {
       if (moveTree(tree, change)) this.#moved.push(tree)
-      else for (const write of finalWritesOf(tree, change)) writes.push(write)
+      else {
+        for (const write of finalWritesOf(tree, change)) writes.push(write)
+        this.endedAdopters.note(tree)
+      }
       for (const entry of entryOf(tree, change)) entries.push(entry)
       yield
     }
     this.#finalWrites = writes
-    const transfers = entries.concat(writes)
+    const transfers = [...entries, ...writes, ...this.endedAdopters.transfers(change)]
     for (const { locks } of this.#moved) {
       for (const lock of locks) {
         transfers.push(...recordOf(lock, this.#engine.now))
@@ -58,6 +64,13 @@ export class HolderTakeover {
       }
     }
     return transfers
+  }
+
+  /** The adopter of a lock of this node has ended. Answers when this node will report that lock as granted no more. */
+  onAdopterEnded(from: NodeId, { lock }: LockId): void {
+    const held = this.#table.registry.locks.get(lock)
+    if (held === undefined || held.unlock !== undefined)
+      this.#engine.send(from, { kind: 'let-go', lock })
   }
 
   /** Repeats the calls that the former master left unanswered. The messages follow the transfers. */

@@ -44,9 +44,7 @@ export function finalWritesOf(tree: KnownTree, change: ViewChange): readonly Tra
     const unlock = finalWriteOf(lock)
     if (unlock === undefined) continue
     const takenOver = change.view.epoch
-    const adopted = lock.survival?.adopted
-    const orphan = adopted && { adopted }
-    const record = { kind: 'final-write', key, takenOver, lock: number, unlock, ...orphan } as const
+    const record = { kind: 'final-write', key, takenOver, lock: number, unlock } as const
     transfers.push({ to: change.newMaster(tree.key), record })
   }
   return transfers
@@ -135,13 +133,11 @@ function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight |
 }
 
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
-  const { granted, unlock, survival, value } = lock
+  const { granted, unlock, value } = lock
   if (unlock === undefined) return undefined
   const isWriter = canWriteValue(granted)
   const writes = isWriter && (unlock.invalidate || unlock.value !== undefined)
-  if (!value.isUnconfirmed || writes) {
-    return isWriter || survival?.adopted !== undefined ? unlockInFlight(lock) : undefined
-  }
+  if (!value.isUnconfirmed || writes) return isWriter ? unlockInFlight(lock) : undefined
   // If the message with the earlier write was lost, the master still has the lock in PW or EX.
   const { valid, block } = value
   return { invalidate: !valid, ...(valid && block && { value: block.bytes }) }

@@ -102,6 +102,8 @@ export class TakeoverSteps {
       return
     }
     const { key, takenOver } = record
+    if (record.kind === 'final-write' && record.adopted?.holder === view.self)
+      takeover.holder.onAdopterEnded(from, record.adopted)
     if (record.kind === 'entry' && record.master !== view.self) {
       // A lone lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
       lone.unfoldKey(key)

@@ -147,6 +147,7 @@ const messages: Readonly<Record<string, Fields>> = {
   adopted: { lock },
   taken: { key, takenOver },
   heard: { lock, ask: uint },
+  'let-go': { lock },
 }
 
 const resource = { key, takenOver }

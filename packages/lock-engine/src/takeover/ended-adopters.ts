@@ -1,0 +1,46 @@
+import type { NodeId } from '@holdfast/primitives'
+import type { HeldLock, KnownTree } from '../holder/lock.ts'
+import { type LockId, lockKey } from '../lock-id.ts'
+import type { ViewChange } from './rule.ts'
+import type { Transfer } from './transfer.ts'
+
+interface EndedAdopter extends Pick<HeldLock, 'key' | 'number'> {
+  readonly adopted: LockId
+}
+
+/**
+ * Adopters whose unlock ended with a change of view, without the answer of a master.
+ *
+ * The former holder may still report its lock to each new master, and only this node knows for certain that the lock is
+ * over. So this node reports that in each view, until the former holder answers `let-go`, or is lost.
+ */
+export class EndedAdopters {
+  readonly #byFormer = new Map<string, EndedAdopter>()
+
+  /** Call this for a tree without a certain master (see `moveTree`). */
+  note({ unsent }: KnownTree): void {
+    for (const { key, number, unlock, survival } of unsent) {
+      const adopted = survival?.adopted
+      if (unlock === undefined || adopted === undefined) continue
+      this.#byFormer.set(lockKey(adopted), { key, number, adopted })
+    }
+  }
+
+  onLetGo(holder: NodeId, lock: number): void {
+    this.#byFormer.delete(lockKey({ holder, lock }))
+  }
+
+  /** Final writes that write nothing. Each goes to the master that the tree gets if it moves, and to the former holder. */
+  *transfers({ view, lost, newMaster }: ViewChange): Generator<Transfer, void> {
+    for (const [former, { key, number: lock, adopted }] of this.#byFormer) {
+      if (lost.has(adopted.holder)) {
+        this.#byFormer.delete(former)
+        continue
+      }
+      const fields = { key, takenOver: view.epoch, lock, unlock: { invalidate: false }, adopted }
+      for (const to of new Set([newMaster(key), adopted.holder])) {
+        yield { to, record: { kind: 'final-write', ...fields } }
+      }
+    }
+  }
+}

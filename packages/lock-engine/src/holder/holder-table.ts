@@ -279,8 +279,6 @@ export class HolderTable {
     const isBelieved = tree.mastery?.master === sentTo
     if (isBelieved && !hasGranted(tree)) tree.mastery = undefined
     lock.sentTo = undefined
-    if (lock.cancel !== undefined) lock.cancel.sent = false
-    if (lock.unlock !== undefined) lock.unlock.sent = false
     this.advance(lock)
   }
 

@@ -200,3 +200,10 @@ export function newUnlock({ asks: ask }: HeldLock, given: Partial<Unlock> = {}):
   const { call, groups = [], value, invalidate = false, ended = false } = given
   return { call, joined: [], groups, value, invalidate, ended, ask, sent: false }
 }
+
+/** Marks `cancel`, `orphan` and `unlock` as not sent, so that the holder sends them again. */
+export function forgetSending({ cancel, survival, unlock }: HeldLock): void {
+  if (survival?.orphan === 'sent') survival.orphan = 'unsent'
+  if (cancel !== undefined) cancel.sent = false
+  if (unlock !== undefined) unlock.sent = false
+}

@@ -2,7 +2,7 @@
 import type { Draft, Epoch } from '@holdfast/primitives'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import type { ClusterView, Services } from '../services.ts'
-import type { HeldLock, KnownTree, Pending } from './lock.ts'
+import { forgetSending, type HeldLock, type KnownTree, type Pending } from './lock.ts'
 
 /** Leaves out defaults. Sets the fields one by one, because this runs for each call. */
 function addTerms(fields: Draft<Terms>, pending: Pending): void {
@@ -84,6 +84,8 @@ export function sendPending(engine: Services, lock: HeldLock): void {
 
 function countAttempt(lock: HeldLock): void {
   if (lock.pending === undefined) return
+  // Each attempt of a request may make a new copy, so the cancel or the unlock has to follow it again (H4).
+  if (lock.pending.kind === 'request') forgetSending(lock)
   lock.asks += 1
   lock.pending.ask = lock.asks
   lock.pending.firstAsk ??= lock.asks

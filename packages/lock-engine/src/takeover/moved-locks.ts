@@ -1,4 +1,4 @@
-import { type HeldLock, isConfirmed, type KnownTree, noteAdopted } from '../holder/lock.ts'
+import { forgetSending, type HeldLock, isConfirmed, type KnownTree, noteAdopted } from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -74,11 +74,4 @@ function unsend(lock: HeldLock): void {
   if (lock.pending !== undefined) delete lock.pending.order
   lock.tree.unsent.add(lock)
   forgetSending(lock)
-}
-
-/** Marks `cancel`, `orphan` and `unlock` as not sent, so that the holder sends them again. */
-function forgetSending({ cancel, survival, unlock }: HeldLock): void {
-  if (survival?.orphan === 'sent') survival.orphan = 'unsent'
-  if (cancel !== undefined) cancel.sent = false
-  if (unlock !== undefined) unlock.sent = false
 }

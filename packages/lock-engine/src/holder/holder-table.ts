@@ -277,7 +277,8 @@ export class HolderTable {
   #onNotMaster(lock: HeldLock): void {
     const { tree, sentTo } = lock
     const isBelieved = tree.mastery?.master === sentTo
-    if (isBelieved && !hasGranted(tree)) tree.mastery = undefined
+    // A master cannot give up a tree with a confirmed lock. A lock that is being unlocked may be of an earlier master.
+    if (isBelieved && !hasConfirmed(tree)) tree.mastery = undefined
     lock.sentTo = undefined
     this.advance(lock)
   }
@@ -369,8 +370,7 @@ export class HolderTable {
   }
 }
 
-/** True when the tree has a master for certain. A master cannot give up a tree with granted locks. */
-function hasGranted({ locks }: KnownTree): boolean {
-  for (const { granted } of locks) if (granted !== undefined) return true
+function hasConfirmed({ locks }: KnownTree): boolean {
+  for (const lock of locks) if (isConfirmed(lock)) return true
   return false
 }

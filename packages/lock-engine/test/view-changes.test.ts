@@ -41,6 +41,16 @@ const shapes: readonly Shape[] = [
     kinds: ['plain'],
     lives: 100,
   },
+  {
+    name: 'slow links',
+    nodes: 3,
+    resources: 6,
+    steps: 300,
+    idleMs: 20,
+    slowLinks: true,
+    kinds: ['plain', 'hash'],
+    lives: 40,
+  },
   { name: 'idle', nodes: 5, resources: 2, steps: 1500, idleMs: 5_000, lives: 40 },
   {
     name: 'flags',

@@ -1,4 +1,10 @@
-import { forgetSending, type HeldLock, isConfirmed, type KnownTree, noteAdopted } from '../holder/lock.ts'
+import {
+  forgetSending,
+  type HeldLock,
+  isConfirmed,
+  type KnownTree,
+  noteAdopted,
+} from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 

@@ -10,7 +10,14 @@ type Request = Extract<LockCall, { kind: 'request' }>
 type Convert = Extract<LockCall, { kind: 'convert' }>
 
 /** Features that a random life uses besides modes and values. `plain`: most calls use none. */
-export type Kind = 'ranges' | 'owners' | 'trees' | 'orphans' | 'flags' | 'limits' | 'plain'
+export type Kind = 'ranges' | 'owners' | 'trees' | 'orphans' | 'flags' | 'limits' | 'plain' | 'hash'
+
+/** With `hash`, half of the sessions begin with this call. */
+export const byHash = {
+  kind: 'open-space',
+  space: 'test',
+  attributes: { mastering: 'hash' },
+} as const
 
 export const kinds: readonly Kind[] = ['ranges', 'owners', 'trees', 'orphans', 'flags', 'limits']
 

@@ -22,11 +22,12 @@ export function checkHeld(processes: readonly Process[]): void {
   }
 }
 
-/** Call this when all nodes have recovered. A tree without locks counts, because its node would grant at once. */
+/** No two nodes in the same view master one name. A tree without locks counts, because its node would grant at once. */
 export function checkMasters(processes: readonly Process[]): void {
   const masters = new Map<string, number>()
-  for (const { id, engine } of processes) {
-    for (const [, name = ''] of engine.describe().matchAll(/^(\S+) open:/gm)) {
+  for (const { id, engine, view } of processes) {
+    for (const [, key] of engine.describe().matchAll(/^(\S+) (?:open|closed|lone):/gm)) {
+      const name = `${key} in view ${view?.epoch}`
       if (masters.has(name)) throw new Error(`${name} has two masters: ${masters.get(name)}, ${id}`)
       masters.set(name, id)
     }

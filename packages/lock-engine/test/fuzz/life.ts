@@ -1,5 +1,7 @@
 /** The options of a random life, and its result. */
+import type { Completion } from '../harness/world.ts'
 import type { Kind } from './calls.ts'
+import type { KnownLock } from './known-lock.ts'
 
 export interface LifeOptions {
   readonly seed: string
@@ -14,6 +16,8 @@ export interface LifeOptions {
   readonly calm?: boolean
   /** Now and then several views pass before the transfers of the first one arrive. */
   readonly restless?: boolean
+  /** Most messages arrive at once, but a few links deliver nothing over many views. */
+  readonly slowLinks?: boolean
   /** How long masters keep resources without locks, ms; 50 unless given. */
   readonly idleMs?: number
   /** Pieces of long work that an engine does in one turn. Default: all of it. */
@@ -43,4 +47,14 @@ export function inWords(value: unknown): string {
     if (typeof inner === 'bigint') return String(inner)
     return inner instanceof Uint8Array ? new TextDecoder().decode(inner) : inner
   })
+}
+
+/** What a completion counts as, among the things that must happen often enough. */
+export function* marksOf(event: Completion, known: KnownLock | undefined): Generator<string, void> {
+  const isAdoption = known?.pending?.call === event.call && known.pending.kind === 'adopt'
+  yield isAdoption ? `adoption ${event.outcome}` : event.outcome
+  if (event.demoted === true) yield 'demoted'
+  if (event.alternate === true) yield 'alternate'
+  if (event.also !== undefined && event.also.length > 0) yield `also ${event.outcome}`
+  if (event.range !== undefined && event.outcome === 'granted') yield 'granted a range'
 }

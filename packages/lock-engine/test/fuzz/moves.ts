@@ -30,3 +30,12 @@ export function weightOf(seed: number | string, serial: number, views: number): 
   const when = createRandom(`${seed}/weights`).chance(1, 2) ? '' : ` in ${views}`
   return createRandom(`${seed}/weight ${serial}${when}`).pick([0, 1, 1, 1, 1, 3])
 }
+
+/** A leaving node goes when all who stay have opened what it handed over. */
+export function hasHandedOver(process: Process, all: readonly Process[]): boolean {
+  const { view, open, engine } = process
+  const own = view?.members.find(({ serial }) => serial === process.serial)
+  if (view === undefined || own === undefined || own.eligible || !open || !engine.idle) return false
+  const staying = view.members.filter(({ eligible }) => eligible)
+  return staying.every(({ serial }) => all[serial - 1]?.view === view && all[serial - 1]?.open)
+}

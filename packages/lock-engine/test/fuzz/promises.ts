@@ -279,7 +279,8 @@ export class Promises {
       known.pending = undefined
       this.#onEnd(known, completion, pending, clock)
     } else this.#onFollowUp(known, completion)
-    if (!known.isGone) known.isGone = known.mode === undefined && known.pending === undefined
+    // A lock whose request has failed is there until its unlock ends, so a subtree unlock may still name it.
+    known.isGone ||= !known.isBeingUnlocked && (known.mode ?? known.pending) === undefined
     this.#checkShares(known)
     this.#lookForEnd(known.resource)
   }
@@ -386,9 +387,9 @@ export class Promises {
     if (first?.orphan === undefined) {
       throw new Error(`${known.resource}: an orphan in ${mode} that is not there was adopted`)
     }
+    for (const former of found) this.#adopted.push({ adopter: known, former })
     if (others.length === 0) {
       const { crowd } = first.orphan
-      this.#adopted.push({ adopter: known, former: first })
       if (crowd === undefined) this.locks.delete(`${first.session}/${first.lock}`)
       else crowd.left -= 1
       return

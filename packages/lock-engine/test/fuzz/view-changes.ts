@@ -9,15 +9,16 @@ import type { HeldReport } from '../../src/reports.ts'
 import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
 import type { View } from '../harness/view-chain.ts'
-import { bytesOf, type Completion, type Session, World } from '../harness/world.ts'
-import { Calls, type Kind } from './calls.ts'
+import { bytesOf, type Session, World } from '../harness/world.ts'
+import { byHash, Calls, type Kind } from './calls.ts'
 import { checkHeld, checkMasters, leftBehind } from './held.ts'
 import type { KnownLock } from './known-lock.ts'
-import { inWords, type LifeOptions } from './life.ts'
-import { drawMoves, weightOf } from './moves.ts'
+import { inWords, type LifeOptions, marksOf } from './life.ts'
+import { drawMoves, hasHandedOver, weightOf } from './moves.ts'
 import { aboveOf, depthOf } from './names.ts'
 import { type NewLockCall, Promises } from './promises.ts'
 import { QueueOrder } from './queue-order.ts'
+import { SlowLinks } from './slow-links.ts'
 
 export class Run {
   readonly trace: string[] = []
@@ -26,6 +27,7 @@ export class Run {
   readonly #seed: string
   readonly #isCalm: boolean
   readonly #isRestless: boolean
+  readonly #slow: SlowLinks | undefined
   readonly #world: World
   readonly #promises = new Promises()
   readonly #resources: readonly string[]
@@ -47,6 +49,7 @@ export class Run {
     const { idleMs = 50, portion = 1_000 } = options
     this.#isCalm = options.calm ?? false
     this.#isRestless = options.restless ?? false
+    this.#slow = options.slowLinks === true ? new SlowLinks() : undefined
     this.#seed = seed
     this.#random = createRandom(seed)
     this.#nodes = nodes
@@ -61,7 +64,8 @@ export class Run {
       onEvent: (_process, number, event) => {
         if (event.kind !== 'completion') return
         this.#open.delete(`${number}/${event.call}`)
-        this.#noteEnd(event, this.#promises.locks.get(`${number}/${event.lock}`))
+        const known = this.#promises.locks.get(`${number}/${event.lock}`)
+        for (const mark of marksOf(event, known)) this.#mark(mark)
         this.trace.push(`    s${number} ${inWords({ ...event, kind: undefined })}`)
         const isTwice = event.reason === 'the lock is being cancelled already'
         if (event.outcome === 'refused' && !isTwice) throw new Error(`refused: ${event.reason}`)
@@ -84,14 +88,28 @@ export class Run {
     this.#world.cluster.random = this.#random
     if (this.#candidates().length === 0) this.#boot()
     const draw = this.#isCalm && this.#random.chance(2, 3) ? 0 : this.#random.below(1000)
-    if (this.#isRestless && number % 40 > 29 && draw < 400) this.#changeViewAtOnce()
+    if (this.#slow !== undefined) this.#actSlowly(this.#slow, draw)
+    else if (this.#isRestless && number % 40 > 29 && draw < 400) this.#changeViewAtOnce()
     else if (this.#isRestless && number % 40 < 2) this.#world.cluster.settle()
     else this.#act(draw)
     if (number % 4 === 0) this.#look()
   }
 
+  #actSlowly(slow: SlowLinks, draw: number): void {
+    if (draw < 50) this.trace.push(slow.change(this.#random, this.#ups()))
+    else if (draw < 170) this.#changeViewAtOnce()
+    else if (draw < 370) this.#passTime()
+    else if (draw < 520) {
+      this.#closeSession()
+      this.#openSession()
+    } else this.#act(400 + this.#random.below(600))
+    if (this.#random.chance(1, 4)) return
+    this.#activateSomething()
+    this.#world.cluster.settle(slow.isFast)
+  }
+
   #act(draw: number): void {
-    if (draw < 500) this.#world.cluster.deliverOne()
+    if (draw < 500) this.#world.cluster.deliverOne(this.#slow?.isFast)
     else if (draw < 800) this.#callSomething()
     else if (draw < 815) this.#openSession()
     else if (draw < 830) this.#closeSession()
@@ -105,16 +123,8 @@ export class Run {
   /** Checks the held locks of all nodes, and the order of queued calls. */
   #look(): void {
     checkHeld(this.#members())
+    if (this.#slow !== undefined) checkMasters(this.#members())
     for (const process of this.#ups()) if (process.open) this.#order.look(process)
-  }
-
-  #noteEnd(event: Completion, known: KnownLock | undefined): void {
-    const isAdoption = known?.pending?.call === event.call && known.pending.kind === 'adopt'
-    this.#mark(isAdoption ? `adoption ${event.outcome}` : event.outcome)
-    if (event.demoted === true) this.#mark('demoted')
-    if (event.alternate === true) this.#mark('alternate')
-    if (event.also !== undefined && event.also.length > 0) this.#mark(`also ${event.outcome}`)
-    if (event.range !== undefined && event.outcome === 'granted') this.#mark('granted a range')
   }
 
   /** Everybody who lives agrees again; then every lock is given up, and nothing may be left. */
@@ -318,9 +328,8 @@ export class Run {
   }
 
   #activateSomething(): void {
-    const isOld = this.#random.chance(1, 10)
     const { views } = this.#world.chain
-    const view = isOld ? this.#random.pick(views) : views.at(-1)
+    const view = this.#random.chance(1, 10) ? this.#random.pick(views) : views.at(-1)
     if (view === undefined || !this.#tryActivate(view)) return
     const process = this.#random.pick(view.members.map(({ serial }) => this.#start(serial)))
     if (process.state !== 'halted' && process.view === view && !process.active) {
@@ -405,18 +414,9 @@ export class Run {
     }
   }
 
-  /** A leaving node goes when all who stay have opened what it handed over. */
   #sayGoodbye(): void {
     for (const process of this.#ups()) {
-      const { view, open, engine } = process
-      const own = view?.members.find(({ serial }) => serial === process.serial)
-      if (view === undefined || own === undefined || own.eligible || !open || !engine.idle) continue
-      const staying = view.members.filter(({ eligible }) => eligible)
-      const haveOpened = staying.every(({ serial }) => {
-        const other = this.#start(serial)
-        return other.view === view && other.open
-      })
-      if (!haveOpened) continue
+      if (!hasHandedOver(process, this.#world.cluster.processes)) continue
       this.#mark('handed over')
       this.#left.add(process.serial)
       this.#halt(process)
@@ -442,6 +442,7 @@ export class Run {
     if (this.#world.node(process.id) !== process) return undefined
     const session = this.#world.session(process.id)
     this.trace.push(`session s${session.number} on ${process.id}.${process.serial}`)
+    if (this.#kinds.includes('hash') && this.#random.chance(1, 2)) this.#world.call(session, byHash)
     return session
   }
 

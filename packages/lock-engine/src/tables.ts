@@ -24,7 +24,7 @@ import { Queries } from './queries/queries.ts'
 import type { QueryMessage } from './queries/query-messages.ts'
 import { Activity, type MasteryTuning } from './remastering/activity.ts'
 import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
-import { type ResourceKey, spaceOf } from './resource-key.ts'
+import { type ResourceKey, rootOf, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
 import type { EngineFact, EngineMessage, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
@@ -118,6 +118,7 @@ export class Tables implements MasterServices, LockTables {
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.continuations = new Continuations(this, this.holders, {
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
+      unfoldRoot: (key) => this.lone.unfoldKey(rootOf(key)),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
     })
     this.holders.openSession(internalSession, 'lockspaces')

@@ -1,8 +1,9 @@
 /** A program goes on with its backup through later sessions, while single links are late. */
 import { describe, expect, test } from 'vitest'
 import { allBut } from './harness/cluster.ts'
+import { nameIndexedBy } from './harness/directory-node.ts'
 import { read, TICKET, ticketed } from './harness/tickets.ts'
-import { bytesOf, World } from './harness/world.ts'
+import { bytesOf, lastOutcome, World } from './harness/world.ts'
 
 const MASTER = 6
 const NEW = { outcome: 'granted', valid: true, text: 'new' }
@@ -134,4 +135,26 @@ test('a backup that waited for an unlock is not made after the move has begun', 
   world.cluster.settle(allBut(`1>${MASTER}`))
   world.settle()
   expect(read(world, MASTER)).toEqual(NEW)
+})
+
+test('a late offer of a lock that has gone does not free the name of a lone lock', () => {
+  const world = new World({ nodes: 3 })
+  const name = nameIndexedBy(3, 3)
+  const late = allBut('1>2')
+  const first = ticketed(world, 1)
+  const lock = world.hold(first, name, 'EX')
+  world.continue(ticketed(world, 2), first, TICKET, [lock.number])
+  world.cluster.settle(late)
+  world.unlock(lock)
+  world.cluster.now += 20_000
+  world.cluster.goOn(world.node(1))
+  world.cluster.settle(late)
+  const lone = world.request(world.session(2), name, 'EX')
+  world.cluster.settle(late)
+  // The offer arrives, and the directory node gets the first message that follows from it.
+  world.cluster.deliver('1>2')
+  world.cluster.deliverOne((from, to) => from.id === 2 && to.id === 3)
+  const other = world.request(world.session(3), name, 'EX')
+  world.settle()
+  expect([lone, other].map(lastOutcome)).toEqual(['granted', undefined])
 })

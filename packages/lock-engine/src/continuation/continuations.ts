@@ -15,13 +15,17 @@ import type { HeldLock } from '../holder/lock.ts'
 import type { ClusterView, Services } from '../services.ts'
 import type { ContinuationMessage } from './continuation-messages.ts'
 import { type FormerOrders, FormerSessions } from './former-sessions.ts'
-import { type ContinueCall, HeirSessions } from './heir-sessions.ts'
+import { type ContinueCall, type HeirOrders, HeirSessions } from './heir-sessions.ts'
 
 export class Continuations {
   readonly #formers: FormerSessions
   readonly #heirs: HeirSessions
 
-  constructor(engine: Services & ClusterView, holders: HolderTable, orders: FormerOrders) {
+  constructor(
+    engine: Services & ClusterView,
+    holders: HolderTable,
+    orders: FormerOrders & HeirOrders,
+  ) {
     this.#formers = new FormerSessions(engine, holders, {
       ...orders,
       tell: (what, session) => {
@@ -31,7 +35,7 @@ export class Continuations {
         orders.tell(what, session)
       },
     })
-    this.#heirs = new HeirSessions(engine, holders)
+    this.#heirs = new HeirSessions(engine, holders, orders)
   }
 
   call(session: number, call: ContinueCall): void {

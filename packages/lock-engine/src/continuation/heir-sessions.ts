@@ -18,6 +18,7 @@ import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { EngineCall } from '../messages.ts'
 import { ownRange } from '../ranges/range.ts'
+import type { ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { ownBytes } from '../value-block.ts'
 import { AwaitedPlaces, isWaiting } from './awaited-places.ts'
@@ -25,6 +26,11 @@ import type { ContinuationMessage, OfferedLock, OfferedPlace } from './continuat
 
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
 type Told = Extract<ContinuationMessage, { readonly kind: 'session-told' }>
+
+export interface HeirOrders {
+  /** Makes the usual records for the lone lock on the root of that resource, if there is one. */
+  unfoldRoot(key: ResourceKey): void
+}
 
 interface Continuation {
   readonly session: number
@@ -54,13 +60,15 @@ interface Continuation {
 export class HeirSessions {
   readonly #engine: Services & ClusterView
   readonly #holders: HolderTable
+  readonly #orders: HeirOrders
   /**
    * The continuations, by the heir. A session may continue several others, after several broken
    * connections.
    */
   readonly #underWay = new Map<number, Set<Continuation>>()
 
-  constructor(engine: Services & ClusterView, holders: HolderTable) {
+  constructor(engine: Services & ClusterView, holders: HolderTable, orders: HeirOrders) {
+    this.#orders = orders
     this.#engine = engine
     this.#holders = holders
   }
@@ -196,6 +204,8 @@ export class HeirSessions {
       postponed.set(awaited, waiting)
       return
     }
+    // The offered lock may have ended long ago, and its name may have a lone lock here by now (L1).
+    this.#orders.unfoldRoot(offer.key)
     const lock = node === undefined ? undefined : this.#holders.calls.inherit(session, node, offer)
     if (lock !== undefined) adopting.set(sessionLock, lock)
   }

@@ -8,6 +8,7 @@ import type { MasterTable } from './master/master-table.ts'
 import type { Activity } from './remastering/activity.ts'
 import { type ResourceKey, rootOf } from './resource-key.ts'
 import type { ClusterView, Services } from './services.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import type { MovedTrees } from './takeover/moved-trees.ts'
 
 export interface LockTables extends Services, ClusterView {
@@ -16,6 +17,7 @@ export interface LockTables extends Services, ClusterView {
   readonly holders: HolderTable
   readonly movedTrees: MovedTrees
   readonly activity: Activity
+  readonly endedAdopters: EndedAdopters
 }
 
 export interface Delivery {
@@ -47,7 +49,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       tables.movedTrees.taken(from, message.key, message.takenOver)
       break
     case 'request':
-      if (!masters.onRequest(from, message)) correctDirectory(tables, rootOf(message.key))
+      if (!masters.onRequest(from, message, epoch)) correctDirectory(tables, rootOf(message.key))
       break
     case 'convert':
     case 'unlock':
@@ -56,7 +58,15 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
     case 'took':
       masters.onHolder(from, message)
       break
+    case 'heard':
+      masters.trees.onHeard(from, message)
+      break
+    case 'let-go':
+      tables.endedAdopters.onLetGo(from, message.lock)
+      break
     default:
+      if (message.kind === 'denied' && message.wasQueued === true)
+        tables.send(from, { kind: 'heard', lock: message.lock, ask: message.ask })
       holders.onMaster(from, message, epoch)
   }
 }

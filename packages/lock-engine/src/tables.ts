@@ -25,13 +25,14 @@ import { Queries } from './queries/queries.ts'
 import type { QueryMessage } from './queries/query-messages.ts'
 import { Activity, type MasteryTuning } from './remastering/activity.ts'
 import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
-import { type ResourceKey, spaceOf } from './resource-key.ts'
+import { type ResourceKey, rootOf, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
 import type { EngineFact, EngineMessage, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
 import { DirectoryTakeover } from './takeover/directory-takeover.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import { HolderTakeover } from './takeover/holder-takeover.ts'
 import { LoneTakeover } from './takeover/lone-takeover.ts'
 import { MasterTakeover } from './takeover/master-takeover.ts'
@@ -118,6 +119,7 @@ export class Tables implements MasterServices, LockTables {
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.continuations = new Continuations(this, this.holders, {
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
+      unfoldRoot: (key) => this.lone.unfoldKey(rootOf(key)),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
     })
     this.holders.openSession(internalSession, 'lockspaces')
@@ -168,6 +170,10 @@ export class Tables implements MasterServices, LockTables {
     return this.takeover.master.movedTrees
   }
 
+  get endedAdopters(): EndedAdopters {
+    return this.takeover.holder.endedAdopters
+  }
+
   // --- what the master reports --------------------------------------------------------------------------
 
   watch(copy: MasterCopy): void {
@@ -184,6 +190,10 @@ export class Tables implements MasterServices, LockTables {
 
   ended(copy: MasterCopy): void {
     this.masters.copies.delete(copy)
+  }
+
+  awaitHeard(copy: MasterCopy): void {
+    this.masters.trees.awaitHeard(copy)
   }
 
   used(key: ResourceKey, by: NodeId): void {

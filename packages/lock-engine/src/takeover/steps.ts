@@ -87,7 +87,6 @@ export class TakeoverSteps {
   *resume(): Job {
     const { continuations, takeover } = this.#tables
     continuations.install(this.#lost)
-    yield* takeover.master.resume()
     yield* takeover.holder.resume()
     yield* this.#handleOwnMessages()
   }
@@ -97,13 +96,17 @@ export class TakeoverSteps {
    * repeat it. After a superseded takeover the sender reports again.
    */
   accept(from: NodeId, record: unknown): void {
-    const { view, directory, takeover } = this.#tables
+    const { view, directory, lone, takeover } = this.#tables
     if (!isTransferRecord(record)) {
       this.#tables.observe({ kind: 'rejected', from, reason: 'not a transfer record' })
       return
     }
     const { key, takenOver } = record
+    if (record.kind === 'final-write' && record.adopted?.holder === view.self)
+      takeover.holder.onAdopterEnded(from, record.adopted)
     if (record.kind === 'entry' && record.master !== view.self) {
+      // A lone lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
+      lone.unfoldKey(key)
       takeover.directory.accept(key, record, record.toldIn)
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).

@@ -24,6 +24,8 @@ interface Identity extends LockId {
   priority: number
   /** The number of the holder's last attempt. */
   ask: number
+  /** The number of the last attempt that was granted. A denied or cancelled one does not count. */
+  done: number
 }
 
 /** A lock that is not `Holding` has none of these. */

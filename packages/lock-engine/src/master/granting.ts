@@ -31,6 +31,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   const move = valueMove(copy.granted, mode)
   if (move === 'write') writeOnce(copy, wanted)
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
+  copy.done = copy.ask
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)

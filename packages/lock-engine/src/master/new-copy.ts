@@ -31,6 +31,7 @@ export function newCopy(
     traits: flags & traits,
     priority,
     ask,
+    done: 0,
     granted: undefined,
     range: undefined,
     token: undefined,

@@ -78,6 +78,7 @@ function complete(master: MasterServices, { copy, lock, conversion }: InFlight):
   resource.remove(copy)
   if (canWriteValue(copy.granted)) lock.value = undefined
   copy.granted = conversion.demote ? 'NL' : conversion.mode
+  copy.done = conversion.ask
   if (!conversion.demote) copy.range = conversion.range
   if (!canWrite(copy.granted)) copy.token = undefined
   else if (!lacksToken(master, copy.granted, resource)) {

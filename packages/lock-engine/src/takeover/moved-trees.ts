@@ -58,10 +58,8 @@ export function valueRecordsOf(
   const { key, value } = resource
   const all: WriterRecord[] = []
   for (const copy of resource.copies()) {
-    const { holder, lock, granted, wanted, ask } = copy
+    const { holder, lock, granted, done } = copy
     const partner = partnerOf(copy)
-    // A queued conversion was not carried out, whatever number its last attempt has.
-    const done = wanted === undefined ? ask : 0
     if (!canWriteValue(granted) || isAdopted(copy)) continue
     const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
     all.push({ holder, lock, done, ...other })

@@ -100,7 +100,7 @@ export type TransferRecord =
 
 /** A lock that could write the value block at the former master. */
 export interface WriterRecord extends LockId {
-  /** The newest attempt of its holder that the former master carried out; 0 while a conversion is queued. */
+  /** The newest attempt of its holder that a master has granted. A denied, cancelled or queued one does not count. */
   readonly done: number
   /** The partner of the lock. The value stays valid when a holder reports one of the two. */
   readonly partner?: LockId

@@ -252,3 +252,17 @@ test('a conversion that is queued and then granted before its cancel goes to the
   continueIn(world, heir, former)
   expect(inherited(heir)).toEqual([`${second.number} EX`])
 })
+
+test('a node that lists its locks in portions sends nothing to a heir that is lost', () => {
+  const world = new World({ nodes: 3, limits: { portion: 1 } })
+  const former = ticketed(world, 1)
+  world.hold(world.session(3), 'a', 'NL')
+  world.request(world.session(3), 'a', 'EX')
+  world.request(former, 'a', 'EX')
+  world.settle()
+  world.continue(world.session(2), former, TICKET)
+  world.settle()
+  world.kill(2)
+  // The world throws when a node sends to one outside its view.
+  expect(() => world.pass(100)).not.toThrow()
+})

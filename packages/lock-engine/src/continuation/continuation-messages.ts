@@ -5,7 +5,7 @@
  *   former node to new node    session-lock     one lock that the former session holds
  *                              session-wait     one request that waits in a queue
  *                              session-told     there are no more locks
- *   new node to former node    session-taken    each lock has its new holder or is lost, and each request has its place
+ *   new node to former node    session-taken    the heir has each lock, and each request has its place
  *
  * When the heir only wants backups of some locks, `session-ask` names them, and there is no `session-taken`.
  */

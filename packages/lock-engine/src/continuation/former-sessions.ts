@@ -108,7 +108,7 @@ export class FormerSessions {
     }
     const locks = [...entry.locks.values()].sort((a, b) => a.key.length - b.key.length)
     for (const lock of locks) {
-      if (this.#underWay.get(continuation.former)?.has(continuation) !== true) return
+      if (!this.#isUnderWay(continuation)) return
       if (this.#registry.adoptedEarly.has(lock)) this.#holders.letGo(lock)
       else if (this.#registry.locks.get(lock.number) === lock && lock.unlock === undefined) {
         continuation.unsure.add(lock)
@@ -117,7 +117,12 @@ export class FormerSessions {
       yield
     }
     continuation.isListed = true
-    this.#endIfTold(continuation)
+    if (this.#isUnderWay(continuation)) this.#endIfTold(continuation)
+  }
+
+  /** False when the session has ended, or when the heir's node is lost. */
+  #isUnderWay(continuation: Continuation): boolean {
+    return this.#underWay.get(continuation.former)?.has(continuation) === true
   }
 
   /** A request needs no cancel, because the master answers the request itself. */

@@ -50,6 +50,11 @@ interface Continuation {
    * of the lock whose adoption they wait for.
    */
   readonly postponed: Map<number, OfferedLock[]>
+  /**
+   * The numbers of offered locks that this session did not get. Another heir may be adopting them, and may not have
+   * heard of its grant. So the former session has to keep them (A1), and gets no `session-taken`.
+   */
+  readonly missing: Set<number>
   /** The final answer of the former node; `undefined` until it comes. */
   isKnown: boolean | undefined
   readonly places: AwaitedPlaces
@@ -90,6 +95,7 @@ export class HeirSessions {
       former,
       adopting: new Map(),
       postponed: new Map(),
+      missing: new Set(),
       isKnown: node === undefined ? false : undefined,
       places: new AwaitedPlaces(this.#holders, session),
     })
@@ -163,6 +169,8 @@ export class HeirSessions {
     const by = all.find(({ adopting }) => adopting.get(lock.sessionLock) === lock)
     if (by === undefined) return
     by.adopting.delete(lock.sessionLock)
+    if (lock.granted === undefined) by.missing.add(lock.sessionLock)
+    else for (const { missing } of all) missing.delete(lock.sessionLock)
     this.#tell(lock)
     for (const continuation of all) this.#retryOffers(continuation, lock.sessionLock)
     this.#goOn(lock.session)
@@ -179,8 +187,7 @@ export class HeirSessions {
     }
     const isLast = all.every(isAnswered)
     for (const continuation of all) {
-      // The lock above these is lost. The former node frees them.
-      if (isLast) continuation.postponed.clear()
+      if (isLast) dropPostponed(continuation)
       this.#endIfDone(continuation)
     }
   }
@@ -242,15 +249,20 @@ export class HeirSessions {
     if (isKnown === undefined || adopting.size + postponed.size > 0) return
     if (isTold !== true) this.#engine.event(session, { kind: 'continued', call, isKnown })
     continuation.isTold = true
-    if (places.isEmpty) this.#end(continuation)
+    if (places.isEmpty && !this.#mayGetMissing(continuation)) this.#end(continuation)
+  }
+
+  /** True while another former session may still offer the locks that this one could not give. */
+  #mayGetMissing({ session, missing }: Continuation): boolean {
+    return missing.size > 0 && ![...(this.#underWay.get(session) ?? [])].every(isAnswered)
   }
 
   #end(continuation: Continuation): void {
-    const { session, call, node, former, isKnown, backups } = continuation
+    const { session, call, node, former, isKnown, backups, missing } = continuation
     const all = this.#underWay.get(session)
     all?.delete(continuation)
     if (all?.size === 0) this.#underWay.delete(session)
-    if (!isKnown || node === undefined || backups) return
+    if (!isKnown || node === undefined || backups || missing.size > 0) return
     this.#engine.send(node, { kind: 'session-taken', former, heir: session, call })
   }
 
@@ -277,4 +289,11 @@ export class HeirSessions {
 /** True when the former node and all masters have answered. */
 function isAnswered({ isKnown, adopting }: Continuation): boolean {
   return isKnown !== undefined && adopting.size === 0
+}
+
+/** The lock above these locks is lost, or another heir has it. */
+function dropPostponed({ postponed, missing }: Continuation): void {
+  for (const offers of postponed.values())
+    for (const { sessionLock } of offers) missing.add(sessionLock)
+  postponed.clear()
 }

@@ -8,6 +8,8 @@
  *   H3  At most one lookup per name is in flight. Requests behind it wait, and are sent in order.
  *   H4  A lock ends only when its master says so, or when no master was asked. Otherwise a master could keep a
  *       lock that no session holds.
+ *   H5  A master cannot give up a tree with a confirmed lock. So no answer changes the master of such a tree: an answer
+ *       that names another master is a late one.
  */
 
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
@@ -164,7 +166,7 @@ export class HolderTable {
     if (lock === undefined || this.lookupKey(from, number) === undefined) return
     lock.tree.lookup = undefined
     lock.sentTo = undefined
-    lock.tree.mastery = mastery
+    believe(lock.tree, mastery)
     sendPending(this.#engine, lock)
     this.#masterKnown(lock.tree)
   }
@@ -193,9 +195,9 @@ export class HolderTable {
     if (lookup === lock) tree.lookup = undefined
     if ('takenOver' in answer) {
       tree.lookups = 0
-      // A node that grants or queues is the master, whatever this node believed before.
+      // A node that grants or queues was the master then, whatever this node believed before.
       const isMaster = mastery === undefined || answer.kind !== 'denied'
-      if (isMaster) tree.mastery = { master: from, takenOver: answer.takenOver }
+      if (isMaster) believe(tree, { master: from, takenOver: answer.takenOver })
       lock.sentFor = answer.takenOver
     }
     this.#answer(lock, answer)
@@ -277,8 +279,8 @@ export class HolderTable {
   #onNotMaster(lock: HeldLock): void {
     const { tree, sentTo } = lock
     const isBelieved = tree.mastery?.master === sentTo
-    // A master cannot give up a tree with a confirmed lock. A lock that is being unlocked may be of an earlier master.
-    if (isBelieved && !hasConfirmed(tree)) tree.mastery = undefined
+    // A lock that is being unlocked may be of an earlier master, so it is not confirmed.
+    if (isBelieved && !hasConfirmed(tree)) tree.mastery = undefined // H5
     lock.sentTo = undefined
     this.advance(lock)
   }
@@ -368,6 +370,12 @@ export class HolderTable {
     if (tree.mastery === undefined) this.#lookUpFor(tree)
     else this.#masterKnown(tree)
   }
+}
+
+function believe(tree: KnownTree, told: Mastery): void {
+  const { mastery } = tree
+  if (mastery?.master === told.master && mastery.takenOver === told.takenOver) return
+  if (mastery === undefined || !hasConfirmed(tree)) tree.mastery = told // H5
 }
 
 function hasConfirmed({ locks }: KnownTree): boolean {

@@ -93,13 +93,11 @@ function countAttempt(lock: HeldLock): void {
 
 /**
  * Sends the messages that follow the pending call of a lock: `cancel`, `orphan` and `unlock`, each once. They go to the
- * node that got the call.
+ * node that got the call, and name the takeover of that call. This node may believe in another master by now.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
-  const { sentTo, sentFor, cancel, survival, unlock, number, asks: ask, tree } = lock
+  const { sentTo, sentFor: takenOver, cancel, survival, unlock, number, asks: ask, tree } = lock
   if (sentTo === undefined || tree.lookup === lock) return
-  // After a change of view this node may know only that `sentTo` has the lock, but not its takeover.
-  const takenOver = tree.mastery?.takenOver ?? sentFor
   const send = (message: HolderMessage): void => engine.send(sentTo, message)
   if (cancel !== undefined && !cancel.sent) {
     cancel.sent = true

@@ -5,9 +5,10 @@
  * again. But a conversion may also give something up, for example from PR to CW. The former master may have
  * carried it out and granted the old mode to others. So the new master has to find out which mode the lock
  * has. A living former master reports that. Otherwise the granted locks show it: if the old mode conflicts
- * with another granted lock, the conversion was carried out. The holder stopped relying on the old mode when
+ * with another granted lock, one of the two has moved on (`fitting-claims.ts`). The holder stopped relying on the old mode when
  * it asked, so this is safe. (Linux dlm infers it from the granted modes too.)
  */
+import type { Claim } from '../conversion.ts'
 import { lockKey } from '../lock-id.ts'
 import { canWrite, canWriteValue } from '../lock-mode.ts'
 import { lacksToken, nextToken } from '../master/granting.ts'
@@ -15,6 +16,7 @@ import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { MasterServices } from '../services.ts'
+import { whichMovedOn } from './fitting-claims.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'
 import type { ConversionInFlight, WriterRecord } from './transfer.ts'
@@ -34,18 +36,14 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     return lock?.conversion === undefined ? [] : [{ copy, lock, conversion: lock.conversion }]
   })
   for (const { copy, lock } of all) if (!hasWholeResource(copy)) lock.write = 'maybe'
-  const writers = handedOver && new Map(handedOver.writers.map((one) => [lockKey(one), one]))
-  let unresolved = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
-  // Completing one conversion can block another lock, so repeat until nothing changes.
-  for (;;) {
-    const next = unresolved.find(({ copy }) => {
-      const { granted, range } = copy
-      return granted !== undefined && resource.isBlocked(copy, granted, range)
-    })
-    if (next === undefined) break
-    complete(master, next)
-    unresolved = unresolved.filter((one) => one !== next)
-  }
+  const named = handedOver && [...handedOver.writers, ...handedOver.adopted]
+  const writers = named && new Map(named.map((one) => [lockKey(one), one]))
+  const unresolved = all.filter((one) => !writers || !resolveByHandover(master, one, writers))
+  const movedOn = whichMovedOn(
+    resource,
+    new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
+  )
+  for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
   // The holders may not know what their locks have, so the answers to these conversions have to tell them.
   for (const { copy, lock } of all) if (lock.conversion !== undefined) noteInDoubt(copy, lock.write)
 }
@@ -69,17 +67,24 @@ function resolveByHandover(
   return true
 }
 
+/** The least that the lock has if the conversion was carried out. */
+function newClaimOf({ copy, conversion: { demote, mode, range } }: InFlight): Claim {
+  return demote ? { mode: 'NL', range: copy.range } : { mode, range }
+}
+
 /**
  * Carries out what the former master had carried out. The call itself stays queued, or is asked again. What
  * it wrote on the way is lost, so the holder's value block does not count.
  */
-function complete(master: MasterServices, { copy, lock, conversion }: InFlight): void {
+function complete(master: MasterServices, inFlight: InFlight): void {
+  const { copy, lock, conversion } = inFlight
+  const { mode, range } = newClaimOf(inFlight)
   const { resource, queue } = copy
   resource.remove(copy)
   if (canWriteValue(copy.granted)) lock.value = undefined
-  copy.granted = conversion.demote ? 'NL' : conversion.mode
+  copy.granted = mode
+  copy.range = range
   copy.done = conversion.ask
-  if (!conversion.demote) copy.range = conversion.range
   if (!canWrite(copy.granted)) copy.token = undefined
   else if (!lacksToken(master, copy.granted, resource)) {
     copy.token = nextToken(master, resource, copy.traits)

@@ -146,8 +146,9 @@ export class MasterTakeover {
       const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
       this.#rebuilt.set(resource, rebuilt)
       if (record.kind === 'value') {
-        rebuilt.handedOver ??= { value: record.value, writers: [] }
+        rebuilt.handedOver ??= { value: record.value, writers: [], adopted: [] }
         rebuilt.handedOver.writers.push(...record.writers)
+        rebuilt.handedOver.adopted.push(...(record.adopted ?? []))
         this.#master.send(from, { kind: 'taken', key: tree.key, takenOver })
       } else if (copies.get(from, record.lock) === undefined) {
         copies.add(acceptLock(this.#master, rebuilt, from, record)) // G3

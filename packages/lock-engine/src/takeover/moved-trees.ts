@@ -47,8 +47,8 @@ export class MovedTrees {
 
 /**
  * The value block of a resource, for its new master, with every lock that can write it. A stranded lock is
- * among them, and its holder will report nothing. A lock that was adopted is not: its former holder must not
- * overwrite the value of the adopter.
+ * among them, and its holder will report nothing. A lock that was adopted is in a list of its own: its former
+ * holder must not overwrite the value of the adopter.
  */
 export function valueRecordsOf(
   resource: Resource,
@@ -57,17 +57,25 @@ export function valueRecordsOf(
 ): readonly Transfer[] {
   const { key, value } = resource
   const all: WriterRecord[] = []
+  const formers: WriterRecord[] = []
   for (const copy of resource.copies()) {
     const { holder, lock, granted, done } = copy
     const partner = partnerOf(copy)
-    if (!canWriteValue(granted) || isAdopted(copy)) continue
+    if (!canWriteValue(granted)) continue
     const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
-    all.push({ holder, lock, done, ...other })
+    const list = isAdopted(copy) ? formers : all
+    list.push({ holder, lock, done, ...other })
   }
   const transfers: Transfer[] = []
-  for (let first = 0; first === 0 || first < all.length; first += valueWritersMax) {
+  for (
+    let first = 0;
+    first === 0 || first < Math.max(all.length, formers.length);
+    first += valueWritersMax
+  ) {
     const writers = all.slice(first, first + valueWritersMax)
-    transfers.push({ to, record: { kind: 'value', key, takenOver, value, writers } })
+    const adopted = formers.slice(first, first + valueWritersMax)
+    const more = adopted.length > 0 && { adopted }
+    transfers.push({ to, record: { kind: 'value', key, takenOver, value, writers, ...more } })
   }
   return transfers
 }

@@ -13,8 +13,15 @@ export interface RebuiltResource {
   readonly locks: Map<MasterCopy, RebuiltLock>
   /** The newest sequence number of the value block that any holder knows. */
   known: number
-  /** From a former master that is alive: the value block, and every lock that could write it. */
-  handedOver: { readonly value: ValueBlock; readonly writers: WriterRecord[] } | undefined
+  handedOver: Handover | undefined
+}
+
+/** From a former master that is alive: the value block, and every lock in PW or EX. */
+interface Handover {
+  readonly value: ValueBlock
+  readonly writers: WriterRecord[]
+  /** These locks have adopters, so they write nothing. */
+  readonly adopted: WriterRecord[]
 }
 
 /** The fields of a holder's record that the copy does not have. */

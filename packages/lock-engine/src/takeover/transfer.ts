@@ -83,6 +83,8 @@ export type TransferRecord =
        * holder does not report its lock, that lock was lost, and a newer value may be lost with it.
        */
       readonly writers: readonly WriterRecord[]
+      /** The locks in PW or EX that have adopters. They write nothing, but may report a conversion in flight. */
+      readonly adopted?: readonly WriterRecord[]
     }
   /**
    * To the directory node of a name: who masters the name. The master sends it. Holders send it too after a
@@ -173,6 +175,8 @@ const isWriter = hasShape<WriterRecord>(
   { partner: isLockId },
 )
 
+const areWriters = isListOf(isWriter, valueWritersMax)
+
 const isUnlock = hasShape<UnlockInFlight>(
   { invalidate: isFlag },
   { value: isValue, isBackup: isFlag },
@@ -210,7 +214,7 @@ const isRecord = isOpenUnion<TransferRecord>({
     },
   ],
   'final-write': [{ ...resource, lock: number, unlock: isUnlock }, { adopted: isLockId }],
-  value: [{ ...resource, value: isValueBlock, writers: isListOf(isWriter, valueWritersMax) }, {}],
+  value: [{ ...resource, value: isValueBlock, writers: areWriters }, { adopted: areWriters }],
   entry: [{ ...resource, master: number, toldIn: number }, {}],
 })
 

@@ -1,0 +1,102 @@
+/**
+ * Finds out which conversions a dead master has carried out. Each lock with a conversion in flight has its old claim or
+ * its new one, and the true claims do not conflict. When two such locks report conflicting claims, either may be the
+ * one that has moved on. So the new master tries a claim, and follows all that it forces on other locks (2-SAT).
+ */
+import type { Claim } from '../conversion.ts'
+import { isSameLock } from '../lock-id.ts'
+import { conflictsWith, isCompatible, type LockMode } from '../lock-mode.ts'
+import { haveSameOwner } from '../master/claims.ts'
+import type { MasterCopy, Resource } from '../master/resource.ts'
+import { partnerOf } from '../master/survival.ts'
+import { IntervalTree } from '../ranges/interval-tree.ts'
+import { overlaps } from '../ranges/range.ts'
+
+type Claims = ReadonlyMap<MasterCopy, Claim>
+
+/** Returns the locks that must get their new claims, so that no two locks conflict. */
+export function whichMovedOn(resource: Resource, newClaims: Claims): ReadonlySet<MasterCopy> {
+  const blocked = [...newClaims.keys()].filter(
+    (copy) => copy.granted !== undefined && resource.isBlocked(copy, copy.granted, copy.range),
+  )
+  const movedOn = new Set<MasterCopy>()
+  if (blocked.length === 0) return movedOn
+  const options = new Options(resource, newClaims)
+  for (const first of blocked) {
+    for (const [copy, claim] of options.decide(first)) {
+      if (claim === newClaims.get(copy)) movedOn.add(copy)
+    }
+  }
+  return movedOn
+}
+
+/** The claims that the locks on one resource may have. */
+class Options {
+  /** The reported claim is first. A lock with one claim is decided. */
+  readonly #byCopy = new Map<MasterCopy, readonly Claim[]>()
+  readonly #byMode = new Map<LockMode, IntervalTree<{ readonly copy: MasterCopy }>>()
+
+  constructor(resource: Resource, newClaims: Claims) {
+    for (const copy of resource.copies()) {
+      if (copy.granted === undefined) continue
+      const next = newClaims.get(copy)
+      const claims = [{ mode: copy.granted, range: copy.range }, ...(next ? [next] : [])]
+      this.#byCopy.set(copy, claims)
+      for (const { mode, range } of claims) {
+        const tree = this.#byMode.get(mode) ?? new IntervalTree()
+        this.#byMode.set(mode, tree)
+        tree.add(range, { copy })
+      }
+    }
+  }
+
+  #of(copy: MasterCopy): readonly Claim[] {
+    return this.#byCopy.get(copy) ?? []
+  }
+
+  /** Decides for a claim that fits, and for all that it forces. If both claims fit, the one that moves fewer locks wins. */
+  decide(first: MasterCopy): Claims {
+    const own = this.#of(first)
+    if (own.length < 2) return new Map()
+    const movesOf = (claims: Claims): number =>
+      [...claims].filter(([copy, claim]) => this.#of(copy)[0] !== claim).length
+    const choices = own.flatMap((claim) => this.#forcedBy(first, claim) ?? [])
+    const [best = new Map<MasterCopy, Claim>()] = choices.sort((a, b) => movesOf(a) - movesOf(b))
+    for (const [copy, claim] of best) this.#byCopy.set(copy, [claim])
+    return best
+  }
+
+  /** Returns nothing when the claim leaves some lock without a claim that fits. */
+  #forcedBy(first: MasterCopy, claim: Claim): Claims | undefined {
+    const forced = new Map([[first, claim]])
+    for (const [copy, own] of forced) {
+      const isStuck = ({ copy: other }: { readonly copy: MasterCopy }): boolean => {
+        if (areFriends(copy, other)) return false
+        const decided = forced.get(other)
+        const open = decided === undefined ? this.#of(other) : [decided]
+        const fitting = open.find((one) => fit(own, one))
+        if (fitting !== undefined && open.length > 1) forced.set(other, fitting)
+        return fitting === undefined
+      }
+      const rivals = conflictsWith(own.mode).map((mode) => this.#byMode.get(mode))
+      if (rivals.some((tree) => tree?.some(own.range, isStuck))) return undefined
+    }
+    return forced
+  }
+}
+
+function fit(a: Claim, b: Claim): boolean {
+  return isCompatible(a.mode, b.mode) || !overlaps(a.range, b.range)
+}
+
+/** True for copies that never conflict: those of one owner, partners, and an adopter with its former lock. */
+function areFriends(a: MasterCopy, b: MasterCopy): boolean {
+  return (
+    a === b || haveSameOwner(a, b) || partnerOf(a) === b || hasAdopted(a, b) || hasAdopted(b, a)
+  )
+}
+
+function hasAdopted({ survival }: MasterCopy, former: MasterCopy): boolean {
+  const from = survival?.adopted?.from
+  return from !== undefined && isSameLock(from, former)
+}

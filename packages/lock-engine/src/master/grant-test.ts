@@ -1,5 +1,5 @@
 /** Decides whether the master can grant a request or a conversion now. Changes nothing. */
-import { alternateOf } from '../conversion.ts'
+import { alternateOf, neverWaits } from '../conversion.ts'
 import { flag, has } from '../flags.ts'
 import { isCompatible, type LockMode } from '../lock-mode.ts'
 import { overlaps } from '../ranges/range.ts'
@@ -48,7 +48,7 @@ function canBeGranted(
   const isConversion = copy.granted !== undefined
   // In place: a conversion without conflicts overtakes other conversions, unless it has `queueFair`.
   if (isConversion && occasion === 'new') {
-    return !has(flags, flag.queueFair) || resource.converting.size === 0
+    return !has(flags, flag.queueFair) || resource.converting.size === 0 || hasAlready(copy, mode)
   }
   if (has(flags, flag.anyOrder)) return true
   if (isConversion) return resource.converting.first === copy
@@ -57,6 +57,12 @@ function canBeGranted(
   if (resource.converting.size > 0) return false
   if (occasion === 'new') return resource.waiting.size === 0
   return resource.waiting.first === copy
+}
+
+/** True when a holder repeats a conversion that a former master has granted. That call has had its turn. */
+function hasAlready({ granted, range, wanted, pending }: WantingCopy, mode: LockMode): boolean {
+  if (granted === undefined || pending?.inDoubt === undefined) return false
+  return neverWaits({ mode: granted, range }, { mode, range: wanted.range })
 }
 
 /**

@@ -74,7 +74,7 @@ class Options {
         if (areFriends(copy, other)) return false
         const decided = forced.get(other)
         const open = decided === undefined ? this.#of(other) : [decided]
-        const fitting = open.find((one) => fit(own, one))
+        const fitting = open.find((one) => mayCoexist(own, one))
         if (fitting !== undefined && open.length > 1) forced.set(other, fitting)
         return fitting === undefined
       }
@@ -85,7 +85,7 @@ class Options {
   }
 }
 
-function fit(a: Claim, b: Claim): boolean {
+function mayCoexist(a: Claim, b: Claim): boolean {
   return isCompatible(a.mode, b.mode) || !overlaps(a.range, b.range)
 }
 

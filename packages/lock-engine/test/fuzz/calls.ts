@@ -9,8 +9,17 @@ import type { KnownLock } from './known-lock.ts'
 type Request = Extract<LockCall, { kind: 'request' }>
 type Convert = Extract<LockCall, { kind: 'convert' }>
 
-/** Features that a random life uses besides modes and values. `plain`: most calls use none. */
-export type Kind = 'ranges' | 'owners' | 'trees' | 'orphans' | 'flags' | 'limits' | 'plain' | 'hash'
+/** Features that a random life uses besides modes and values. `plain`: most calls use none. `conversions`: locks stay, and convert often. */
+export type Kind =
+  | 'ranges'
+  | 'owners'
+  | 'trees'
+  | 'orphans'
+  | 'flags'
+  | 'limits'
+  | 'plain'
+  | 'hash'
+  | 'conversions'
 
 /** With `hash`, half of the sessions begin with this call. */
 export const byHash = {
@@ -69,16 +78,25 @@ export class Calls {
       ...(parent === undefined ? {} : { parent: parent.lock }),
       ...(owner === undefined ? {} : { owner }),
       ...(owner === undefined && random.chance(5, 6) ? { alone: true } : {}),
-      ...(this.#does('ranges', 1, 2) ? { range: random.pick(ranges) } : {}),
+      ...this.#range(1, 2),
       ...(this.#does('orphans', 2, 3) ? { persistent: true } : {}),
       ...(isExpress ? { expedite: true } : {}),
       ...this.#terms(mode, noQueue),
     }
   }
 
-  /** Whether a lock is unlocked before anything else is done with it. */
-  endsSoon(): boolean {
-    return this.#does('plain', 2, 3)
+  /** What happens to a lock next. Below 4: a cancel, if it can be. 4: an unlock. Above: a conversion. */
+  drawNext({ pending }: KnownLock): number {
+    if (!pending && this.#does('plain', 2, 3)) return 4
+    return !pending && this.#does('conversions', 4, 5) ? 9 : this.#random.below(10)
+  }
+
+  /** With `conversions` all locks have small ranges, so that they can follow each other. */
+  #range(times: number, of: number): { readonly range?: LockRange } {
+    if (this.#does('ranges', times, of)) return { range: this.#random.pick(ranges) }
+    if (!this.#kinds.includes('conversions')) return {}
+    const start = BigInt(10 * this.#random.below(5))
+    return { range: { start, end: start + 9n } }
   }
 
   #owner(): string | undefined {
@@ -104,7 +122,7 @@ export class Calls {
     const random = this.#random
     const from = lock.mode ?? 'NL'
     const mode = random.pick(modes)
-    const given = this.#does('ranges', 1, 3) ? { range: random.pick(ranges) } : {}
+    const given = this.#range(1, 3)
     const range = given.range ?? lock.range
     const isSmaller = isInside(range, lock.range)
     const isDown = classOf(from, mode) === 'down' && isSmaller

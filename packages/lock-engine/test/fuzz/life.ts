@@ -18,10 +18,16 @@ export interface LifeOptions {
   readonly restless?: boolean
   /** Most messages arrive at once, but a few links deliver nothing over many views. */
   readonly slowLinks?: boolean
+  /** With `slowLinks`: more links are slow, they deliver single messages, and views are rare. */
+  readonly jammed?: boolean
   /** How long masters keep resources without locks, ms; 50 unless given. */
   readonly idleMs?: number
   /** Pieces of long work that an engine does in one turn. Default: all of it. */
   readonly portion?: number
+  /** The limit of locks on a node. With a low one, idle names crowd the node and go at once. */
+  readonly locksMax?: number
+  /** Programs move between sessions, and hold backups. Of the `kinds` only `trees` and `plain` count then. */
+  readonly moving?: boolean
   /** The trace tells every message that is delivered. */
   readonly tellsAll?: boolean
 }

@@ -354,7 +354,7 @@ export class Promises {
     if ((value !== undefined) !== pending.useValue) throw new Error(`a value with ${mode}`)
     if (value === undefined || valueCell(before ?? 'none', mode) !== 'R') return
     const seen = { text: textOf(value.bytes) ?? '', valid: value.valid }
-    this.#checkValue(known.resource, claim, pending.madeAt, seen)
+    this.#checkValue(known, claim, pending.madeAt, seen)
   }
 
   #checkToken(
@@ -407,13 +407,14 @@ export class Promises {
   }
 
   #checkValue(
-    resource: string,
+    { resource, isBeingUnlocked }: KnownLock,
     claim: Claim,
     calledAt: number,
     seen: { text: string; valid: boolean },
   ): void {
     this.reported[seen.valid ? 'valid' : 'notValid'] += 1
-    if (!seen.valid) return
+    // Others may have written since the unlock of a lock whose grant comes late.
+    if (!seen.valid || isBeingUnlocked) return
     const fault = this.#valueOf(resource).faultOf(seen.text, claim, calledAt)
     if (fault !== undefined) throw new Error(`${resource}: the value "${seen.text}" ${fault}`)
   }

@@ -9,8 +9,8 @@ export class SlowLinks {
     !this.#links.includes(`${from.id}>${to.id}`)
 
   /** Stops one more link, or lets one go on. Returns a line for the trace. */
-  change(random: Random, running: readonly Process[]): string {
-    if (random.below(4) < this.#links.length) {
+  change(random: Random, running: readonly Process[], slowMax = 4): string {
+    if (random.below(slowMax) < this.#links.length) {
       const freed = random.pick(this.#links)
       this.#links = this.#links.filter((link) => link !== freed)
     } else {

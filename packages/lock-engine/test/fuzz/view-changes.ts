@@ -1,139 +1,82 @@
-/**
- * A random life of a small cluster: calls, messages in any order, nodes that die, are cut off, come
- * back, leave; views that are installed late, never become active, or are skipped by some. At the
- * end everything heals, and nothing may be left over.
- */
-import { createRandom, type NodeId, type Random } from '@holdfast/primitives'
+/** A random life in which sessions make calls of all kinds. At the end everything heals, and nothing may be left over. */
+import type { Random } from '@holdfast/primitives'
 import type { LockCall } from '../../src/index.ts'
 import type { HeldReport } from '../../src/reports.ts'
 import type { Process } from '../harness/cluster.ts'
 import { modes } from '../harness/specification.ts'
-import type { View } from '../harness/view-chain.ts'
-import { bytesOf, type Session, World } from '../harness/world.ts'
+import { bytesOf, type Completion, type Session, type World } from '../harness/world.ts'
 import { byHash, Calls, type Kind } from './calls.ts'
 import { checkHeld, checkMasters, leftBehind } from './held.ts'
 import type { KnownLock } from './known-lock.ts'
 import { inWords, type LifeOptions, marksOf } from './life.ts'
-import { drawMoves, hasHandedOver, weightOf } from './moves.ts'
 import { aboveOf, depthOf } from './names.ts'
 import { type NewLockCall, Promises } from './promises.ts'
 import { QueueOrder } from './queue-order.ts'
-import { SlowLinks } from './slow-links.ts'
+import { Weather } from './weather.ts'
 
 export class Run {
-  readonly trace: string[] = []
-  readonly marks = new Map<string, number>()
-  #random: Random
-  readonly #seed: string
-  readonly #isCalm: boolean
-  readonly #isRestless: boolean
-  readonly #slow: SlowLinks | undefined
+  readonly weather: Weather
+  readonly #hasSlowLinks: boolean
   readonly #world: World
   readonly #promises = new Promises()
-  readonly #resources: readonly string[]
-  readonly #nodes: number
   readonly #kinds: readonly Kind[]
   readonly #order = new QueueOrder()
-  /** By epoch: the serials of the processes that installed the view. */
-  readonly #installed = new Map<number, Set<number>>()
-  readonly #active = new Set<number>()
-  readonly #leaving = new Set<number>()
-  readonly #left = new Set<number>()
-  /** Thrown out by a view: they live until they are halted, and are never taken in again. */
-  readonly #evicted = new Set<number>()
   /** Calls that have not ended, by session and call. */
   readonly #open = new Map<string, string>()
 
   constructor(options: LifeOptions) {
-    const { seed, nodes, resources, repeats = false, tellsAll = false } = options
-    const { idleMs = 50, portion = 1_000 } = options
-    this.#isCalm = options.calm ?? false
-    this.#isRestless = options.restless ?? false
-    this.#slow = options.slowLinks === true ? new SlowLinks() : undefined
-    this.#seed = seed
-    this.#random = createRandom(seed)
-    this.#nodes = nodes
+    this.#hasSlowLinks = options.slowLinks === true
     this.#kinds = options.kinds ?? []
-    this.#resources = Array.from({ length: resources }, (_, index) => `r${index}`)
-    this.#world = new World({
-      nodes,
-      start: false,
-      seed,
-      repeatsTransfers: repeats,
-      limits: { idleMs, portion },
-      onEvent: (_process, number, event) => {
-        if (event.kind !== 'completion') return
-        this.#open.delete(`${number}/${event.call}`)
-        const known = this.#promises.locks.get(`${number}/${event.lock}`)
-        for (const mark of marksOf(event, known)) this.#mark(mark)
-        this.trace.push(`    s${number} ${inWords({ ...event, kind: undefined })}`)
-        const isTwice = event.reason === 'the lock is being cancelled already'
-        if (event.outcome === 'refused' && !isTwice) throw new Error(`refused: ${event.reason}`)
-        this.#promises.onCompletion(number, event, this.#world.cluster.now)
+    this.weather = new Weather(options, {
+      call: () => this.#callSomething(),
+      open: () => this.#openSession(),
+      close: () => this.#closeSession(),
+      look: () => this.#look(),
+      onLeave: (process) => {
+        for (const session of this.#sessionsOn(process)) this.#close(session)
       },
-      onDeliver: (from, to, parcel) => {
-        this.#order.onDeliver(from, to, parcel)
-        if (tellsAll) this.trace.push(`    ${from.id} > ${to.id} ${inWords(parcel)}`)
+      onHalt: (process, hasLeft) => {
+        this.#promises.onHalt(process, hasLeft)
+        for (const session of this.#sessionsOn(process)) this.#forget(session)
       },
-      onStep: ({ engine }) => engine.checkInvariants(),
+      onEvent: (_process, session, event) => {
+        if (event.kind === 'completion') this.#onCompletion(session, event)
+      },
+      onDeliver: (from, to, parcel) => this.#order.onDeliver(from, to, parcel),
     })
-    const view = this.#propose(this.#ups(), false)
-    for (const process of this.#ups()) this.#install(process, view)
-    this.#tryActivate(view)
-    for (let count = 0; count < 2 * nodes; count += 1) this.#openSession()
+    this.#world = this.weather.world
+    for (let count = 0; count < 2 * options.nodes; count += 1) this.#openSession()
   }
 
-  step(number: number): void {
-    this.#random = createRandom(`${this.#seed}/${number}`)
-    this.#world.cluster.random = this.#random
-    if (this.#candidates().length === 0) this.#boot()
-    const draw = this.#isCalm && this.#random.chance(2, 3) ? 0 : this.#random.below(1000)
-    if (this.#slow !== undefined) this.#actSlowly(this.#slow, draw)
-    else if (this.#isRestless && number % 40 > 29 && draw < 400) this.#changeViewAtOnce()
-    else if (this.#isRestless && number % 40 < 2) this.#world.cluster.settle()
-    else this.#act(draw)
-    if (number % 4 === 0) this.#look()
+  get #random(): Random {
+    return this.weather.random
   }
 
-  #actSlowly(slow: SlowLinks, draw: number): void {
-    if (draw < 50) this.trace.push(slow.change(this.#random, this.#ups()))
-    else if (draw < 170) this.#changeViewAtOnce()
-    else if (draw < 370) this.#passTime()
-    else if (draw < 520) {
-      this.#closeSession()
-      this.#openSession()
-    } else this.#act(400 + this.#random.below(600))
-    if (this.#random.chance(1, 4)) return
-    this.#activateSomething()
-    this.#world.cluster.settle(slow.isFast)
+  #sessionsOn(process: Process): readonly Session[] {
+    return this.#world.sessions.filter((session) => session.process === process)
   }
 
-  #act(draw: number): void {
-    if (draw < 500) this.#world.cluster.deliverOne(this.#slow?.isFast)
-    else if (draw < 800) this.#callSomething()
-    else if (draw < 815) this.#openSession()
-    else if (draw < 830) this.#closeSession()
-    else if (draw < 860) this.#passTime()
-    else if (draw < 880) this.#proposeSomething()
-    else if (draw < 950) this.#installSomething()
-    else if (draw < 985) this.#activateSomething()
-    else this.#disturb()
+  #onCompletion(number: number, event: Completion): void {
+    this.#open.delete(`${number}/${event.call}`)
+    const known = this.#promises.locks.get(`${number}/${event.lock}`)
+    for (const mark of marksOf(event, known)) this.weather.mark(mark)
+    this.weather.trace.push(`    s${number} ${inWords({ ...event, kind: undefined })}`)
+    const isRight = event.code === 'quota' || event.reason === 'the lock is being cancelled already'
+    if (event.outcome === 'refused' && !isRight) throw new Error(`refused: ${event.reason}`)
+    this.#promises.onCompletion(number, event, this.#world.cluster.now)
   }
 
   /** Checks the held locks of all nodes, and the order of queued calls. */
   #look(): void {
-    checkHeld(this.#members())
-    if (this.#slow !== undefined) checkMasters(this.#members())
-    for (const process of this.#ups()) if (process.open) this.#order.look(process)
+    checkHeld(this.weather.members())
+    if (this.#hasSlowLinks) checkMasters(this.weather.members())
+    for (const process of this.weather.ups()) if (process.open) this.#order.look(process)
   }
 
   /** Everybody who lives agrees again; then every lock is given up, and nothing may be left. */
   heal(): void {
-    this.#random = createRandom(`${this.#seed}/heal`)
-    this.#world.cluster.random = this.#random
-    this.trace.push('heal')
-    this.#agreeForGood()
-    checkMasters(this.#ups())
+    this.weather.agreeForGood()
+    checkMasters(this.weather.ups())
     this.#look()
     this.#promises.checkWaiters()
     this.#adoptAll()
@@ -145,28 +88,10 @@ export class Run {
       this.#world.cluster.pass(100)
     }
     for (const session of this.#world.sessions) this.#close(session)
-    this.#world.cluster.pass(120_000)
-    for (const { engine, id } of this.#ups()) {
-      engine.checkInvariants()
-      if (!engine.idle) throw new Error(`node ${id} is not idle: ${engine.describe()}`)
-    }
-    this.#mark('healed')
-    this.#mark('places compared', this.#order.compared)
-    this.#mark('valid values', this.#promises.reported.valid)
-    this.#mark('values not valid', this.#promises.reported.notValid)
-  }
-
-  #agreeForGood(): void {
-    for (const process of this.#members()) {
-      if (process.state === 'cut' || this.#evicted.has(process.serial)) this.#halt(process)
-    }
-    if (this.#candidates().every(({ serial }) => this.#leaving.has(serial))) this.#boot()
-    const view = this.#propose(this.#candidates(), this.#knowsLast())
-    for (const process of this.#candidates()) this.#install(process, view)
-    for (const process of this.#members()) if (process.view !== view) this.#halt(process)
-    if (!this.#tryActivate(view)) throw new Error('the last view cannot become active')
-    for (const process of this.#ups()) this.#world.cluster.activate(process)
-    this.#world.cluster.pass(1_000)
+    this.weather.checkEmpty()
+    this.weather.mark('places compared', this.#order.compared)
+    this.weather.mark('valid values', this.#promises.reported.valid)
+    this.weather.mark('values not valid', this.#promises.reported.notValid)
   }
 
   #held(): readonly KnownLock[] {
@@ -189,12 +114,12 @@ export class Run {
 
   /** All that was left behind is there, once, and nothing else is. */
   #adoptAll(): void {
-    const left = leftBehind(this.#members(), this.#promises)
+    const left = leftBehind(this.weather.members(), this.#promises)
     const session = this.#openSession()
     if (session === undefined) return
     for (const report of left) {
       this.#adoptHealed(session, report, 'granted')
-      this.#mark('left behind at the end')
+      this.weather.mark('left behind at the end')
     }
     for (const report of left) this.#adoptHealed(session, report, 'not-found')
     if (left.length > 0) this.#promises.checkWaiters()
@@ -223,225 +148,13 @@ export class Run {
     throw new Error(`adopting an orphan in ${mode} ends ${end}, not ${outcome}`)
   }
 
-  #mark(name: string, count = 1): void {
-    this.marks.set(name, (this.marks.get(name) ?? 0) + count)
-  }
-
-  #members(): Process[] {
-    return this.#world.cluster.processes.filter(({ state }) => state !== 'halted')
-  }
-
-  #ups(): Process[] {
-    return this.#members().filter(({ state }) => state === 'up')
-  }
-
-  // Views
-
-  #knowsLast(): boolean {
-    const last = this.#world.chain.views.at(-1)
-    return last !== undefined && this.#active.has(last.epoch) && this.#random.chance(3, 4)
-  }
-
-  #propose(processes: readonly Process[], knowsLastActive: boolean): View {
-    const candidates = processes.map(({ id, serial }) => ({
-      id,
-      serial,
-      leaving: this.#leaving.has(serial),
-      weight: weightOf(this.#seed, serial, this.#world.chain.views.length),
-    }))
-    const moves = drawMoves(this.#random, {
-      names: this.#resources,
-      nodes: this.#nodes,
-      running: this.#ups(),
-    })
-    for (const _ of moves) this.#mark('move')
-    const view = this.#world.chain.next(candidates, knowsLastActive, moves, this.#left)
-    this.#installed.set(view.epoch, new Set())
-    for (const { serial, view: own } of this.#members()) {
-      if (own !== undefined || this.#wasMember(serial, view)) {
-        if (!view.members.some((one) => one.serial === serial)) this.#evicted.add(serial)
-      }
-    }
-    const names = view.members.map(
-      ({ id, serial, eligible }) => `${id}.${serial}${eligible ? '' : '-'}`,
-    )
-    this.trace.push(
-      `view ${view.epoch} last active ${view.lastActive}: ${[...names, ...moves].join(' ')}`,
-    )
-    this.#mark('view')
-    return view
-  }
-
-  #wasMember(serial: number, before: View): boolean {
-    return this.#world.chain.views.some(
-      (view) => view !== before && view.members.some((one) => one.serial === serial),
-    )
-  }
-
-  /** The processes that can be members of the next view. */
-  #candidates(): Process[] {
-    return this.#ups().filter(({ serial }) => !this.#evicted.has(serial))
-  }
-
-  #proposeSomething(): void {
-    const ups = this.#candidates()
-    // Now and then one that lives is thrown out, and does not know.
-    const out = ups.length > 2 && this.#random.chance(1, 8) ? this.#random.pick(ups) : undefined
-    const staying = ups.filter((process) => process !== out)
-    if (staying.every(({ serial }) => this.#leaving.has(serial))) return
-    this.#propose(staying, this.#knowsLast())
-  }
-
-  #installSomething(): void {
-    this.#sayGoodbye()
-    const ups = this.#ups()
-    if (ups.length === 0) return
-    const process = this.#random.pick(ups)
-    const newer = this.#world.chain.views.filter(
-      ({ epoch, members }) =>
-        epoch > (process.view?.epoch ?? 0) && members.some((one) => one.serial === process.serial),
-    )
-    if (newer.length === 0) return
-    const view = this.#random.chance(3, 4) ? newer.at(-1) : this.#random.pick(newer)
-    if (view !== undefined) this.#install(process, view)
-  }
-
-  #install(process: Process, view: View): void {
-    const isSkip = view.epoch > (process.view?.epoch ?? view.epoch) + 1
-    if (isSkip) this.#mark('skipped a view')
-    if (process.view !== undefined && !process.open) this.#mark('superseded before it opened')
-    this.trace.push(`install ${view.epoch} on ${process.id}.${process.serial}`)
-    this.#installed.get(view.epoch)?.add(process.serial)
-    this.#world.cluster.install(process, view)
-  }
-
-  /** No message arrives meanwhile. */
-  #changeViewAtOnce(): void {
-    this.#proposeSomething()
-    const view = this.#world.chain.views.at(-1) as View
-    for (const process of this.#ups()) {
-      const isMember = view.members.some(({ serial }) => serial === process.serial)
-      if (isMember && process.view !== view) this.#install(process, view)
-    }
-    if (this.#random.chance(3, 4)) this.#tryActivate(view)
-    for (let count = 0; count < 3; count += 1) this.#activateSomething()
-  }
-
-  #activateSomething(): void {
-    const { views } = this.#world.chain
-    const view = this.#random.chance(1, 10) ? this.#random.pick(views) : views.at(-1)
-    if (view === undefined || !this.#tryActivate(view)) return
-    const process = this.#random.pick(view.members.map(({ serial }) => this.#start(serial)))
-    if (process.state !== 'halted' && process.view === view && !process.active) {
-      this.trace.push(`activate ${view.epoch} on ${process.id}.${process.serial}`)
-      this.#world.cluster.activate(process)
-    }
-  }
-
-  #start(serial: number): Process {
-    return this.#world.cluster.processes[serial - 1] as Process
-  }
-
-  /** A view is active when all its members installed it and all others have stopped. */
-  #tryActivate(view: View): boolean {
-    if (this.#active.has(view.epoch)) return true
-    const installed = this.#installed.get(view.epoch)
-    if (!view.members.every(({ serial }) => installed?.has(serial))) return false
-    for (const process of this.#members()) {
-      const isMember = view.members.some(({ serial }) => serial === process.serial)
-      const wasBefore = process.view !== undefined && process.view.epoch < view.epoch
-      if (!isMember && wasBefore) this.#halt(process)
-    }
-    this.#active.add(view.epoch)
-    this.trace.push(`view ${view.epoch} is active`)
-    this.#mark('view active')
-    return true
-  }
-
-  // Nodes
-
-  #disturb(): void {
-    const draw = this.#random.below(10)
-    const ups = this.#ups()
-    const canLose = this.#candidates().filter(({ view }) => view !== undefined).length > 2
-    if (draw < 3) {
-      if (canLose) this.#kill(this.#random.pick(ups))
-    } else if (draw < 4) {
-      if (canLose) this.#cut(this.#random.pick(ups))
-    } else if (draw < 8) this.#boot()
-    else if (ups.length > 0) this.#leave(this.#random.pick(ups))
-  }
-
-  #kill(process: Process): void {
-    this.#mark('killed')
-    this.#halt(process, true)
-    if (this.#random.chance(1, 2)) this.#boot()
-  }
-
-  #cut(process: Process): void {
-    this.#mark('cut off')
-    this.trace.push(`cut ${process.id}.${process.serial}`)
-    this.#world.cluster.cut(process)
-  }
-
-  #halt(process: Process, lose = false): void {
-    this.trace.push(`halt ${process.id}.${process.serial}${lose ? ' and lose' : ''}`)
-    this.#world.cluster.halt(process, { lose })
-    this.#promises.onHalt(process, this.#left.has(process.serial))
-    for (const one of this.#world.sessions) if (one.process === process) this.#forget(one)
-  }
-
-  #boot(): void {
-    const taken = new Set(this.#members().map(({ id }) => id))
-    const free: NodeId[] = []
-    for (let id = 1; id <= this.#nodes + 1; id += 1) if (!taken.has(id)) free.push(id)
-    if (free.length === 0) return
-    // Often the node that went last, before others have agreed that it is gone.
-    const last = this.#world.cluster.processes.findLast(({ state }) => state === 'halted')?.id
-    const isBack = last !== undefined && free.includes(last) && this.#random.chance(1, 2)
-    const process = this.#world.boot(isBack ? last : this.#random.pick(free))
-    this.trace.push(`boot ${process.id}.${process.serial}`)
-    this.#mark('booted')
-  }
-
-  #leave(process: Process): void {
-    const staying = this.#ups().filter(({ serial }) => !this.#leaving.has(serial))
-    if (staying.length < 2 || process.view === undefined) return
-    this.trace.push(`${process.id}.${process.serial} leaves`)
-    this.#leaving.add(process.serial)
-    for (const session of this.#world.sessions) {
-      if (session.process === process) this.#close(session)
-    }
-  }
-
-  #sayGoodbye(): void {
-    for (const process of this.#ups()) {
-      if (!hasHandedOver(process, this.#world.cluster.processes)) continue
-      this.#mark('handed over')
-      this.#left.add(process.serial)
-      this.#halt(process)
-    }
-  }
-
-  #passTime(): void {
-    const { cluster } = this.#world
-    cluster.now += this.#random.below(60)
-    for (const process of this.#members()) {
-      if ((cluster.dueAt(process) ?? cluster.now + 1) <= cluster.now) cluster.goOn(process)
-    }
-  }
-
   // Sessions
 
   #openSession(): Session | undefined {
-    const able = this.#members().filter(
-      ({ serial, view }) => !this.#leaving.has(serial) && view !== undefined,
-    )
-    if (able.length === 0) return undefined
-    const process = this.#random.pick(able)
-    if (this.#world.node(process.id) !== process) return undefined
+    const process = this.weather.drawHost()
+    if (process === undefined) return undefined
     const session = this.#world.session(process.id)
-    this.trace.push(`session s${session.number} on ${process.id}.${process.serial}`)
+    this.weather.trace.push(`session s${session.number} on ${process.id}.${process.serial}`)
     if (this.#kinds.includes('hash') && this.#random.chance(1, 2)) this.#world.call(session, byHash)
     return session
   }
@@ -453,7 +166,7 @@ export class Run {
 
   #close(session: Session): void {
     if (session.closed) return
-    this.trace.push(`close s${session.number}`)
+    this.weather.trace.push(`close s${session.number}`)
     this.#order.excludeSession(session.number, this.#promises.locks.values())
     this.#promises.onClose(session.number)
     this.#forget(session)
@@ -486,7 +199,7 @@ export class Run {
       return
     }
     const lock = this.#random.pick(locks)
-    const draw = !lock.pending && this.#calls().endsSoon() ? 4 : this.#random.below(10)
+    const draw = this.#calls().drawNext(lock)
     const hasBelow = this.#promises.atOrBelow(lock).length > 1
     if ((lock.pending || hasBelow) && draw < 4) this.#cancel(session, lock)
     else if (draw < 5) this.#unlock(lock)
@@ -504,14 +217,14 @@ export class Run {
     )
     const isBelow = isTree && granted.length > 0 && this.#random.chance(3, 4)
     const parent = isBelow ? this.#random.pick(granted) : undefined
-    const name = this.#random.pick(parent === undefined ? this.#resources : ['a'])
+    const name = this.#random.pick(parent === undefined ? this.weather.resources : ['a'])
     if (this.#kinds.includes('orphans') && this.#random.chance(1, 3)) {
       this.#adopt(session, name, parent)
       return
     }
     const call = this.#calls().request(this.#number(session), name, parent)
-    if (parent !== undefined) this.#mark('asked for below another')
-    if (call.owner !== undefined) this.#mark('asked for with an owner')
+    if (parent !== undefined) this.weather.mark('asked for below another')
+    if (call.owner !== undefined) this.weather.mark('asked for with an owner')
     this.#askFor(session, call)
   }
 
@@ -525,7 +238,7 @@ export class Run {
     const name = orphan?.resource.split('/').at(-1) ?? otherwise
     const owner = parent === undefined && this.#random.chance(1, 2) ? orphan?.owner : parent?.owner
     const call = this.#number(session)
-    this.#mark('asked to adopt')
+    this.weather.mark('asked to adopt')
     this.#askFor(session, {
       kind: 'adopt',
       call,
@@ -593,7 +306,7 @@ export class Run {
 
   #make(session: Session, call: LockCall): void {
     const what = inWords(call)
-    this.trace.push(`s${session.number} on ${session.process.id}: ${what}`)
+    this.weather.trace.push(`s${session.number} on ${session.process.id}: ${what}`)
     this.#open.set(`${session.number}/${call.call}`, `s${session.number} ${what}`)
     this.#world.call(session, call)
   }

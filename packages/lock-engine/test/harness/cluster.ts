@@ -84,6 +84,8 @@ export class Cluster {
   sent = 0
   readonly #options: ClusterOptions
   readonly #channels = new Map<string, Channel>()
+  /** Sessions of the acting process whose heirs have all locks. They close when its recovery is not busy. */
+  readonly #taken: number[] = []
 
   constructor(options: ClusterOptions = {}) {
     this.#options = options
@@ -258,11 +260,14 @@ export class Cluster {
     // Transfers go before the calls that the engine sends again behind them.
     for (const output of process.recovery.drain()) this.#recover(process, output)
     for (const output of process.engine.drain()) this.#carryOut(process, output)
-    if (!process.recovery.isBusy()) this.#options.onStep?.(process)
-    else {
+    if (process.recovery.isBusy()) {
       process.recovery.handle({ kind: 'tick' }, this.now)
       this.#drain(process)
+      return
     }
+    this.#options.onStep?.(process)
+    for (const session of this.#taken.splice(0))
+      this.give(process, { kind: 'session-closed', session })
   }
 
   #recover(process: Process, output: RecoveryOutput): void {
@@ -291,7 +296,7 @@ export class Cluster {
         this.#options.onContinued?.(process, output.session)
         break
       case 'session-taken':
-        this.give(process, { kind: 'session-closed', session: output.session })
+        this.#taken.push(output.session)
         break
       case 'orphans-taken':
         break

@@ -58,8 +58,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'placeholder-goes-early',
     file: 'packages/lock-engine/src/continuation/heir-sessions.ts',
-    find: 'if (places.isEmpty) this.#end',
-    replace: 'this.#end',
+    find: 'if (places.isEmpty && ',
+    replace: 'if (',
     note: 'the former node frees a waiting request before the next session has its place',
     schedule: 'rolling-restarts',
   },

@@ -139,8 +139,8 @@ class SpaceKeeper implements ReopenableSpace {
     session: Session,
     { create, attributes, onRecovery: _, ...others }: OpenLockspaceOptions,
   ): Promise<void> {
-    session.onRecovery((recovery) => this.#tell(recovery))
-    const answer = await session.ask({
+    session.onRecovery(this.#tell)
+    const asking = session.ask({
       // Unknown options are sent along, so that the node refuses them by their names.
       ...others,
       kind: 'open-space',
@@ -149,7 +149,8 @@ class SpaceKeeper implements ReopenableSpace {
       ...(create === undefined ? {} : { create }),
       ...(attributes === undefined ? {} : { attributes }),
     } satisfies Omit<CallOf<'open-space'>, 'call'>)
-    this.#attributes = answer.attributes
+    asking.catch(() => session.offRecovery(this.#tell))
+    this.#attributes = (await asking).attributes
   }
 
   async reopenIn(session: Session): Promise<void> {
@@ -187,6 +188,7 @@ class SpaceKeeper implements ReopenableSpace {
     this.keeper.kept.giveUp(this.space)
     try {
       await session.ask({ ...others, kind: 'leave-space', space: this.space, force })
+      session.offRecovery(this.#tell)
     } catch (error) {
       // The end of the session has closed the lockspace, too.
       if (!SessionClosedError.is(error)) throw error
@@ -203,7 +205,7 @@ class SpaceKeeper implements ReopenableSpace {
     return new LockspaceLeftError(textOfName(this.space), cause)
   }
 
-  #tell({ kind: _, space, ...news }: RecoveryEvent): void {
+  readonly #tell = ({ kind: _, space, ...news }: RecoveryEvent): void => {
     const callback = this.#onRecovery
     if (callback === undefined || space !== this.space || this.#isOver) return
     tellCallback(() => callback(news), this.keeper.onCallbackError)

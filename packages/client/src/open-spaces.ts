@@ -9,7 +9,7 @@ export interface ReopenableSpace {
 
 export class OpenSpaces {
   readonly #bySpace = new Map<string, ReopenableSpace>()
-  readonly #bySession = new WeakMap<Session, Set<ReopenableSpace>>()
+  readonly #bySession = new WeakMap<Session, WeakSet<ReopenableSpace>>()
 
   has(space: string): boolean {
     return this.#bySpace.has(space)
@@ -37,8 +37,8 @@ export class OpenSpaces {
     await Promise.all(others.map((lockspace) => lockspace.reopenIn(session)))
   }
 
-  #in(session: Session): Set<ReopenableSpace> {
-    const there = this.#bySession.get(session) ?? new Set()
+  #in(session: Session): WeakSet<ReopenableSpace> {
+    const there = this.#bySession.get(session) ?? new WeakSet()
     this.#bySession.set(session, there)
     return there
   }

@@ -24,6 +24,14 @@ const ways: Record<string, (cluster: Cluster, work: Work) => Promise<unknown>> =
     semaphore(cluster.lockspace('s'), 'a', { slots: 2 }).request(work, { signal }),
 }
 
+async function expectFreed(seen: readonly WeakRef<object>[]): Promise<void> {
+  const areFreed = (): readonly boolean[] => {
+    collectGarbage()
+    return seen.map((one) => one.deref() === undefined)
+  }
+  await expect.poll(areFreed).toEqual([true])
+}
+
 test.each(Object.entries(ways))('%s', async (_, take) => {
   await using cluster = await createEngineNode().connect()
   const seen: WeakRef<AbortSignal>[] = []
@@ -31,9 +39,15 @@ test.each(Object.entries(ways))('%s', async (_, take) => {
     lock?.signal.addEventListener('abort', () => undefined)
     if (lock !== null) seen.push(new WeakRef(lock.signal))
   })
-  const areFreed = (): readonly boolean[] => {
-    collectGarbage()
-    return seen.map((one) => one.deref() === undefined)
+  await expectFreed(seen)
+})
+
+test('a lockspace that the program has left', async () => {
+  await using cluster = await createEngineNode().connect()
+  const visit = async (): Promise<WeakRef<object>> => {
+    const onRecovery = (): void => undefined
+    await (await cluster.openLockspace('s', { onRecovery })).leave()
+    return new WeakRef(onRecovery)
   }
-  await expect.poll(areFreed).toEqual([true])
+  await expectFreed([await visit()])
 })

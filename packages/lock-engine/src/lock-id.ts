@@ -14,3 +14,6 @@ export function lockKey({ holder, lock }: LockId): string {
 export function isSameLock(a: LockId, b: LockId): boolean {
   return a.holder === b.holder && a.lock === b.lock
 }
+
+/** The engine's own session. Its locks keep lockspaces open. */
+export const internalSession = 0

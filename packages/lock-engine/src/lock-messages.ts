@@ -167,6 +167,8 @@ export type MasterMessage =
       readonly words?: string
       /** The request was queued, so the master wants `heard`. */
       readonly wasQueued?: boolean
+      /** With `busy`: the memory of the master is short. */
+      readonly isFull?: boolean
       readonly takenOver: Epoch
     }
   | { readonly kind: 'unlocked'; readonly lock: number; readonly ask: number }
@@ -288,7 +290,13 @@ const isMessage = isOpenUnion<LockMessage>({
   ],
   denied: [
     { ...answer, why: isDenialReason, takenOver: number },
-    { demoted: isFlag, held: isHeld, words: isText(wordsLengthMax), wasQueued: isFlag },
+    {
+      demoted: isFlag,
+      held: isHeld,
+      words: isText(wordsLengthMax),
+      wasQueued: isFlag,
+      isFull: isFlag,
+    },
   ],
   unlocked: [answer, {}],
   'cancel-done': [

@@ -6,6 +6,8 @@ export class Room {
   readonly #limit: number
   #locksMax: number
   #isShort = false
+  /** How many copies the node takes as a master. */
+  #copiesMax = Number.POSITIVE_INFINITY
 
   constructor(limit: number) {
     this.#limit = limit
@@ -25,10 +27,17 @@ export class Room {
     return this.#isShort || idleNames > this.#limit
   }
 
-  /** Call this after each check of the memory, with the number of locks at that time. */
-  onMemory(isShort: boolean, locks: number): void {
+  /** Call this after each check of the memory, with the number of the node's own locks, and of its copies as a master. */
+  onMemory(isShort: boolean, locks: number, copies = 0): void {
+    const copiesMax = Math.min(this.#copiesMax, copies + this.#limit * SPARE_COPIES)
+    this.#copiesMax = isShort ? copiesMax : Number.POSITIVE_INFINITY
     this.#isShort = isShort
     this.#locksMax = isShort ? Math.min(this.#limit, Math.floor(locks * STAYING)) : this.#limit
+  }
+
+  /** False when the node, as a master, has no room for one more lock of another node. */
+  takesCopy(copies: number): boolean {
+    return copies < this.#copiesMax
   }
 
   /** Why there is no room for one more lock, and what to do about it. */
@@ -42,3 +51,5 @@ export class Room {
 }
 
 const STAYING = 0.95
+/** A part of the limit. So other nodes can still lock while a program of this node has filled its memory. */
+const SPARE_COPIES = 1 / 128

@@ -1,4 +1,5 @@
 /** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
+
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
 import type { ContinuationMessage } from './continuation/continuation-messages.ts'
 import { Continuations } from './continuation/continuations.ts'
@@ -10,9 +11,9 @@ import { Directory } from './directory/directory.ts'
 import { dispatch, type LockTables } from './dispatch.ts'
 import { erasAfter, erasToWarnOf } from './fencing-tokens.ts'
 import { HolderTable } from './holder/holder-table.ts'
-import { internalSession } from './holder/session-calls.ts'
 import type { EngineLimits } from './limits.ts'
 import type { EngineOutput } from './lock-engine.ts'
+import { internalSession } from './lock-id.ts'
 import { createLockTimes, type LockTimes } from './lock-times.ts'
 import { LoneLocks } from './lone/lone-locks.ts'
 import { LongWork } from './long-work.ts'

@@ -57,3 +57,18 @@ test('a master keeps no counts of a name that it has given up', () => {
   for (let second = 0; second < 30; second += 1) world.pass(1_000)
   expect(here.process.engine.deadline()).toBeUndefined()
 })
+
+test('a master whose memory is short refuses further locks of other nodes, until some have gone', () => {
+  const world = new World({ nodes: 2, limits: { locksMax: 256 } })
+  const [here, there] = [world.session(1), world.session(2)]
+  world.hold(here, 'a', 'PR')
+  const checkMemory = (): void => here.process.engine.onMemory(true)
+  checkMemory()
+  const spare = world.hold(there, 'a', 'PR')
+  checkMemory()
+  const refused = world.request(there, 'a', 'PR')
+  world.settle()
+  expect(refused.completions).toMatchObject([{ outcome: 'refused', code: 'quota' }])
+  world.unlock(spare)
+  world.hold(there, 'a', 'PR')
+})

@@ -15,6 +15,12 @@ type Queued = Extract<MasterMessage, { readonly kind: 'queued' }>
 type CancelDone = Extract<MasterMessage, { readonly kind: 'cancel-done' }>
 type Blocking = Extract<MasterMessage, { readonly kind: 'blocking' }>
 
+const masterIsFull: Details = {
+  code: 'quota',
+  reason:
+    'the node that masters this name is short of memory: unlock some locks, or give that node more',
+}
+
 /** True for the answers that a lookup may get from a directory node that is the master itself. */
 export function isAnswerToLookup({ kind }: MasterMessage): boolean {
   return kind === 'granted' || kind === 'queued' || kind === 'denied' || kind === 'not-master'
@@ -113,14 +119,15 @@ export function onQueued(engine: Services, lock: HeldLock, { order, demoted, hel
 export function onDenied(
   engine: Services,
   lock: HeldLock,
-  { why, words, demoted, held }: Denied,
+  { why, words, demoted, held, isFull }: Denied,
 ): void {
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
   const details: Details = words === undefined ? {} : { reason: words }
   switch (why) {
     case 'busy':
-      endPending(engine, lock, 'denied', details)
+      if (isFull === true) endPending(engine, lock, 'refused', masterIsFull)
+      else endPending(engine, lock, 'denied', details)
       break
     case 'deadlock':
       endPending(engine, lock, 'deadlock', details)

@@ -12,6 +12,7 @@
 
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
+import { internalSession } from '../lock-id.ts'
 import type { FormerLock, MasterMessage } from '../lock-messages.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
@@ -32,7 +33,7 @@ import { type HeldLock, isConfirmed, type KnownTree, newUnlock, noteAdopted } fr
 import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
-import { internalSession, SessionCalls } from './session-calls.ts'
+import { SessionCalls } from './session-calls.ts'
 import { WaitClocks } from './wait-clocks.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */

@@ -1,7 +1,9 @@
 /** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
+
 import type { NumberMap } from '@holdfast/primitives'
 import { flag } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'
+import { internalSession } from '../lock-id.ts'
 import {
   isAlone,
   isNotified,
@@ -16,7 +18,7 @@ import { defaultAttributes as attributes } from '../spaces/attributes.ts'
 import type { HeldLock } from './lock.ts'
 import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'
-import { internalSession, type SessionCalls } from './session-calls.ts'
+import type { SessionCalls } from './session-calls.ts'
 
 /** The lone locks of one session, by its numbers, for reading. */
 export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'each' | 'size'>

@@ -149,6 +149,7 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
 export interface Denial {
   readonly why: DenialReason
   readonly words?: string
+  readonly isFull?: boolean
 }
 
 /** Denies the call of a copy that is in no queue. A conversion keeps its granted mode; a request is gone. */

@@ -1,6 +1,7 @@
 /** Answers queries of other members for the locks that this node masters. */
+
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { internalSession } from '../holder/session-calls.ts'
+import { internalSession } from '../lock-id.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { ClusterView, Services } from '../services.ts'
 import type { LocksHere } from './locks-here.ts'

@@ -6,8 +6,8 @@
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
 
-import { internalSession } from '../holder/session-calls.ts'
 import { nameBytesMax } from '../limits.ts'
+import { internalSession } from '../lock-id.ts'
 import type { Job } from '../long-work.ts'
 import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
 import type { SavedSpace } from '../saved/saved-lock.ts'

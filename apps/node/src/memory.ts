@@ -4,8 +4,11 @@ import type { NodeEvent } from './events.ts'
 import { heapBytesMax, MIB } from './heap-size.ts'
 import type { NodeInput } from './machine/index.ts'
 
-/** Twice the size of a lone lock. Other locks take up to 3 KiB, so the node also watches its memory. */
-const LOCK_BYTES = 512
+/**
+ * A lone lock takes less than a tenth of this. But it grows to this size with a conversion, with a second lock on its name, or
+ * when it moves. The node cannot refuse all of these, so it reserves the room.
+ */
+const LOCK_BYTES = 3_072
 
 /** The parts of the heap at which the node refuses new locks, and at which it accepts them again. */
 const SHORT_AT = 0.75

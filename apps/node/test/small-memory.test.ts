@@ -6,17 +6,18 @@ import { startNodeProcess } from './node-process.ts'
 
 const token = 'a-token-for-the-clients'
 
-/** Takes locks with long names until the node refuses one. */
+/** Takes locks until the node refuses one. */
 async function takeAll(
   cluster: Cluster,
+  { useValue, nameLength } = { useValue: true, nameLength: 250 },
 ): Promise<{ readonly locks: Lock[]; readonly error: unknown }> {
   const space = cluster.lockspace('greedy')
   const locks: Lock[] = []
   for (;;) {
-    const names = Array.from({ length: 200 }, (_, at) => `${locks.length + at}`.padEnd(250, 'x'))
-    const taken = await Promise.allSettled(
-      names.map((name) => space.acquire(name, { useValue: true })),
+    const names = Array.from({ length: 200 }, (_, at) =>
+      `${locks.length + at}`.padEnd(nameLength, 'x'),
     )
+    const taken = await Promise.allSettled(names.map((name) => space.acquire(name, { useValue })))
     for (const outcome of taken) if (outcome.status === 'fulfilled') locks.push(outcome.value)
     const refused = taken.find((outcome) => outcome.status === 'rejected')
     if (refused !== undefined) return { locks, error: refused.reason }
@@ -25,7 +26,7 @@ async function takeAll(
 
 test('a node whose memory runs short refuses new locks, keeps the others, and takes new ones when some are gone', async () => {
   await using node = await startNodeProcess({
-    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token, limits: { locksMax: 1_000_000 } },
     flags: ['--max-old-space-size=64'],
   })
   await using careful = await connect(node.address, { token })
@@ -63,4 +64,16 @@ test.each([
   const found = heapBytesMax({ limit: limit * MIB, memory: memory * MIB, flags }) / MIB
   expect(found).toBeLessThanOrEqual(truth)
   expect(found).toBeGreaterThan(0.9 * truth)
+})
+
+test('a node has room to convert all the locks that it has accepted', async () => {
+  await using node = await startNodeProcess({
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+    flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
+  })
+  await using cluster = await connect(node.address, { token })
+  const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
+  expect(String(error)).toContain('locks already')
+  await Promise.all(locks.map((lock) => lock.convert('PR')))
+  expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
 })

@@ -52,4 +52,4 @@ export class Room {
 
 const STAYING = 0.95
 /** A part of the limit. So other nodes can still lock while a program of this node has filled its memory. */
-const SPARE_COPIES = 1 / 128
+const SPARE_COPIES = 1 / 32

@@ -1,5 +1,4 @@
 /** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
-
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
 import type { ContinuationMessage } from './continuation/continuation-messages.ts'
 import { Continuations } from './continuation/continuations.ts'

@@ -59,7 +59,7 @@ test('a master keeps no counts of a name that it has given up', () => {
 })
 
 test('a master whose memory is short refuses further locks of other nodes, until some have gone', () => {
-  const world = new World({ nodes: 2, limits: { locksMax: 256 } })
+  const world = new World({ nodes: 2, limits: { locksMax: 64 } })
   const [here, there] = [world.session(1), world.session(2)]
   world.hold(here, 'a', 'PR')
   const checkMemory = (): void => here.process.engine.onMemory(true)

@@ -9,7 +9,6 @@
  *   H4  A lock ends only when its master says so, or when no master was asked. Otherwise a master could keep a
  *       lock that no session holds.
  */
-
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import { internalSession } from '../lock-id.ts'

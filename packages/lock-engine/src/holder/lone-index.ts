@@ -1,5 +1,4 @@
 /** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
-
 import type { NumberMap } from '@holdfast/primitives'
 import { flag } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'

@@ -1,5 +1,4 @@
 /** Answers queries of other members for the locks that this node masters. */
-
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { internalSession } from '../lock-id.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'

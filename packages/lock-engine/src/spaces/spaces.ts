@@ -5,7 +5,6 @@
  * The files: the life of one lockspace in `space.ts`, its attributes in `attributes.ts`, the ways to leave it in
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
-
 import { nameBytesMax } from '../limits.ts'
 import { internalSession } from '../lock-id.ts'
 import type { Job } from '../long-work.ts'

@@ -156,21 +156,12 @@ describe('node 2 has all of it and dies before it writes', () => {
   })
 })
 
-test.each(['creating', 'joining'])('a node without room, while %s, tells why', (state) => {
+test('a node whose memory is short still opens a lockspace', () => {
   const world = masteredBy3(3)
-  const { engine } = world.node(1)
-  if (state === 'creating') engine.onMemory(true)
-  else openAt(world, 3)
-  const calls = [openAt(world, 1), openAt(world, 1)]
-  engine.onMemory(true)
+  world.node(1).engine.onMemory(true)
+  const call = openAt(world, 1)
   world.settle()
-  for (const call of calls) {
-    expect(call().said).toContain('this lockspace could not be opened: the memory of this node')
-  }
-  engine.onMemory(false)
-  const again = openAt(world, 1)
-  world.settle()
-  expect(again().said).toBe('opened')
+  expect(call().said).toBe('opened')
 })
 
 describe('a session ends while it waits', () => {

@@ -42,7 +42,11 @@ export function createNodeProgram(
         }),
         timeOfDay: sinceBeginning(options, start),
         limits: limitsOf(options, random),
-        engineLimits: { portion: options.portion, tokensPerView: options.tokensPerView },
+        engineLimits: {
+          portion: options.portion,
+          tokensPerView: options.tokensPerView,
+          ...(options.locksMax !== undefined && { locksMax: options.locksMax }),
+        },
       })
     },
     effect(output, node) {

@@ -61,6 +61,8 @@ export interface SwarmOptions {
   readonly leasesDiffer: boolean
   /** How many pieces of a long task a lock engine does in one turn. */
   readonly portion: number
+  /** How many locks a node accepts. Default: more than any world takes. */
+  readonly locksMax?: number
   /** True when the operator has configured an external fence: see `power-switch.ts`. */
   readonly fencing: boolean
   /** After this many fencing tokens an engine asks for a new view. */

@@ -41,6 +41,11 @@ export class Ledger {
     this.#world = world
   }
 
+  /** True when the nodes of this world may have no room for a lock. */
+  get hasQuota(): boolean {
+    return this.#world.options.locksMax !== undefined
+  }
+
   note(program: string, what: string, detail?: unknown): void {
     const { simulation } = this.#world
     simulation.trace.add(simulation.now, program, what, detail)

@@ -113,6 +113,7 @@ export class Program {
     const kind = error instanceof Error ? error.name : ''
     if (error instanceof Violation) throw error
     if (error === IMPATIENCE || CONFLICTS.includes(kind)) ledger.note(name, 'gives up', kind)
+    else if (kind === 'LockQuotaError' && ledger.hasQuota) ledger.note(name, 'gives up', kind)
     else if (LOSSES.includes(kind)) ledger.assertExcused(currentProcess(), 'failed', error)
     else throw new Violation('programs', `${name} got an error that no caller expects: ${error}`)
   }

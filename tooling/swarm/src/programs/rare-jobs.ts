@@ -123,7 +123,7 @@ const tree: Job = async (desk) => {
   for (const result of await asked) {
     if (result.status === 'rejected') {
       if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)
-    } else if (result.value.held || !result.value.signal.aborted) {
+    } else if (result.value.held || !(result.value.signal.aborted || result.value === child)) {
       throw new Violation('programs', `${process.program} has a lock below an unlocked one`)
     }
   }

@@ -40,6 +40,7 @@ import { restartUnnoticed } from './restart-unnoticed.ts'
 import { joinedWhileAlone, restartsAlone, restoredAlone, upgradedAlone } from './restarts-alone.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
+import { shortMemory } from './short-memory.ts'
 import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
@@ -105,6 +106,7 @@ export const schedules: readonly Schedule[] = [
   operatorRevokes,
   joinedWhileAlone,
   restoredAlone,
+  shortMemory,
 ]
 
 export function findSchedule(name: string): Schedule {

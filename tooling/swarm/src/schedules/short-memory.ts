@@ -1,0 +1,20 @@
+import type { Schedule } from './schedule.ts'
+import { staged, voters } from './schedule.ts'
+import { inRounds } from './stage.ts'
+
+/**
+ * The memory of one node is short for a while, and another node may die meanwhile. The node refuses new locks, also as a
+ * master, and gives idle names up at once.
+ */
+export const shortMemory: Schedule = inRounds({
+  name: 'short-memory',
+  prepare: (options) => ({ ...staged(options, voters(3)), locksMax: 32 }),
+  promises: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const node = random.pick(stage.others())
+    node.give({ kind: 'memory', isShort: true })
+    stage.atEnd(() => node.give({ kind: 'memory', isShort: false }))
+    if (random.chance(1, 2)) stage.after(promiseMs, () => random.pick(stage.others(node)).crash())
+  },
+})

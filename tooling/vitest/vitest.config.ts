@@ -1,16 +1,46 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
+const root = new URL('../..', import.meta.url).pathname
+/** These tests need no real clock, so the garbage and the timers of one file cannot disturb the next one. */
+const inVirtualTime = [
+  'packages/{lock-engine,membership,primitives,recovery,session,simulator}/test/**/*.test.ts',
+  'apps/node/test/machine/*.test.ts',
+  'tooling/{swarm,tidy}/test/**/*.test.ts',
+]
+/** A file that replaces modules or methods through `vi` shares no process. */
+const sharing = globSync(inVirtualTime, { cwd: root }).filter(
+  (file) => !/\bvi\./.test(readFileSync(join(root, file), 'utf8')),
+)
+
 export default defineConfig({
-  root: new URL('../..', import.meta.url).pathname,
+  root,
   // Tests run on the sources. The condition stands in both places because Vitest resolves what the
   // tests import under `ssr`.
   ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'import', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
-    include: [
-      'packages/*/test/**/*.test.ts',
-      'apps/*/test/**/*.test.ts',
-      'tooling/*/test/**/*.test.ts',
+    projects: [
+      {
+        extends: true,
+        test: {
+          name: 'alone',
+          include: ['{packages,apps,tooling}/*/test/**/*.test.ts'],
+          exclude: sharing,
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'together',
+          include: sharing,
+          // These files share processes, because loading and optimising the sources takes longer than most tests.
+          isolate: false,
+          // Node.js imports the modules itself. Vite would turn each use of an imported name into the call of a getter.
+          experimental: { viteModuleRunner: false, nodeLoader: false },
+        },
+      },
     ],
     allowOnly: false,
     passWithNoTests: false,
@@ -22,5 +52,7 @@ export default defineConfig({
     maxWorkers: 3,
     // Threads that the sources start resolve packages by themselves.
     execArgv: ['--conditions=@holdfast/source'],
+    // The tests start hundreds of processes. Without the cache, each of them strips the types of the sources again.
+    env: { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled') },
   },
 })

@@ -31,6 +31,7 @@ async function follow(page: string): Promise<readonly string[]> {
     .join('\necho "== done"\n')
   const environment = {
     PATH: process.env['PATH'],
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     UNIT: here(read('examples/deploy/holdfast@.service')),
     COMMAND: pathOf('../cli/src/main.ts'),
     NODE: process.execPath,

@@ -27,7 +27,16 @@ interface Running {
 export type StartOptions = Omit<NodeMachineOptions, 'membership'> & { readonly record?: unknown }
 
 type Numberless<Call> = Call extends unknown ? Omit<Call, 'call'> : never
+type Terms = Partial<Extract<SessionCall, { readonly kind: 'request' }>>
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
+
+/** No lock that is free takes longer, in ms. */
+const GRANT_MS = 2_000
+
+/** The terms that name a resource of the lockspace `test`. */
+export const named = (name: string | number) => ({
+  resource: { space: 'test', name: String(name) },
+})
 
 export class MachineCluster {
   now = 0
@@ -42,13 +51,12 @@ export class MachineCluster {
   readonly #weights: Readonly<Record<string, number>>
   readonly #timing: MembershipTiming
   readonly #cut = new Set<string>()
-  #events: { at: number; order: number; run: () => void }[] = []
-  #order = 0
+  #events: { at: number; run: () => void }[] = []
   #session = 0
   #call = 0
 
   constructor(
-    names: readonly string[],
+    names: readonly string[] = ['n1', 'n2', 'n3'],
     weights: Readonly<Record<string, number>> = {},
     { timing = TIMING_DEFAULT } = {},
   ) {
@@ -147,16 +155,34 @@ export class MachineCluster {
     return this.#call
   }
 
-  request(name: string, session: number, lock: number, resource: string): number {
-    return this.call(name, session, {
-      kind: 'request',
-      lock,
-      resource: { space: 'test', name: resource },
-      mode: 'EX',
-      noQueue: false,
-      useValue: false,
-      notify: false,
-    })
+  /** Requests EX without any flag, unless the terms say more. */
+  request(name: string, session: number, lock: number, terms: string | Terms): number {
+    const plain = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+    const more = typeof terms === 'string' ? named(terms) : terms
+    return this.call(name, session, { kind: 'request', lock, ...named('job'), ...plain, ...more })
+  }
+
+  /** Requests, and runs until the lock is granted. */
+  take(...asked: Parameters<MachineCluster['request']>): void {
+    const call = this.request(...asked)
+    this.runUntil(() => this.isGranted(asked[0], asked[1], call), GRANT_MS)
+  }
+
+  isGranted(name: string, session: number, call: number): boolean {
+    return this.completion(name, session, call)?.outcome === 'granted'
+  }
+
+  ping(name: string, session: number): number {
+    return this.call(name, session, { kind: 'ping', sent: this.now })
+  }
+
+  /** Runs until the node has stopped; gives how long that took. */
+  untilStopped(name: string, boundMs?: number): number {
+    return this.runUntil(() => this.machine(name).stopped, boundMs)
+  }
+
+  machine(name: string): NodeMachine {
+    return this.#node(name).machine
   }
 
   heard(name: string, session: number): readonly SessionEvent[] {
@@ -233,8 +259,7 @@ export class MachineCluster {
   }
 
   #later(delayMs: number, run: () => void): void {
-    this.#order += 1
-    this.#events.push({ at: this.now + delayMs, order: this.#order, run })
-    this.#events.sort((a, b) => a.at - b.at || a.order - b.order)
+    this.#events.push({ at: this.now + delayMs, run })
+    this.#events.sort((a, b) => a.at - b.at)
   }
 }

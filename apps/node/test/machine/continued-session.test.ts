@@ -1,6 +1,6 @@
 /** A client whose connection ends, or whose node leaves, goes on in another session with the lock that it held. */
 import { expect, test } from 'vitest'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, named } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
 const ticket = 'a-secret-of-this-program'
@@ -11,22 +11,21 @@ function held(outliveMs: number): {
   readonly holder: number
   readonly isGivenOn: () => boolean
 } {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const [holder, waiter] = [cluster.session('n1'), cluster.session('n3')]
   cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs })
-  const call = cluster.request('n1', holder, 1, 'job')
-  cluster.runUntil(() => cluster.completion('n1', holder, call)?.outcome === 'granted')
+  cluster.take('n1', holder, 1, 'job')
   const asked = cluster.request('n3', waiter, 1, 'job')
   cluster.run(100)
-  cluster.call('n1', holder, { kind: 'ping', sent: 0 })
-  const isGivenOn = (): boolean => cluster.completion('n3', waiter, asked)?.outcome === 'granted'
+  cluster.ping('n1', holder)
+  const isGivenOn = (): boolean => cluster.isGranted('n3', waiter, asked)
   return { cluster, holder, isGivenOn }
 }
 
 function continueOn(cluster: MachineCluster, name: string, former: number): number {
   const heir = cluster.session(name)
   cluster.call(name, heir, { kind: 'continue', session: `n1/${former}`, ticket })
-  cluster.call(name, heir, { kind: 'ping', sent: 0 })
+  cluster.ping(name, heir)
   return heir
 }
 
@@ -57,7 +56,7 @@ test.each(['n1', 'n2'])('a session on %s continues it, and what is left of it is
     expect.objectContaining({ kind: 'inherited', lock: 1, mode: 'EX' }),
   )
   for (let times = 0; times < 50; times += 1) {
-    cluster.call(name, heir, { kind: 'ping', sent: 0 })
+    cluster.ping(name, heir)
     cluster.run(100)
   }
   expect(isGivenOn()).toBe(false)
@@ -72,10 +71,10 @@ test('a node leaves as soon as its sessions are continued, and no lock is lost',
   const movedMs = cluster.runUntil(() => cluster.kindsHeard('n2', heir).includes('continued'))
   cluster.run(100)
   // The program may not have read that yet, so its former session still gets promises.
-  const call = cluster.call('n1', holder, { kind: 'ping', sent: 0 })
+  const call = cluster.ping('n1', holder)
   expect(cluster.answer('n1', holder, call)).toMatchObject({ kind: 'pong' })
   cluster.call('n1', holder, { kind: 'close' })
-  const leftMs = cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true)
+  const leftMs = cluster.untilStopped('n1')
   expect(movedMs + leftMs).toBeLessThan(900)
   expect(cluster.kindsHeard('n1', holder)).toContain('closed')
   cluster.run(1_000)
@@ -89,14 +88,13 @@ test('a lock whose backup was still on its way becomes an ordinary lock', () => 
   cluster.call('n2', heir, { ...claim, locks: [1] })
   cluster.call('n2', heir, claim)
   cluster.run(100)
-  expect(cluster.nodes.get('n2')?.machine.engine.held()).toMatchObject([{ granted: 'EX' }])
+  expect(cluster.machine('n2').engine.held()).toMatchObject([{ granted: 'EX' }])
 })
 
 test('no lock comes below a backup that the next session is unlocking', () => {
   const { cluster, holder } = held(2_000)
-  const plain = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
   const resource = { space: 'test', name: 'step', path: ['job'] }
-  cluster.call('n1', holder, { kind: 'request', lock: 2, parent: 1, resource, ...plain })
+  cluster.request('n1', holder, 2, { resource, parent: 1 })
   const heir = cluster.session('n2')
   const claim = { kind: 'continue', session: `n1/${holder}`, ticket } as const
   cluster.call('n2', heir, { ...claim, locks: [1] })
@@ -105,7 +103,7 @@ test('no lock comes below a backup that the next session is unlocking', () => {
   cluster.call('n2', heir, { kind: 'unlock', lock: 1 })
   cluster.run(100)
   expect(cluster.kindsHeard('n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(1)
-  expect(cluster.nodes.get('n2')?.machine.engine.held()).toEqual([])
+  expect(cluster.machine('n2').engine.held()).toEqual([])
 })
 
 test('a node stays, and answers pings, for as long as locks move to the next session', () => {
@@ -117,16 +115,14 @@ test('a node stays, and answers pings, for as long as locks move to the next ses
   // Each level of the tree takes a round trip of its own.
   for (let lock = 2; lock <= 15; lock += 1) {
     cluster.run(10)
-    const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
-    const place = { lock, parent: lock - 1, resource: { space: 'test', name: 'below' } }
-    cluster.call('n1', holder, { kind: 'request', ...place, ...terms })
+    cluster.request('n1', holder, lock, { ...named('below'), parent: lock - 1 })
   }
   cluster.latencyMs = 200
   cluster.give('n1', { kind: 'leave' })
   const heir = continueOn(cluster, 'n2', holder)
   const movedMs = cluster.runUntil(() => {
-    cluster.call('n2', heir, { kind: 'ping', sent: 0 })
-    const call = cluster.call('n1', holder, { kind: 'ping', sent: 0 })
+    cluster.ping('n2', heir)
+    const call = cluster.ping('n1', holder)
     const pong = cluster.heard('n1', holder).at(-1)
     expect(pong).toMatchObject({ kind: 'pong', call })
     // No promise is so short that the trust of the holder hangs on its next ping.
@@ -137,7 +133,7 @@ test('a node stays, and answers pings, for as long as locks move to the next ses
   expect(cluster.kindsHeard('n2', heir).filter((kind) => kind === 'inherited')).toHaveLength(15)
   expect(cluster.nodes.get('n1')?.facts.map(({ fact }) => fact.kind)).toContain('handing-over')
   cluster.give('n1', { kind: 'session-gone', session: holder })
-  cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 3_000)
+  cluster.untilStopped('n1', 3_000)
 })
 
 test('a node that died hands over nothing, and says so when it is out of the cluster', () => {

@@ -29,7 +29,7 @@ function waitsBeside(loopers: readonly string[], liveMs: number, downMs: number)
     }
   }
   // They really were members, again and again.
-  expect(cluster.nodes.get('n1')?.machine.view?.epoch).toBeGreaterThan(3 * loopers.length)
+  expect(cluster.machine('n1').view?.epoch).toBeGreaterThan(3 * loopers.length)
   return [...waits, ...[...waiting.values()].map((since) => cluster.now - since)]
 }
 

@@ -6,7 +6,7 @@ let cluster: MachineCluster
 let operator: number
 
 beforeEach(() => {
-  cluster = new MachineCluster(['n1', 'n2', 'n3'])
+  cluster = new MachineCluster()
   cluster.run(5_000)
   operator = cluster.session('n2')
 })
@@ -17,8 +17,7 @@ function answerTo(order: string): SessionEvent | undefined {
   return cluster.answer('n2', operator, call)
 }
 
-const heard = (session: number): readonly string[] =>
-  cluster.heard('n1', session).map(({ kind }) => kind)
+const heard = (session: number): readonly string[] => cluster.kindsHeard('n1', session)
 
 function outcome(session: number, call: number): string | undefined {
   cluster.run(100)
@@ -34,7 +33,7 @@ test('a drained node grants nothing new, keeps what is held, and comes back when
   expect(outcome(idle, cluster.request('n1', idle, 1, 'b'))).toBe('leaving')
   expect(outcome(holder, cluster.call('n1', holder, { kind: 'unlock', lock: 1 }))).toBe('unlocked')
   expect(outcome(holder, cluster.request('n1', holder, 2, 'a'))).toBe('leaving')
-  const [member] = cluster.nodes.get('n3')?.machine.status(cluster.now).members ?? []
+  const [member] = cluster.machine('n3').status(cluster.now).members
   expect(member).toMatchObject({ node: 'n1', state: 'drained', votes: 1 })
 
   expect(answerTo('resume n1')).toMatchObject({ kind: 'ordered' })

@@ -5,7 +5,7 @@
 import { createPacketCodec } from '@holdfast/transport'
 import { expect, test } from 'vitest'
 import type { NodeInput } from '../../src/machine/index.ts'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, named } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
 
@@ -32,38 +32,26 @@ class FramedCluster extends MachineCluster {
 /** A byte of a name in other letters than English ones: two bytes on the wire. */
 const pad = '\u00d0'
 
-type Part = Parameters<MachineCluster['call']>[2]
-
 /** n1 has 40 locks on names of that length, three levels deep, with values of 1,024 bytes; n2, their master, dies. */
 function recovers(nameBytes: number): { readonly recovered: boolean; readonly oversized: number } {
   // Without weight n1 masters nothing new: what it has to tell of its locks goes to n3.
   const cluster = new FramedCluster(names, { n1: 0 }).ready()
-  const root = 'root'.padEnd(nameBytes, pad)
   const [one, two] = [cluster.session('n1'), cluster.session('n2')]
-  const call = (node: string, session: number, part: object): void => {
-    const number = cluster.call(node, session, part as Part)
-    cluster.runUntil(() => cluster.completion(node, session, number) !== undefined, 2_000)
-    expect(cluster.completion(node, session, number)?.outcome).toBe('granted')
-  }
-  const request = (lock: number, name: string | undefined, more: object): object => {
-    const resource = { space: 'test', name }
-    const flags = { noQueue: false, useValue: true, notify: false }
-    return { kind: 'request', lock, resource, ...flags, ...more }
-  }
+  const terms = (name: string) => ({ ...named(name.padEnd(nameBytes, pad)), useValue: true })
   // The first user is the master.
-  call('n2', two, request(1, root, { mode: 'NL' }))
-  call('n1', one, request(1, root, { mode: 'NL' }))
-  call('n1', one, request(2, 'b'.padEnd(nameBytes, pad), { mode: 'NL', parent: 1 }))
+  cluster.take('n2', two, 1, { ...terms('root'), mode: 'NL' })
+  cluster.take('n1', one, 1, { ...terms('root'), mode: 'NL' })
+  cluster.take('n1', one, 2, { ...terms('b'), mode: 'NL', parent: 1 })
   for (let lock = 3; lock < 43; lock += 1) {
-    const name = `${lock}`.padEnd(nameBytes, pad)
-    call('n1', one, request(lock, name, { mode: 'EX', parent: 2 }))
+    cluster.take('n1', one, lock, { ...terms(`${lock}`), parent: 2 })
     const value = new Uint8Array(1_024).fill(lock)
     const flags = { noQueue: false, queueFair: false, useValue: true, value }
-    call('n1', one, { kind: 'convert', lock, mode: 'PR', ...flags })
+    const call = cluster.call('n1', one, { kind: 'convert', lock, mode: 'PR', ...flags })
+    cluster.runUntil(() => cluster.isGranted('n1', one, call), 2_000)
   }
   cluster.crash('n2')
   cluster.run(60_000)
-  const epoch = cluster.nodes.get('n3')?.machine.view?.epoch ?? 0
+  const epoch = cluster.machine('n3').view?.epoch ?? 0
   expect(epoch).toBeGreaterThan(1)
   const recovered = cluster.at('n3', 'recovered', epoch) !== undefined
   return { recovered, oversized: cluster.oversized.length }

@@ -21,13 +21,12 @@ function handOnMs({ timing, how, outliveMs, phase, latencyMs = 1 }: Stop): numbe
   const cluster = new MachineCluster(names, {}, { timing }).ready()
   const [holder, waiter] = [cluster.session('n3'), cluster.session('n2')]
   if (outliveMs > 0) cluster.call('n3', holder, { kind: 'ticket', ticket: 'a-ticket', outliveMs })
-  const held = cluster.request('n3', holder, 1, 'job')
-  cluster.runUntil(() => cluster.completion('n3', holder, held)?.outcome === 'granted')
+  cluster.take('n3', holder, 1, 'job')
   const asked = cluster.request('n2', waiter, 1, 'job')
   let trustedUntil = 0
   const live = (): void => {
-    cluster.call('n2', waiter, { kind: 'ping', sent: cluster.now })
-    cluster.call('n3', holder, { kind: 'ping', sent: cluster.now })
+    cluster.ping('n2', waiter)
+    cluster.ping('n3', holder)
     const last = cluster.heard('n3', holder).at(-1)
     if (last?.kind === 'pong') trustedUntil = Math.max(trustedUntil, last.sent + last.authorityMs)
     if (last?.kind === 'closed') cluster.give('n3', { kind: 'session-gone', session: holder })
@@ -39,7 +38,7 @@ function handOnMs({ timing, how, outliveMs, phase, latencyMs = 1 }: Stop): numbe
   else cluster.crash('n3')
   const tookMs = cluster.runUntil(() => {
     live()
-    return cluster.completion('n2', waiter, asked)?.outcome === 'granted'
+    return cluster.isGranted('n2', waiter, asked)
   })
   if (outliveMs > 0) expect(cluster.now).toBeGreaterThanOrEqual(trustedUntil)
   return tookMs

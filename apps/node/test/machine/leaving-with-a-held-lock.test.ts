@@ -1,8 +1,7 @@
 /** What a leaving node does for the clients that hold a lock there, and for those that wait for it. */
 import { expect, test } from 'vitest'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, named } from './cluster.ts'
 
-const names = ['n1', 'n2', 'n3']
 const drainMs = 1_750
 
 /** A client on n1 holds a lock, and one on n2 waits for it. */
@@ -11,20 +10,19 @@ function heldOnOne(): {
   readonly holder: number
   readonly grantMs: () => number
 } {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const [holder, waiter] = [cluster.session('n1'), cluster.session('n2')]
-  const held = cluster.request('n1', holder, 1, 'job')
-  cluster.runUntil(() => cluster.completion('n1', holder, held)?.outcome === 'granted')
+  cluster.take('n1', holder, 1, 'job')
   const asked = cluster.request('n2', waiter, 1, 'job')
   cluster.run(100)
-  const isGranted = (): boolean => cluster.completion('n2', waiter, asked)?.outcome === 'granted'
+  const isGranted = (): boolean => cluster.isGranted('n2', waiter, asked)
   return { cluster, holder, grantMs: () => cluster.runUntil(isGranted) }
 }
 
 /** The client shows that it lives, as it does every 400 ms. */
 function pingUntilClosed(cluster: MachineCluster, session: number): void {
   while (!cluster.kindsHeard('n1', session).includes('closed')) {
-    cluster.call('n1', session, { kind: 'ping', sent: cluster.now })
+    cluster.ping('n1', session)
     cluster.run(10)
   }
 }
@@ -56,7 +54,7 @@ test('a holder that closes its connection when its session was ended makes room 
   pingUntilClosed(cluster, holder)
   cluster.give('n1', { kind: 'session-gone', session: holder })
   expect(grantMs()).toBeLessThan(20)
-  cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true, 1_000)
+  cluster.untilStopped('n1', 1_000)
 })
 
 test('one that does not answer may still trust its lock: nobody else gets it before that is over', () => {
@@ -71,9 +69,7 @@ test('a new lock is to be had from another node, but one below a held lock from 
   const { cluster, holder } = heldOnOne()
   cluster.give('n1', { kind: 'leave' })
   const other = cluster.request('n1', holder, 2, 'other')
-  const part = { resource: { space: 'test', name: 'part' }, mode: 'EX', parent: 1 }
-  const flags = { noQueue: false, useValue: false, notify: false }
-  const below = cluster.call('n1', holder, { kind: 'request', lock: 3, ...part, ...flags } as never)
+  const below = cluster.request('n1', holder, 3, { ...named('part'), parent: 1 })
   cluster.run(50)
   expect(cluster.completion('n1', holder, other)).toMatchObject({ code: 'leaving' })
   expect(cluster.completion('n1', holder, below)).toMatchObject({ outcome: 'granted' })

@@ -2,8 +2,6 @@ import type { SessionCall } from '@holdfast/session'
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
-const names = ['n1', 'n2', 'n3']
-
 type Query = Omit<Extract<SessionCall, { readonly kind: 'query' }>, 'call' | 'kind'>
 
 function answer(cluster: MachineCluster, session: number, query: Query) {
@@ -13,7 +11,7 @@ function answer(cluster: MachineCluster, session: number, query: Query) {
 }
 
 test('a report of the locks of one node that was cut has a `next`, and goes on there', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const session = cluster.session('n1')
   for (const [at, name] of ['a', 'b', 'c'].entries()) cluster.request('n1', session, at + 1, name)
   cluster.run(100)
@@ -33,7 +31,7 @@ test('a report of the locks of one node that was cut has a `next`, and goes on t
 })
 
 test('a node that may not act tells what it masters, and that locks may be missing', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   cluster.request('n1', cluster.session('n1'), 1, 'a')
   cluster.run(100)
   cluster.crash('n2')
@@ -50,7 +48,7 @@ test.each<[string, Query, string]>([
   ['a filter, for a status', { what: 'status', filter: {} }, 'are for locks'],
   ['the whole cluster, for a status', { what: 'status', scope: 'cluster' }, 'are for locks'],
 ])('a query that would be ignored in part is refused: %s', (_, query, words) => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const session = cluster.session('n1')
   expect(answer(cluster, session, query)).toMatchObject({
     kind: 'refused',

@@ -2,11 +2,9 @@
 import { LINK_LIMITS } from '@holdfast/transport/link'
 import { describe, expect, test } from 'vitest'
 import type { NodeInput, NodeMachine } from '../../src/machine/index.ts'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, named } from './cluster.ts'
 
 const LOCKS = 3_000
-const plain = { kind: 'request', noQueue: false, useValue: false, notify: false } as const
-const named = (name: string | number) => ({ resource: { space: 'test', name: String(name) } })
 
 /** A node in a step of recovery is slow here: each of its portions takes `portionMs`. */
 class SlowCluster extends MachineCluster {
@@ -16,10 +14,6 @@ class SlowCluster extends MachineCluster {
   constructor() {
     super(['n1', 'n2', 'n3', 'n4', 'n5'])
     this.run(3_000)
-  }
-
-  machine(name: string): NodeMachine {
-    return this.nodes.get(name)?.machine as NodeMachine
   }
 
   protected override dueAt(machine: NodeMachine): number | undefined {
@@ -37,7 +31,7 @@ class SlowCluster extends MachineCluster {
   hold(name: string, more: object = {}): number {
     const session = this.session(name)
     for (let lock = 1; lock <= LOCKS; lock += 1) {
-      this.call(name, session, { ...plain, ...named(lock), lock, mode: 'EX', ...more })
+      this.request(name, session, lock, { ...named(lock), ...more })
       if (lock % 100 === 0) this.run(5)
     }
     return session
@@ -88,7 +82,7 @@ describe('during a long step of recovery', () => {
     const { cluster, session } = inStep()
     const unlock = cluster.call('n1', session, { kind: 'unlock', lock: 1 })
     cluster.run(3_500)
-    cluster.call('n1', session, { kind: 'ping', sent: 0 })
+    cluster.ping('n1', session)
     const pong = cluster.heard('n1', session).at(-1)
     expect(pong?.kind === 'pong' && pong.authorityMs).toBeGreaterThan(2_000)
     expect(cluster.completion('n1', session, unlock)).toBeUndefined()
@@ -114,9 +108,9 @@ describe('during a long step of recovery', () => {
     cluster.call('n1', session, { kind: 'ticket', ticket: 'a'.repeat(16), outliveMs: 3_000 })
     cluster.request('n1', session, 1, 'parent')
     cluster.run(50)
-    cluster.call('n1', session, { ...plain, ...named('child'), lock: 2, parent: 1, mode: 'EX' })
+    cluster.request('n1', session, 2, { ...named('child'), parent: 1 })
     beginStep(cluster)
-    cluster.call('n1', session, { kind: 'ping', sent: 0 })
+    cluster.ping('n1', session)
     cluster.call('n1', session, { kind: 'give-up', locks: [1] })
     cluster.give('n1', { kind: 'session-gone', session })
     finishStep(cluster)
@@ -155,7 +149,7 @@ describe('a session that leaves a lockspace in portions', () => {
     const before = cluster.heard('n1', session).length
     cluster.call('n1', session, leave)
     const later = cluster.request('n1', session, LOCKS + 1, '1')
-    const call = cluster.call('n1', other, { ...plain, ...named(1), lock: 1, mode: 'NL' })
+    const call = cluster.request('n1', other, 1, { ...named(1), mode: 'NL' })
     expect(cluster.completion('n1', other, call)?.outcome).toBe('granted')
     expect(cluster.heard('n1', session)).toHaveLength(before)
     cluster.run(100)
@@ -177,29 +171,24 @@ describe('a session that leaves a lockspace in portions', () => {
 
   test('is not granted a call that only waited for its own locks, and spoils no value', () => {
     const { cluster, session, other } = opened('PR')
-    const reader = { ...plain, ...named(1), useValue: true }
-    cluster.call('n1', other, { ...reader, lock: 1, mode: 'NL' })
-    const waiter = cluster.call('n1', session, {
-      ...reader,
-      lock: LOCKS + 1,
-      mode: 'EX',
-      alone: true,
-    })
+    const reader = { ...named(1), useValue: true }
+    cluster.request('n1', other, 1, { ...reader, mode: 'NL' })
+    const waiter = cluster.request('n1', session, LOCKS + 1, { ...reader, alone: true })
     cluster.call('n1', session, leave)
     cluster.run(100)
     expect(cluster.completion('n1', session, waiter)?.outcome).toBe('lost')
-    const read = cluster.call('n1', other, { ...reader, lock: 2, mode: 'PR' })
+    const read = cluster.request('n1', other, 2, { ...reader, mode: 'PR' })
     expect(cluster.completion('n1', other, read)?.value?.valid).toBe(true)
   })
 
   test('does not lose a parent to an operator while a request below it still waits', () => {
     const { cluster, session } = opened()
     const [parent, child] = [LOCKS + 1, LOCKS + 2]
-    const elsewhere = { ...plain, mode: 'EX', resource: { space: 'other', name: 'a' } } as const
-    cluster.call('n1', session, { ...elsewhere, lock: parent })
+    const resource = { space: 'other', name: 'a' }
+    cluster.request('n1', session, parent, { resource })
     cluster.run(100)
     cluster.call('n1', session, leave)
-    cluster.call('n1', session, { ...elsewhere, lock: child, parent })
+    cluster.request('n1', session, child, { resource, parent })
     cluster.call('n1', session, { kind: 'give-up', locks: [parent] })
     expect(cluster.heard('n1', session).at(-1)?.kind).toBe('revoking')
     cluster.run(100)
@@ -218,5 +207,5 @@ test('a flood of calls for a master that reads nothing waits, and does not fill 
   for (let lock = 2; lock < LINK_LIMITS.outboxMax / 3; lock += 1)
     cluster.request('n1', session, lock, 'r')
   expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 4 + 1)
-  expect(cluster.heard('n1', session).map(({ kind }) => kind)).toEqual(['opened'])
+  expect(cluster.kindsHeard('n1', session)).toEqual(['opened'])
 })

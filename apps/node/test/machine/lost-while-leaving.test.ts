@@ -1,15 +1,12 @@
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
-const names = ['n1', 'n2', 'n3']
-
 /** What a file system on n1 hears of n3, which hands over and cannot end because of a lock, or can. */
 function lostAfterLeaving(how: 'crashes' | 'goes'): readonly (readonly number[])[] {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const [one, three] = [cluster.session('n1'), cluster.session('n3')]
   cluster.call('n1', one, { kind: 'open-space', space: 's', lifecycle: true })
-  const asked = cluster.request('n3', three, 1, 'journal')
-  cluster.runUntil(() => cluster.completion('n3', three, asked)?.outcome === 'granted')
+  cluster.take('n3', three, 1, 'journal')
   cluster.give('n3', { kind: 'leave' })
   cluster.run(1_000)
   const before = cluster.heard('n1', one).length

@@ -12,15 +12,15 @@ class WatchedCluster extends MachineCluster {
 
   override give(name: string, input: NodeInput): void {
     super.give(name, input)
-    const waiting = this.nodes.get('n1')?.machine.linkPending ?? 0
+    const waiting = this.machine('n1').linkPending
     this.mostWaiting = Math.max(this.mostWaiting, waiting)
   }
 }
 
 test('when a node joins, messages about a third of all names do not pile up', () => {
-  const cluster = new WatchedCluster(['n1', 'n2', 'n3'])
+  const cluster = new WatchedCluster()
   const hasRecovered = (members: number): boolean => {
-    const view = cluster.nodes.get('n1')?.machine.view
+    const view = cluster.machine('n1').view
     const isWhole = cluster.at('n1', 'recovered', view?.epoch ?? 0) !== undefined
     return isWhole && view?.members.length === members
   }
@@ -33,7 +33,7 @@ test('when a node joins, messages about a third of all names do not pile up', ()
     if (lock % 500 === 0) cluster.run(5)
   }
   cluster.run(1_000)
-  expect(cluster.nodes.get('n1')?.machine.linkPending).toBe(0)
+  expect(cluster.machine('n1').linkPending).toBe(0)
 
   cluster.mostWaiting = 0
   cluster.start('n3')

@@ -18,14 +18,11 @@ class User {
 
   take(resource: string): void {
     this.#lock += 1
-    const call = this.#cluster.request(this.#name, this.#session, this.#lock, resource)
-    const end = () => this.#cluster.completion(this.#name, this.#session, call)
-    this.#cluster.runUntil(() => end()?.outcome === 'granted', 2_000)
+    this.#cluster.take(this.#name, this.#session, this.#lock, resource)
   }
 
   giveUp(): void {
-    const call = { kind: 'unlock', lock: this.#lock } as never
-    this.#cluster.call(this.#name, this.#session, call)
+    this.#cluster.call(this.#name, this.#session, { kind: 'unlock', lock: this.#lock })
   }
 
   /** Takes the lock, holds it for so long, gives it up, and so on. */
@@ -40,17 +37,17 @@ class User {
 
 function mastersOf(cluster: MachineCluster, resource: string): readonly string[] {
   return names.filter((name) =>
-    cluster.nodes
-      .get(name)
-      ?.machine.engine.locks(100)
+    cluster
+      .machine(name)
+      .engine.locks(100)
       .some((lock) => lock.resource.name === resource),
   )
 }
 
-const epochOf = (cluster: MachineCluster) => cluster.nodes.get('n1')?.machine.view?.epoch
+const epochOf = (cluster: MachineCluster) => cluster.machine('n1').view?.epoch
 
 test('the sole user of a resource becomes its master, in one view, and stays it', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const first = new User(cluster, 'n1')
   const second = new User(cluster, 'n2')
   first.take('busy')
@@ -66,7 +63,7 @@ test('the sole user of a resource becomes its master, in one view, and stays it'
 })
 
 test('two nodes that use a resource alike leave it where it is', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const users = ['n1', 'n2'].map((name) => new User(cluster, name))
   for (let time = 0; time < 120; time += 1) for (const user of users) user.use('shared', 1, 200)
   users[0]?.take('shared')
@@ -78,6 +75,6 @@ test('a node without weight masters nothing', () => {
   const cluster = new MachineCluster(names, { n1: 0 }).ready()
   const user = new User(cluster, 'n1')
   for (let number = 0; number < 20; number += 1) user.take(`name-${number}`)
-  const reported = cluster.nodes.get('n1')?.machine.engine.locks(100)
+  const reported = cluster.machine('n1').engine.locks(100)
   expect(reported).toEqual([])
 })

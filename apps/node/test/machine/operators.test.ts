@@ -1,23 +1,19 @@
 import { REVOKED_MAX, type SessionEvent } from '@holdfast/session'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { MachineCluster } from './cluster.ts'
+import { MachineCluster, named } from './cluster.ts'
 
 let cluster: MachineCluster
 let owner: number
 let operator: number
 
 beforeEach(() => {
-  cluster = new MachineCluster(['n1', 'n2', 'n3'])
+  cluster = new MachineCluster()
   cluster.run(5_000)
   owner = cluster.session('n1')
   operator = cluster.session('n2')
   cluster.call('n1', owner, { kind: 'introduce', name: 'billing-7', host: 'host-3', pid: 412 })
   cluster.call('n2', operator, { kind: 'introduce', name: 'alice' })
 })
-
-function ping(): void {
-  cluster.call('n1', owner, { kind: 'ping', sent: 0 })
-}
 
 function held(lock: number, name: string): void {
   const call = cluster.request('n1', owner, lock, name)
@@ -41,9 +37,7 @@ describe('a query', () => {
   })
 
   test('for locks names the program that left an orphan, after many other sessions', () => {
-    const resource = { space: 'test', name: 'tape' }
-    const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
-    cluster.call('n1', owner, { kind: 'request', lock: 7, resource, ...terms, persistent: true })
+    cluster.request('n1', owner, 7, { persistent: true })
     cluster.run(50)
     cluster.call('n1', owner, { kind: 'close' })
     cluster.run(50)
@@ -93,7 +87,7 @@ describe('a query', () => {
 describe('an operator who takes', () => {
   test('a session has its owner told at once, and its locks freed when that has heard', () => {
     held(7, 'payroll')
-    ping()
+    cluster.ping('n1', owner)
     const next = cluster.request('n2', operator, 1, 'payroll')
     const revoke = { kind: 'revoke', target: `n1/${owner}`, why: 'it hangs' } as const
     expect(answer(cluster.call('n2', operator, revoke))).toMatchObject({ kind: 'revoked' })
@@ -115,7 +109,7 @@ describe('an operator who takes', () => {
     const ticket = 'a-ticket-of-this-test'
     cluster.call('n1', owner, { kind: 'ticket', ticket, outliveMs: 10_000 })
     held(7, 'payroll')
-    ping()
+    cluster.ping('n1', owner)
     const next = cluster.request('n2', operator, 1, 'payroll')
     answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
     if (confirms) cluster.call('n1', owner, { kind: 'close' })
@@ -128,7 +122,7 @@ describe('an operator who takes', () => {
   test('a broken connection does not tell that a program on another machine has heard of it', () => {
     cluster.call('n1', owner, { kind: 'ticket', ticket: 'a-ticket-of-this-test', outliveMs: 2_000 })
     held(1, 'payroll')
-    ping()
+    cluster.ping('n1', owner)
     const pingedAt = cluster.now
     const next = cluster.request('n2', operator, 1, 'payroll')
     answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
@@ -144,10 +138,8 @@ describe('an operator who takes', () => {
     'an answer that forgets some of %d locks gets an event that a program can read',
     (count, event) => {
       held(1, 'top')
-      const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
       for (let lock = 2; lock <= count; lock += 1) {
-        const resource = { space: 'test', name: `${lock}` }
-        cluster.call('n1', owner, { kind: 'request', lock, resource, parent: 1, ...terms })
+        cluster.request('n1', owner, lock, { ...named(lock), parent: 1 })
       }
       cluster.call('n1', owner, { kind: 'give-up', locks: [1, 2, 1] })
       expect(cluster.heard('n1', owner).at(-1)).toMatchObject(event)
@@ -171,7 +163,7 @@ describe('an operator who takes', () => {
     expect(granted).toMatchObject({ outcome: 'granted' })
     const tokens = [before, granted].map((event) => (event as { token?: bigint }).token ?? 0n)
     expect(tokens[1]).toBeGreaterThan(tokens[0] ?? 0n)
-    expect(cluster.nodes.get('n1')?.machine.engine.countsOf(owner)).toEqual({ held: 1, waiting: 0 })
+    expect(cluster.machine('n1').engine.countsOf(owner)).toEqual({ held: 1, waiting: 0 })
   })
 
   test.each([

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
-const names = ['n1', 'n2', 'n3']
 const ticket = 'a-secret-of-this-program'
 const bytes = Uint8Array.of(7)
 const how = {
@@ -16,12 +15,11 @@ const how = {
 
 /** A program on n2 holds a persistent lock, and has written its value. */
 function held(): { readonly cluster: MachineCluster; readonly holder: number } {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const holder = cluster.session('n2')
   cluster.call('n2', holder, { kind: 'introduce', name: 'migration', pid: 7 })
   cluster.call('n2', holder, { kind: 'ticket', ticket, outliveMs: 0 })
-  const asked = cluster.call('n2', holder, { kind: 'request', noQueue: false, ...how })
-  cluster.runUntil(() => cluster.completion('n2', holder, asked)?.outcome === 'granted')
+  cluster.take('n2', holder, 1, how)
   const terms = { mode: 'EX', noQueue: false, queueFair: false, useValue: true } as const
   cluster.call('n2', holder, { kind: 'convert', lock: 1, ...terms, value: bytes })
   return { cluster, holder }
@@ -39,9 +37,7 @@ test('an orphan keeps its value and its program over an upgrade, and delays no s
   cluster.call('n2', holder, { kind: 'close' })
   for (const name of ['n2', 'n3', 'n1', 'n2', 'n3']) {
     cluster.give(name, { kind: 'leave' })
-    expect(cluster.runUntil(() => cluster.nodes.get(name)?.machine.stopped === true)).toBeLessThan(
-      500,
-    )
+    expect(cluster.untilStopped(name)).toBeLessThan(500)
     cluster.start(name, { record: cluster.records.get(name) })
     cluster.run(2_000)
   }
@@ -82,7 +78,7 @@ function leaving(): ReturnType<typeof held> & { readonly master: string; readonl
   const { cluster, holder } = held()
   cluster.give('n2', { kind: 'leave' })
   cluster.run(500)
-  const isN1 = cluster.nodes.get('n1')?.machine.engine.locks(1).length === 1
+  const isN1 = cluster.machine('n1').engine.locks(1).length === 1
   return { cluster, holder, master: isN1 ? 'n1' : 'n3', other: isN1 ? 'n3' : 'n1' }
 }
 
@@ -123,5 +119,5 @@ test('a node stays with its orphan while the resource moves on from a master tha
   cluster.run(200)
   cluster.call('n2', holder, { kind: 'close' })
   goOnAfter(cluster, 400)
-  expect(cluster.nodes.get(other)?.machine.engine.held()).toMatchObject([{ orphan: true }])
+  expect(cluster.machine(other).engine.held()).toMatchObject([{ orphan: true }])
 })

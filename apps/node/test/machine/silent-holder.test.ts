@@ -2,17 +2,15 @@
 import { expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
-const names = ['n1', 'n2', 'n3']
-
 /** Gives how long its owner may trust the locks of the session, at the most. */
 function ping(cluster: MachineCluster, session: number): number {
-  cluster.call('n1', session, { kind: 'ping', sent: cluster.now })
+  cluster.ping('n1', session)
   const pong = cluster.heard('n1', session).findLast((event) => event.kind === 'pong')
   return pong?.authorityMs ?? 0
 }
 
 test('its lock is free when the client cannot trust it any more, long before the lease is over', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const [vanishing, waiting] = [cluster.session('n1'), cluster.session('n1')]
   cluster.request('n1', vanishing, 1, 'job')
   const asked = cluster.request('n1', waiting, 1, 'job')
@@ -26,12 +24,9 @@ test('its lock is free when the client cannot trust it any more, long before the
 })
 
 test('a lock that is granted to it later goes on to the next at once', () => {
-  const cluster = new MachineCluster(names).ready()
-  const [holder, vanishing, waiting] = [0, 1, 2].map(() => cluster.session('n1')) as [
-    number,
-    number,
-    number,
-  ]
+  const cluster = new MachineCluster().ready()
+  const holder = cluster.session('n1')
+  const [vanishing, waiting] = [cluster.session('n1'), cluster.session('n1')]
   cluster.request('n1', holder, 1, 'job')
   ping(cluster, vanishing)
   cluster.request('n1', vanishing, 1, 'job')
@@ -45,17 +40,17 @@ test('a lock that is granted to it later goes on to the next at once', () => {
 })
 
 test('a client that holds nothing keeps its session', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const idle = cluster.session('n1')
   ping(cluster, idle)
   cluster.run(8_000)
-  expect(cluster.heard('n1', idle).map(({ kind }) => kind)).not.toContain('closed')
+  expect(cluster.kindsHeard('n1', idle)).not.toContain('closed')
   cluster.run(3_000)
   expect(cluster.heard('n1', idle).at(-1)).toMatchObject({ reason: 'session-expired' })
 })
 
 test('a short promise ends in time behind a longer one', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const [other, vanishing] = [cluster.session('n1'), cluster.session('n1')]
   cluster.call('n1', vanishing, { kind: 'ticket', ticket: 'a-ticket', outliveMs: 500 })
   cluster.request('n1', vanishing, 1, 'job')

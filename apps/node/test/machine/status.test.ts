@@ -3,9 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { MachineCluster } from './cluster.ts'
 
 function statusOf(cluster: MachineCluster, name: string): NodeStatus {
-  const node = cluster.nodes.get(name)
-  if (node === undefined) throw new Error(`there is no node ${name}`)
-  return node.machine.status(cluster.now)
+  return cluster.machine(name).status(cluster.now)
 }
 
 function served(names: readonly string[]): MachineCluster {

@@ -6,15 +6,14 @@ const names = ['n1', 'n2', 'n3']
 /** The node's own session takes the lock, so the node masters the resource. */
 function mastered(cluster: MachineCluster, name: string, resource: string): number {
   const session = cluster.session(name)
-  const call = cluster.request(name, session, 1, resource)
-  cluster.runUntil(() => cluster.completion(name, session, call)?.outcome === 'granted')
-  const masters = cluster.nodes.get(name)?.machine.engine.locks(10) ?? []
+  cluster.take(name, session, 1, resource)
+  const masters = cluster.machine(name).engine.locks(10)
   expect(masters.some((lock) => lock.resource.name === resource)).toBe(true)
   return session
 }
 
 test('while a view change is under way, what it does not touch keeps being granted', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const atN1 = mastered(cluster, 'n1', 'of-n1')
   mastered(cluster, 'n3', 'of-n3')
   const atN2 = cluster.session('n2')
@@ -30,10 +29,10 @@ test('while a view change is under way, what it does not touch keeps being grant
     cluster.call('n1', atN1, { kind: 'unlock', lock })
     lock += 1
     const remote = cluster.request('n2', atN2, lock, 'of-n1')
-    cluster.runUntil(() => cluster.completion('n2', atN2, remote)?.outcome === 'granted', 100)
+    cluster.runUntil(() => cluster.isGranted('n2', atN2, remote), 100)
     cluster.call('n2', atN2, { kind: 'unlock', lock })
     const own = cluster.request('n1', atN1, lock, 'of-n1')
-    cluster.runUntil(() => cluster.completion('n1', atN1, own)?.outcome === 'granted', 100)
+    cluster.runUntil(() => cluster.isGranted('n1', atN1, own), 100)
     if (cluster.at('n1', 'activated', 2) === undefined) grants += 2
   }
 
@@ -49,13 +48,13 @@ test('while a view change is under way, what it does not touch keeps being grant
 })
 
 test('what the dead node mastered is granted to nobody before its own lease is over', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const atN3 = mastered(cluster, 'n3', 'of-n3')
   const atN1 = cluster.session('n1')
 
   cluster.cut('n3')
   const wanted = cluster.request('n1', atN1, 1, 'of-n3')
-  cluster.runUntil(() => cluster.completion('n1', atN1, wanted)?.outcome === 'granted')
+  cluster.runUntil(() => cluster.isGranted('n1', atN1, wanted))
   const granted = cluster.now
 
   const closed = cluster.heard('n3', atN3).find((event) => event.kind === 'closed')
@@ -66,21 +65,21 @@ test('what the dead node mastered is granted to nobody before its own lease is o
 })
 
 test('a node that leaves hands over: nobody waits for a lease, and holders keep their locks', () => {
-  const cluster = new MachineCluster(names).ready()
+  const cluster = new MachineCluster().ready()
   const atN3 = mastered(cluster, 'n3', 'handed-over')
   const atN1 = cluster.session('n1')
   const waiting = cluster.request('n1', atN1, 1, 'handed-over')
   cluster.run(10)
   expect(cluster.completion('n1', atN1, waiting)).toBeUndefined()
   cluster.call('n3', atN3, { kind: 'unlock', lock: 1 })
-  cluster.runUntil(() => cluster.completion('n1', atN1, waiting)?.outcome === 'granted', 100)
+  cluster.runUntil(() => cluster.isGranted('n1', atN1, waiting), 100)
   const token = cluster.completion('n1', atN1, waiting)?.token
 
   cluster.give('n3', { kind: 'leave' })
-  const took = cluster.runUntil(() => cluster.nodes.get('n3')?.machine.stopped === true)
+  const took = cluster.untilStopped('n3')
   expect(took).toBeLessThan(500)
 
-  const locks = names.flatMap((n) => cluster.nodes.get(n)?.machine.engine.locks(10) ?? [])
+  const locks = names.flatMap((n) => cluster.machine(n).engine.locks(10))
   const kept = locks.filter((lock) => lock.resource.name === 'handed-over')
   expect(kept.map(({ granted, token: its }) => [granted, its])).toEqual([['EX', token]])
   expect(cluster.heard('n1', atN1).some((event) => event.kind === 'closed')).toBe(false)

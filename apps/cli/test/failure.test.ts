@@ -4,7 +4,7 @@ import { startPlayCluster } from './play-cluster.ts'
 
 const LEASE_MS = 3_000
 const holderFile = new URL('./holder.ts', import.meta.url)
-const cluster = await startPlayCluster({ nodes: 3, sessionLeaseMs: LEASE_MS })
+const cluster = await startPlayCluster({ nodes: 3, flags: ['--session-lease-ms', `${LEASE_MS}`] })
 
 /** How long it takes until the lock can be had by somebody else. */
 async function handOverMs(name: string, node = 0): Promise<number> {

@@ -14,11 +14,19 @@ import { command, type Running, SOURCE, watch } from './running.ts'
 
 export interface PlayOptions {
   readonly nodes: number
-  readonly sessionLeaseMs?: number
+  /** Further flags of each node. */
+  readonly flags?: readonly string[]
 }
 
 /** Starts a cluster of real processes for one test file. It ends with the tests of the file. */
-export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
+export async function startPlayCluster(options: PlayOptions) {
+  const cluster = await launchPlayCluster(options)
+  afterAll(() => cluster[Symbol.asyncDispose]())
+  return cluster
+}
+
+/** Starts a cluster of real processes that the caller ends. */
+export async function launchPlayCluster({ nodes, flags = [] }: PlayOptions) {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-play-'))
   // Test files run side by side: each begins its search somewhere else. From 32,768 on, the system gives ports to
   // outgoing connections, and one of them could take the port of a node that a test has killed.
@@ -30,7 +38,7 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
     ports,
     folder,
     timing: 'default',
-    moreFlags: sessionLeaseMs === undefined ? [] : ['--session-lease-ms', `${sessionLeaseMs}`],
+    moreFlags: flags,
   })
   const { names, clientToken, household } = local
   const addresses = names.map((name) => local.addressOf(name))
@@ -73,6 +81,19 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
       })
       return node
     },
+    /** Sends a signal to a node. Resolves with the way its process ended. */
+    async endNode(name: string | undefined, signal: NodeJS.Signals): Promise<string | undefined> {
+      const node = started.get(name ?? '')
+      node?.kill(signal)
+      return await node?.gone
+    },
+    /** Ends a node, and starts it again. Resolves when all nodes have gathered, with the way that it ended. */
+    async restartNode(name: string, signal: NodeJS.Signals): Promise<string | undefined> {
+      const how = await cluster.endNode(name, signal)
+      cluster.startNode(name)
+      await cluster.gathered(names)
+      return how
+    },
     /** Runs the `holdfast` command against the cluster. */
     holdfast: (args: readonly string[], more?: NodeJS.ProcessEnv) =>
       spawned([SOURCE, command, ...args], more),
@@ -107,11 +128,11 @@ export async function startPlayCluster({ nodes, sessionLeaseMs }: PlayOptions) {
         await delay(50)
       }
     },
+    async [Symbol.asyncDispose](): Promise<void> {
+      await household.endAll()
+      await rm(folder, { recursive: true, force: true })
+    },
   }
-  afterAll(async () => {
-    await household.endAll()
-    await rm(folder, { recursive: true, force: true })
-  })
   for (const name of names) cluster.startNode(name)
   await cluster.gathered(names)
   return cluster

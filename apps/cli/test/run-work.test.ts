@@ -7,7 +7,7 @@ import { command, type Running } from './running.ts'
 const node = process.execPath
 /** A process that says its number, and what it is told. */
 const stubborn = `process.on('SIGTERM', () => console.log('asked')); console.log('pid', process.pid); setInterval(() => {}, 1e3)`
-const cluster = await startPlayCluster({ nodes: 1, sessionLeaseMs: 2_000 })
+const cluster = await startPlayCluster({ nodes: 1, flags: ['--session-lease-ms', '2000'] })
 
 const run = (...args: string[]): Running => cluster.holdfast(['run', ...args])
 

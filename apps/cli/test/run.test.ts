@@ -7,7 +7,7 @@ import { startPlayCluster } from './play-cluster.ts'
 import type { Running } from './running.ts'
 
 const holderFile = new URL('./holder.ts', import.meta.url)
-const cluster = await startPlayCluster({ nodes: 1, sessionLeaseMs: 2_000 })
+const cluster = await startPlayCluster({ nodes: 1, flags: ['--session-lease-ms', '2000'] })
 const node = process.execPath
 
 const run = (...args: string[]): Running => cluster.holdfast(['run', ...args])

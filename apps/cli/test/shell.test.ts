@@ -8,7 +8,7 @@ import { startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
 import type { Ended, Running } from './running.ts'
 
-const cluster = await startPlayCluster({ nodes: 3, sessionLeaseMs: 2_000 })
+const cluster = await startPlayCluster({ nodes: 3, flags: ['--session-lease-ms', '2000'] })
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-shell-'))
 afterAll(() => rm(folder, { recursive: true }))
 

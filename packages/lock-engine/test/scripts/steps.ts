@@ -14,7 +14,7 @@ import { groupTold, held } from './held.ts'
 /** The lines of a scenario. After `#! also without LOCK` there is a second variant, in which no line names that lock. */
 export function variantsOf(scenario: string): readonly (readonly string[])[] {
   const lock = /^#! also without (\w+)$/m.exec(scenario)?.[1]
-  const lines = scenario.split('\n').filter((line) => /^(#! (?!also)|[^#])/.test(line))
+  const lines = scenario.split('\n').filter((line) => /^(#! (?!also|only)|[^#])/.test(line))
   if (lock === undefined) return [lines]
   return [lines, lines.filter((line) => !line.split(' ').includes(lock))]
 }

@@ -21,9 +21,7 @@ test('a lock survives the death of one node after the other, and nobody else get
   for (const name of ['n1', 'n2']) {
     await delay(1_800)
     expect(program.node).toBe(name)
-    const node = cluster.nodes.get(name)
-    node?.kill('SIGKILL')
-    await node?.gone
+    await cluster.endNode(name, 'SIGKILL')
     await delay(100)
     expect([name, losses, lock.held]).toEqual([name, 0, true])
     cluster.startNode(name)

@@ -63,9 +63,7 @@ describe('a node that is asked to stop', () => {
     // The first user of a name becomes its master.
     await using _first = await leaving.lockspace('test').acquire('handed-over', { mode: 'NL' })
     const kept = await staying.lockspace('test').acquire('handed-over')
-    const node = cluster.nodes.get('n3')
-    node?.kill('SIGTERM')
-    expect(await node?.gone).toBe('exit code 0')
+    expect(await cluster.endNode('n3', 'SIGTERM')).toBe('exit code 0')
     expect(kept.held).toBe(true)
     const next = leaving.lockspace('test').acquire('handed-over')
     const wanted = await new Promise((resolve) => kept.onBlocking(resolve))
@@ -85,11 +83,7 @@ async function staysAfter(signal: 'SIGTERM' | 'SIGKILL'): Promise<boolean> {
   const held = await holding.lockspace('test').acquire(`until ${signal}`)
   const next = waiting.lockspace('test').acquire(`until ${signal}`)
   await new Promise((resolve) => held.onBlocking(resolve))
-  const node = cluster.nodes.get('n3')
-  node?.kill(signal)
-  await node?.gone
-  cluster.startNode('n3')
-  await cluster.gathered(['n1', 'n2', 'n3'])
+  await cluster.restartNode('n3', signal)
   const stays = held.held
   if (stays) await held.unlock()
   await using _lock = await next

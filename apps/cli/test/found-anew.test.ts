@@ -21,10 +21,7 @@ test('a surviving node founds the cluster anew, and the others join it, with hig
   const busy = await foundAnew('n1', '--yes')
   expect(busy.code).toBe(69)
   expect(busy.stderr).toContain('another process')
-  for (const node of cluster.nodes.values()) {
-    node.kill('SIGKILL')
-    await node.gone
-  }
+  for (const name of cluster.nodes.keys()) await cluster.endNode(name, 'SIGKILL')
   await rm(cluster.dataDir('n3'), { recursive: true })
   const unasked = await foundAnew('n1')
   expect(unasked.code).toBe(64)

@@ -1,10 +1,9 @@
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { askedBefore, keptPorts } from '../src/processes/kept-ports.ts'
+import { folderOfTest } from './folder.ts'
 
 async function occupy(port: number): Promise<Server> {
   const server = createServer().listen({ host: '127.0.0.1', port })
@@ -13,7 +12,7 @@ async function occupy(port: number): Promise<Server> {
 }
 
 it('a data folder keeps its ports, and says when one of them is taken', async () => {
-  const data = await mkdtemp(join(tmpdir(), 'holdfast-ports-'))
+  const data = await folderOfTest()
   const before = await occupy(18_461)
   const first = await keptPorts(data, 18_460, 2)
   expect(first).toEqual({ ports: [18_460, 18_462] })
@@ -32,5 +31,4 @@ it('a data folder keeps its ports, and says when one of them is taken', async ()
   expect(await keptPorts(data, 18_470, 2)).toEqual({ ports: [18_470, 18_471] })
   expect(await askedBefore(data)).toBe(18_470)
   expect(await askedBefore(join(data, 'none'))).toBeUndefined()
-  await rm(data, { recursive: true })
 })

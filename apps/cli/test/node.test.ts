@@ -1,18 +1,17 @@
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../src/processes/free-ports.ts'
+import { folderOfTest } from './folder.ts'
 import { type Running, startCommand } from './running.ts'
 
 let folder: string
 let count = 0
 
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'holdfast-daemon-'))
+beforeEach(async () => {
+  folder = await folderOfTest()
 })
-afterAll(() => rm(folder, { recursive: true }))
 
 function daemon(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): Running {
   count += 1

@@ -8,12 +8,6 @@ const names = ['n1', 'n2', 'n3']
 const cluster = await startPlayCluster({ nodes: names.length })
 const [first = ''] = cluster.addresses
 
-async function end(name: string | undefined, signal: NodeJS.Signals): Promise<void> {
-  const node = cluster.nodes.get(name ?? '')
-  node?.kill(signal)
-  await node?.gone
-}
-
 /** A busy machine may need more time for the backup than the command waits. */
 async function runWithBackup(): Promise<Running> {
   for (let tries = 0; tries < 20; tries += 1) {
@@ -31,9 +25,7 @@ test.each(['SIGKILL', 'SIGTERM'] as const)(
   'a command that has just begun keeps its lock when its node gets %s',
   async (signal) => {
     const run = await runWithBackup()
-    await end('n1', signal)
-    cluster.startNode('n1')
-    await cluster.gathered(names)
+    await cluster.restartNode('n1', signal)
     const other = await cluster.holdfast(['run', '--no-wait', 'job', 'true']).ended
     expect(other.stderr).toContain('job')
     expect(other.code).toBe(75)
@@ -49,7 +41,7 @@ test('a program that computes right after its grant keeps the lock when its node
   // The second session is open after this, however busy the machine is.
   await space.request('early', (lock) => expect.poll(() => lock.backUp()).toBe(true))
   const lock = await space.acquire('computes')
-  const ending = end('n1', 'SIGTERM')
+  const ending = cluster.endNode('n1', 'SIGTERM')
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8_000)
   expect(lock.held).toBe(true)
   await lock.unlock()
@@ -64,7 +56,7 @@ test('a lock moves on a second time while the first node is still away', async (
   const visited = new Set<string | undefined>()
   while (visited.size < 2) {
     visited.add(program.node)
-    await end(program.node, 'SIGTERM')
+    await cluster.endNode(program.node, 'SIGTERM')
     await program.ready()
   }
   expect(lock.held).toBe(true)

@@ -20,11 +20,7 @@ test('the running command keeps its lock and its token, and the waiting one runs
   await expect.poll(queues).toHaveLength(2)
   const before = await queues()
 
-  const node = cluster.nodes.get('n1')
-  node?.kill('SIGTERM')
-  expect(await node?.gone).toBe('exit code 0')
-  cluster.startNode('n1')
-  await cluster.gathered(['n1'])
+  expect(await cluster.restartNode('n1', 'SIGTERM')).toBe('exit code 0')
   await expect.poll(queues).toEqual(before)
 
   running.child.stdin?.end('go on\n')

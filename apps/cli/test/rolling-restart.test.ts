@@ -50,15 +50,6 @@ class Program {
   }
 }
 
-async function restart(name: string): Promise<string | undefined> {
-  const node = cluster.nodes.get(name)
-  node?.kill('SIGTERM')
-  const how = await node?.gone
-  cluster.startNode(name)
-  await cluster.gathered(names)
-  return how
-}
-
 /** Locks that a program holds through all of it, each with what it had at first. */
 async function holdLong(client: Cluster, prefix: string): Promise<() => Promise<void>> {
   const space = client.lockspace('rolling')
@@ -105,7 +96,7 @@ test('a rolling restart costs no held lock and fails no call', async () => {
   )
   const other = (clients[1] ?? loyal).lockspace('rolling')
   for (const name of names) {
-    expect(await restart(name)).toBe('exit code 0')
+    expect(await cluster.restartNode(name, 'SIGTERM')).toBe('exit code 0')
     await delay(500)
     expect(await other.tryAcquire('long-0-alone')).toBeUndefined()
   }

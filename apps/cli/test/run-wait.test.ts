@@ -5,11 +5,7 @@ import { startPlayCluster } from './play-cluster.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 
-const kill = async (name: string): Promise<void> => {
-  const node = cluster.nodes.get(name)
-  node?.kill('SIGKILL')
-  await node?.gone
-}
+const kill = (name: string): Promise<unknown> => cluster.endNode(name, 'SIGKILL')
 
 /** Resolves when n1 grants nothing any more: it may do so for a while after the death of the others. */
 async function noMajority(): Promise<void> {

@@ -128,6 +128,7 @@ test('a lost lock ends all processes, also those that do not listen', async () =
   )
   const pid = await pidSaid(running)
   cluster.nodes.get('n1')?.kill('SIGKILL')
-  const { code, stdout } = await running.ended
+  const { code, stdout, stderr } = await running.ended
   expect([code, isRunning(pid), stdout.endsWith('asked\n')]).toEqual([76, false, true])
+  expect(stderr).toContain('lost')
 })

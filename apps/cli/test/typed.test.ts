@@ -1,13 +1,13 @@
 /** What people type: addresses, lengths of time, and variables that are there but empty. */
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readDuration } from '@holdfast/lock-engine/script'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { type AccessOptions, readAccess } from '../src/access.ts'
 import { readTypedAddresses } from '../src/address.ts'
 import { parseDuration } from '../src/duration.ts'
+import { folderOfTest } from './folder.ts'
 
 test.each(['', ' , ', 'ftp://n1:7400', 'n1:99999', 'two words', 'n1:port'])(
   '"%s" is no address',
@@ -47,8 +47,7 @@ test('an empty variable counts as one that is not set', async () => {
 })
 
 test('the settings file of the machine counts only when no other cluster is named', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-settings-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
+  const folder = await folderOfTest()
   const HOLDFAST_CLIENT_SETTINGS = join(folder, 'client.env')
   await writeFile(HOLDFAST_CLIENT_SETTINGS, 'HOLDFAST_ADDRESS=n1\nHOLDFAST_CLIENT_TOKEN=secret\n')
   const read = (flags: AccessOptions, more = {}) =>

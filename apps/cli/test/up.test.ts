@@ -1,10 +1,10 @@
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { expect, test } from 'vitest'
+import { folderOfTest } from './folder.ts'
 import { type Running, startCommand } from './running.ts'
 
 function startUp(data: string, ...more: readonly string[]): Running {
@@ -32,7 +32,7 @@ async function grant(address: string): Promise<bigint> {
 }
 
 test('up runs a cluster that clients find without a token, pauses it as a whole, and goes on with it', async () => {
-  const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
+  const data = await folderOfTest()
   const tokens: bigint[] = []
   for (let round = 0; round < 2; round += 1) {
     const { child, address, ended, stderr } = await up(data)
@@ -46,11 +46,10 @@ test('up runs a cluster that clients find without a token, pauses it as a whole,
   }
   const [first = 0n, second = 0n] = tokens
   expect(second).toBeGreaterThan(first)
-  await rm(data, { recursive: true })
 })
 
 test('a node that has died is started again by a second up, and the others run on', async () => {
-  const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
+  const data = await folderOfTest()
   const { child, address, ended, stderr } = await up(data)
   await grant(address)
   const started = (): readonly string[] => stderr().match(/n\d listens at .*/g) ?? []
@@ -65,11 +64,10 @@ test('a node that has died is started again by a second up, and the others run o
   await grant(address)
   child.kill('SIGINT')
   expect((await ended).code).toBe(0)
-  await rm(data, { recursive: true })
 })
 
 test('a second up on the same folder says that a cluster runs there, and where', async () => {
-  const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
+  const data = await folderOfTest()
   const { child, address: line, ended } = await up(data, '--json')
   const { addresses } = JSON.parse(line) as { readonly addresses: readonly string[] }
   const { code, stderr } = await startUp(data).ended
@@ -79,11 +77,10 @@ test('a second up on the same folder says that a cluster runs there, and where',
     69,
     `holdfast: a cluster already runs on the folder ${data}: ${addresses.join(', ')}; it starts its dead nodes again; for a second cluster, give --data\n`,
   ])
-  await rm(data, { recursive: true })
 })
 
 test('up says so when it cannot keep the ports of its folder', async () => {
-  const data = await mkdtemp(join(tmpdir(), 'holdfast-up-'))
+  const data = await folderOfTest()
   await using other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
   const { port } = other.address() as AddressInfo
@@ -94,5 +91,4 @@ test('up says so when it cannot keep the ports of its folder', async () => {
   await ended
   const sentence = `some of this cluster's ports (18400, ${port}) are taken; using ${new URL(address).port}, `
   expect(stderr()).toContain(sentence)
-  await rm(data, { recursive: true })
 })

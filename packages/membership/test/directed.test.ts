@@ -196,7 +196,7 @@ describe('the rules that keep two views from being decided', () => {
 
   it('a new leader finishes what the old one may have decided', () => {
     const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
-    const leader = world.process('b').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('b')
     const rest = ['a', 'b', 'c', 'd', 'e'].filter((node) => node !== leader)
     const [victim, witness1, witness2, other] = rest
     if (victim === undefined || witness1 === undefined || witness2 === undefined) return
@@ -218,7 +218,7 @@ describe('the rules that keep two views from being decided', () => {
 
   it('a repeated answer is no second vote', () => {
     const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'], hosts: { f: { votes: 0 } } })
-    const leader = world.process('b').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('b')
     const friend = leader === 'b' ? 'c' : 'b'
     world.setFaults({ repeatPercent: 100 })
     world.start('f')

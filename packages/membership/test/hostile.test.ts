@@ -55,7 +55,7 @@ function genuineMessages(): readonly Record<string, unknown>[] {
   world.run(4000)
   world.start('a')
   world.run(3000)
-  const leader = world.process('b').machine.status(0).leader ?? 'b'
+  const leader = world.leaderAt('b')
   world.input(leader, { kind: 'leave' })
   world.run(1000)
   world.input(leader, { kind: 'handed-over' })

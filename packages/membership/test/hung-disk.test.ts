@@ -7,11 +7,8 @@ import { started, World } from './world/world.ts'
 /** A cluster at rest, and the name of its leader. */
 function running(genesis: readonly string[]): { readonly world: World; readonly leader: string } {
   const world = started({ seed: 1, genesis }, 8000)
-  return { world, leader: leaderOf(world, 'a') }
+  return { world, leader: world.leaderAt('a') }
 }
-
-const leaderOf = (world: World, node: string): string =>
-  world.process(node).machine.status(0).leader ?? 'nobody'
 
 /** How long it takes until nobody waits for a dead node: a view without it is active. */
 function takeOverMs(world: World, watcher: string, dead: string): number | undefined {
@@ -72,7 +69,7 @@ describe('a disk that hangs', () => {
     world.start('x')
     const isServing = (): boolean => world.serves('x')
     expect(world.runUntil(isServing, 15_000)).toBeDefined()
-    expect(leaderOf(world, watcher)).not.toBe(leader)
+    expect(world.leaderAt(watcher)).not.toBe(leader)
   })
 
   it('of a voter that hears nobody lets it ask for no votes', () => {

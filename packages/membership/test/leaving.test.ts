@@ -45,7 +45,7 @@ describe('a member that leaves', () => {
   for (const who of ['leader', 'follower']) {
     it(`is marked, then gone, each in less than 200 ms, as a ${who}`, () => {
       const world = running()
-      const leader = world.process('a').machine.status(0).leader ?? 'a'
+      const leader = world.leaderAt('a')
       const follower = leader === 'b' ? 'c' : 'b'
       const node = who === 'leader' ? leader : follower
       const rest = ['a', 'b', 'c'].filter((name) => name !== node)
@@ -61,7 +61,7 @@ describe('a member that leaves', () => {
 
   it('hands on the lead as soon as it is marked, while it still has work', () => {
     const world = running()
-    const leader = world.process('a').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('a')
     world.input(leader, { kind: 'leave' })
     world.run(400)
     expect(isMarked(world, leader)).toBe(true)

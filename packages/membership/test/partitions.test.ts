@@ -1,20 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { isServedBy } from './world/served.ts'
-import { World, type WorldOptions } from './world/world.ts'
+import { running as atRest, isServedBy, waitFor } from './world/served.ts'
+import type { World, WorldOptions } from './world/world.ts'
 
 /** Networks that fail in part, nodes that stop for a while, and clusters of two. */
-function running(options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 7, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  expect(world.runUntil(() => isServedBy(world, world.options.genesis), 10_000)).toBeDefined()
-  world.run(4000)
-  return world
-}
-
-function expectServedBy(world: World, names: readonly string[]): void {
-  const tookMs = world.runUntil(() => isServedBy(world, names), 20_000)
-  expect(tookMs, `${names} should be active`).toBeDefined()
-}
+const running = (options: Partial<WorldOptions> = {}): World => atRest({ seed: 7, ...options })
 
 function factsOf(world: World, node: string): readonly string[] {
   return world.processes
@@ -45,12 +34,12 @@ describe('a split network', () => {
     const world = running()
     const lonely = world.process('c')
     world.isolate('c')
-    expectServedBy(world, ['a', 'b'])
+    waitFor(world, ['a', 'b'])
     world.healAll()
     world.run(1000)
     expect(lonely.ended).toBe('evicted')
     world.start('c')
-    expectServedBy(world, ['a', 'b', 'c'])
+    waitFor(world, ['a', 'b', 'c'])
   })
 
   it('stops both halves of an even split without a tie breaker, and resumes them unharmed', () => {
@@ -59,7 +48,7 @@ describe('a split network', () => {
     world.run(10_000)
     for (const node of ['a', 'b']) expect(world.mayContinue(world.process(node))).toBe(false)
     world.healAll()
-    expectServedBy(world, ['a', 'b'])
+    waitFor(world, ['a', 'b'])
     expect(world.process('a').machine.view?.epoch).toBe(1)
   })
 
@@ -67,7 +56,7 @@ describe('a split network', () => {
     const world = running({ genesis: ['a', 'b'], tieBreaker: 'b' })
     const other = world.process('a')
     world.cutBoth('a', 'b')
-    expectServedBy(world, ['b'])
+    waitFor(world, ['b'])
     world.run(20_000)
     expect(world.mayContinue(other)).toBe(false)
     expect(other.ended).toBeUndefined()
@@ -76,7 +65,7 @@ describe('a split network', () => {
   it('counts votes, not nodes', () => {
     const world = running({ votes: { a: 3, b: 1, c: 1 } })
     world.isolate('a')
-    expectServedBy(world, ['a'])
+    waitFor(world, ['a'])
     world.run(5000)
     expect(world.mayContinue(world.process('b'))).toBe(false)
     const report = world.process('b').machine.explainQuorum()
@@ -86,36 +75,36 @@ describe('a split network', () => {
   it('removes only the node that can send but not hear', () => {
     const world = running()
     for (const other of ['a', 'b']) world.cut(other, 'c')
-    expectServedBy(world, ['a', 'b'])
+    waitFor(world, ['a', 'b'])
   })
 
   it('removes only the node that can hear but not send', () => {
     const world = running()
-    const leader = world.process('a').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('a')
     const rest = ['a', 'b', 'c'].filter((node) => node !== leader)
     for (const other of rest) world.cut(leader, other)
-    expectServedBy(world, rest)
+    waitFor(world, rest)
   })
 
   it('removes the member that a leading witness cannot hear', () => {
     const world = running({ hosts: { w: { votes: 2, joinAs: 'witness' } } })
     world.start('w')
     world.run(5000)
-    const leader = world.process('w').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('w')
     // The leader that leaves asks the voter with the most votes to lead.
     world.input(leader, { kind: 'leave' })
     world.run(500)
     world.input(leader, { kind: 'handed-over' })
     const rest = ['a', 'b', 'c'].filter((node) => node !== leader)
-    expectServedBy(world, rest)
+    waitFor(world, rest)
     expect(world.process('w').machine.status(0).role).toBe('leader')
     world.cut(rest[0] ?? '', 'w')
-    expectServedBy(world, rest.slice(1))
+    waitFor(world, rest.slice(1))
   })
 
   it('cuts a triangle with one bad link with a single eviction', () => {
     const world = running({ genesis: ['a', 'b', 'c', 'd'] })
-    const leader = world.process('a').machine.status(0).leader ?? 'a'
+    const leader = world.leaderAt('a')
     const [x, y] = ['a', 'b', 'c', 'd'].filter((node) => node !== leader)
     if (x === undefined || y === undefined) throw new Error('four nodes have two followers')
     world.cutBoth(x, y)
@@ -130,7 +119,7 @@ describe('a split network', () => {
     world.run(10_000)
     expect(world.process(leader).machine.view?.members.length).toBe(3)
     world.healAll()
-    expectServedBy(world, ['a', 'b', 'c', 'd'])
+    waitFor(world, ['a', 'b', 'c', 'd'])
   })
 
   it('evicts nobody on a network that loses every hundredth message', () => {
@@ -155,7 +144,7 @@ describe('a process that was stopped', () => {
     world.pause('a', 1400)
     world.run(1300)
     world.crash('c')
-    expectServedBy(world, ['a', 'b'])
+    waitFor(world, ['a', 'b'])
     const suspected = world.process('a').facts.find(({ fact }) => fact.kind === 'suspect')
     expect(suspected).toBeDefined()
   })
@@ -164,7 +153,7 @@ describe('a process that was stopped', () => {
     const world = running()
     const sleeper = world.process('b')
     world.pause('b', 9000)
-    expectServedBy(world, ['a', 'c'])
+    waitFor(world, ['a', 'c'])
     expect(world.mayContinue(sleeper)).toBe(false)
     world.run(9000)
     expect(sleeper.ended).toBe('evicted')

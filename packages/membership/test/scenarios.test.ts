@@ -1,39 +1,11 @@
+/** What users of a cluster live through, in virtual time, with every invariant checked throughout. */
 import { describe, expect, it } from 'vitest'
 import type { Process } from './world/host.ts'
-import { isServedBy } from './world/served.ts'
-import { started, World, type WorldOptions } from './world/world.ts'
-
-/** What users of a cluster live through, in virtual time, with every invariant checked throughout. */
-function found(options: Partial<WorldOptions> = {}): World {
-  const world = new World({ seed: 1, genesis: ['a', 'b', 'c'], ...options })
-  for (const node of world.options.genesis) world.start(node)
-  return world
-}
-
-function waitFor(world: World, names: readonly string[], limitMs = 20_000): number {
-  const tookMs = world.runUntil(() => isServedBy(world, names), limitMs)
-  expect(tookMs, `${names} should be active`).toBeDefined()
-  return tookMs ?? 0
-}
-
-function leaderOf(world: World, node: string): string {
-  return world.process(node).machine.status(0).leader ?? 'nobody'
-}
+import { running, waitFor } from './world/served.ts'
+import { found, started, World } from './world/world.ts'
 
 function kindsOf(process: Process): readonly string[] {
   return process.facts.map(({ fact }) => fact.kind)
-}
-
-/** A founded cluster at rest, past the first full wait. */
-function running(options: Partial<WorldOptions> = {}): World {
-  const world = found(options)
-  const isWitness = (node: string): boolean => options.hosts?.[node]?.joinAs === 'witness'
-  waitFor(
-    world,
-    world.options.genesis.filter((node) => !isWitness(node)),
-  )
-  world.run(4000)
-  return world
 }
 
 describe('the first start', () => {
@@ -113,7 +85,7 @@ describe('a member that dies', () => {
       for (let seed = 1; seed <= 15; seed += 1) {
         const world = running({ seed: `${victim} ${seed}` })
         world.run(world.random.below(500))
-        const leader = leaderOf(world, 'b')
+        const leader = world.leaderAt('b')
         const follower = leader === 'c' ? 'b' : 'c'
         const node = victim === 'leader' ? leader : follower
         world.crash(node)

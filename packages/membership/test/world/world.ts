@@ -234,6 +234,11 @@ export class World {
     return nodes.every((node) => this.mayTakeOver(this.process(node)))
   }
 
+  /** The node that this one takes for the leader. */
+  leaderAt(node: string): string {
+    return this.process(node).machine.status(0).leader ?? 'nobody'
+  }
+
   /** The voters in the view of that node. */
   votersAt(node: string): readonly string[] {
     return this.process(node).machine.view?.voters.map((voter) => voter.node) ?? []
@@ -366,10 +371,16 @@ export class World {
   }
 }
 
-/** A world whose first voters have run for so long. By default the seed is 1, and they are `a`, `b` and `c`. */
-export function started(options: Partial<WorldOptions>, forMs = 4000): World {
+/** A world whose first voters have just started. By default the seed is 1, and they are `a`, `b` and `c`. */
+export function found(options: Partial<WorldOptions> = {}): World {
   const world = new World({ seed: 1, genesis: ['a', 'b', 'c'], ...options })
   for (const node of world.options.genesis) world.start(node)
+  return world
+}
+
+/** The same world, after it has run for so long. */
+export function started(options: Partial<WorldOptions>, forMs = 4000): World {
+  const world = found(options)
   world.run(forMs)
   return world
 }

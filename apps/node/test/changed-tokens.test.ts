@@ -1,21 +1,19 @@
 /** An operator changes both tokens, with the restarts that the page on operating names. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+import { folderOfTest } from './folder.ts'
 
 const [oldPeer, newPeer] = ['the-old-token-of-nodes', 'the-new-token-of-nodes']
 const [oldClient, newClient] = ['the-old-token-of-clients', 'the-new-token-of-clients']
 const both = { clientToken: newClient, spareClientToken: oldClient }
 
 test('a lock stays held while the tokens change, and the old token then opens nothing', async () => {
-  const root = await mkdtemp(join(tmpdir(), 'holdfast-tokens-'))
+  const root = await folderOfTest()
   const nodes = new Map<string, Node>()
   onTestFinished(async () => {
     await Promise.all([...nodes.values()].map((node) => node.close()))
-    await rm(root, { recursive: true })
   })
   async function restartInTurn(tokens: Partial<NodeOptions>): Promise<void> {
     for (const name of ['n1', 'n2', 'n3']) {

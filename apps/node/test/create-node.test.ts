@@ -1,18 +1,17 @@
-import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises'
+import { rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Cluster, ConnectError, connect, LockDeniedError } from '@holdfast/client'
 import { UNNOTICED_MS_MAX } from '@holdfast/driver'
 import { TIMING_DEFAULT } from '@holdfast/membership'
-import { afterEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode, type Node, NodeError, type NodeOptions } from '../src/index.ts'
+import { folderOfTest } from './folder.ts'
 
 const running: Node[] = []
-const folders: string[] = []
 
 afterEach(async () => {
   await Promise.all(running.splice(0).map((node) => node.close()))
-  await Promise.all(folders.splice(0).map((path) => rm(path, { recursive: true })))
 })
 
 const clientToken = 'a-token-for-the-clients'
@@ -25,12 +24,6 @@ async function startAlone(options: Partial<NodeOptions> = {}): Promise<Node> {
 
 function dial({ address }: Node, token = clientToken): Promise<Cluster> {
   return connect(address, { token })
-}
-
-async function folder(): Promise<string> {
-  const path = await mkdtemp(join(tmpdir(), 'holdfast-node-'))
-  folders.push(path)
-  return path
 }
 
 describe.each(['in process', 'over a WebSocket'] as const)('a session %s', (way) => {
@@ -142,34 +135,31 @@ describe('a node', () => {
   })
 
   test('is found by programs of the same user without a token', async () => {
-    const node = await createNode({ name: 'n1', listen: { port: 0 } })
-    running.push(node)
+    await using node = await createNode({ name: 'n1', listen: { port: 0 } })
     await using cluster = await connect(node.address)
     expect(cluster.node).toBe('n1')
   })
 
   test('keeps its token in its folder, for its user only', async () => {
-    const dataDir = await folder()
+    const dataDir = await folderOfTest()
     const first = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
     await first.close()
-    const second = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
-    running.push(second)
+    await using second = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
     expect((await stat(join(dataDir, 'client-token'))).mode & 0o777).toBe(0o600)
     await using cluster = await connect(second.address)
     expect(cluster.node).toBe('n1')
   })
 
   test('makes a new token where a start that was killed left an empty one', async () => {
-    const dataDir = await folder()
+    const dataDir = await folderOfTest()
     await writeFile(join(dataDir, 'client-token'), '')
-    const node = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
-    running.push(node)
+    await using node = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
     await using cluster = await connect(node.address)
     expect(cluster.node).toBe('n1')
   })
 
   test('goes on with its folder as another incarnation, with higher tokens', async () => {
-    const dataDir = await folder()
+    const dataDir = await folderOfTest()
     const grant = async (): Promise<bigint> => {
       const node = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
       await using cluster = await node.connect()
@@ -209,7 +199,7 @@ describe('a node', () => {
   })
 
   test('refuses a port and a folder that are in use', async () => {
-    const dataDir = await folder()
+    const dataDir = await folderOfTest()
     const first = await startAlone({ dataDir })
     const port = Number(new URL(first.address).port)
     await expect(startAlone({ dataDir })).rejects.toMatchObject({ code: 'store-unusable' })
@@ -230,7 +220,7 @@ test('a node runs even where it cannot leave its token for others to find', asyn
   const user = vi.spyOn(process, 'geteuid').mockReturnValue(4_000_000)
   const kinds: string[] = []
   const node = await startAlone({ onEvent: ({ kind }) => kinds.push(kind) })
-  folders.push(join(tmpdir(), 'holdfast-4000000'))
+  onTestFinished(() => rm(join(tmpdir(), 'holdfast-4000000'), { recursive: true }))
   user.mockRestore()
   expect(kinds).toContain('token-not-published')
   await using cluster = await dial(node)

@@ -1,12 +1,17 @@
 /** Nodes and a client with long ways between them, which a proxy in front of each node makes. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer, type Server, type Socket, connect as tcpConnect } from 'node:net'
-import { tmpdir } from 'node:os'
+import {
+  type AddressInfo,
+  createServer,
+  type Server,
+  type Socket,
+  connect as tcpConnect,
+} from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
+import { folderOfTest } from './folder.ts'
 
 const ROUND_TRIP_MS = 500
 const clientToken = 'a-token-for-clients'
@@ -36,10 +41,7 @@ async function startProxy(port: number): Promise<Server> {
   return proxy
 }
 
-function portOf(server: Server): number {
-  const address = server.address()
-  return typeof address === 'object' && address !== null ? address.port : 0
-}
+const portOf = (server: Server): number => (server.address() as AddressInfo).port
 
 async function freePort(): Promise<number> {
   const server = createServer()
@@ -50,7 +52,7 @@ async function freePort(): Promise<number> {
 }
 
 test('with timing `wan`, nodes gather and take one back over round trips of half a second', async () => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-far-'))
+  const dataDir = await folderOfTest()
   const places = await Promise.all(
     names.map(async (name) => {
       const port = await freePort()
@@ -93,6 +95,5 @@ test('with timing `wan`, nodes gather and take one back over round trips of half
   } finally {
     await Promise.all(nodes.map((node) => node.close()))
     for (const { proxy } of places) proxy.close()
-    await rm(dataDir, { recursive: true })
   }
 })

@@ -1,21 +1,17 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { afterEach, expect, test, vi } from 'vitest'
 import { createNode, type Node, type NodeOptions, type NodePeer } from '../src/index.ts'
+import { folderOfTest } from './folder.ts'
 import { startNodeProcess } from './node-process.ts'
 
 /** Nodes that are started as operators start them over the years: never two clusters of one name. */
 const PORTS: Readonly<Record<string, number>> = { n1: 18_511, n2: 18_512, n3: 18_513 }
 const peerToken = 'a-token-for-the-peers'
 const running = new Map<string, Node>()
-const folders: string[] = []
 
 afterEach(async () => {
   await Promise.all([...running.values()].map((node) => node.close()))
   running.clear()
-  await Promise.all(folders.splice(0).map((path) => rm(path, { recursive: true })))
 })
 
 function peersOf(...names: readonly string[]): readonly NodePeer[] {
@@ -73,8 +69,7 @@ test('the first node of a grown cluster joins it again after a restart without a
 test('nodes that were tried alone do not serve apart when they are made peers', async () => {
   const dataDirs = new Map<string, string>()
   for (const name of Object.keys(PORTS)) {
-    const dataDir = await mkdtemp(join(tmpdir(), 'holdfast-founding-'))
-    folders.push(dataDir)
+    const dataDir = await folderOfTest()
     dataDirs.set(name, dataDir)
     const node = await start(name, { dataDir })
     await vi.waitFor(async () => expect(await membersAt(node)).toBe(name), patiently)

@@ -2,13 +2,11 @@
 import { freemem } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
-import { connect } from '@holdfast/client'
 import { type Stages, startProfile } from './profile.ts'
-import { unlocking } from './rows/client.ts'
+import { connectTo, unlocking } from './rows/client.ts'
 import { openEcho } from './rows/echo.ts'
 import { runLanes } from './rows/lanes.ts'
 import { startSide } from './sides/start-side.ts'
-import { CLIENT_TOKEN } from './sides/tokens.ts'
 import { formatTable } from './table.ts'
 
 const IN_FLIGHT = [1, 128]
@@ -20,8 +18,8 @@ export interface StageRow {
 }
 
 export async function measureStages(forMs: number): Promise<readonly StageRow[]> {
-  const side = startSide('node')
-  const cluster = await connect(await side.hear(), { token: CLIENT_TOKEN })
+  await using side = startSide('node')
+  await using cluster = await connectTo(side)
   const pair = unlocking(cluster.lockspace('bench'))
   const columns: Stages[] = []
   for (const inFlight of IN_FLIGHT) {
@@ -34,8 +32,6 @@ export async function measureStages(forMs: number): Promise<readonly StageRow[]>
       columns.push(Object.fromEntries(each))
     }
   }
-  await cluster.close()
-  await side.end()
   const names = [...new Set(columns.flatMap((column) => Object.keys(column)))].sort()
   const rows = names.map((stage) => row(stage, (column) => column[stage] ?? 0))
   return [
@@ -64,7 +60,7 @@ export interface MachineRow {
 
 /** Costs that no program on this machine can avoid. */
 export async function measureMachine(forMs: number): Promise<readonly MachineRow[]> {
-  const echo = await openEcho()
+  await using echo = await openEcho()
   const rows: MachineRow[] = []
   for (const inFlight of IN_FLIGHT) {
     await runLanes(echo.pair, inFlight, forMs / 4)
@@ -72,7 +68,6 @@ export async function measureMachine(forMs: number): Promise<readonly MachineRow
     const what = `two messages there and back over ws, ${inFlight} in flight`
     rows.push({ what, microseconds: 1e6 / pairsPerSecond })
   }
-  await echo.close()
   const clock = await timeOf(100_000, () => void performance.now())
   const microtask = await timeOf(100_000, () => Promise.resolve())
   const loop = await timeOf(10_000, () => turn())

@@ -29,6 +29,6 @@ export async function openEtcdLocks(port: number): Promise<PeerLocks> {
       if (!succeeded) throw new Error('not free')
       await client.delete().key(key).exec()
     },
-    close: () => client.close(),
+    [Symbol.dispose]: () => client.close(),
   }
 }

@@ -28,7 +28,6 @@ export function startPostgres(): Promise<Server> {
 export interface PostgresLocks {
   lock(key: number): Promise<unknown>
   unlock(key: number): Promise<unknown>
-  close(): Promise<void>
 }
 
 /** Advisory locks of one session, which is one connection. */
@@ -42,6 +41,5 @@ export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
   return {
     lock: (key) => client.query({ ...lock, values: [key] }),
     unlock: (key) => client.query({ ...unlock, values: [key] }),
-    close: () => client.end(),
   }
 }

@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis'
 import type { Pair } from '../rows/lanes.ts'
-import { findProgram, type Server, startServer } from './server.ts'
+import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
 
 /** Deletes the key only when it still has the token that its owner set. */
 const UNLOCK =
@@ -20,14 +20,12 @@ export function redisToken(number: number): string {
   return `token-${String(number).padStart(14, '0')}`
 }
 
-export interface RedisLocks {
-  readonly pair: Pair
+export interface RedisLocks extends PeerLocks {
   /** Does not wait for the answer to the unlock. */
   readonly pairWithoutWait: Pair
   /** The same over a connection that sends each command by itself. */
   readonly pairAlone: Pair
   readonly client: Redis
-  close(): void
 }
 
 /** The lock that the documentation of Redis recommends: `SET NX PX` with a token, and a script. */
@@ -58,7 +56,7 @@ export async function openRedisLocks(port: number, inFlight: number): Promise<Re
       const key = `lane/${lane}`
       void client.evalsha(script, 1, key, await lock(client, key))
     },
-    close() {
+    [Symbol.dispose]() {
       client.disconnect()
       plain.disconnect()
     },

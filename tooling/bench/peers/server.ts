@@ -7,14 +7,12 @@ import { NotMeasured } from '../rows/row.ts'
 import { makeFolder, removeFolder } from './folder.ts'
 import { findFreePort } from './free-port.ts'
 
-export interface Server {
+export interface Server extends AsyncDisposable {
   readonly port: number
-  end(): Promise<void>
 }
 
-export interface PeerLocks {
+export interface PeerLocks extends Disposable {
   readonly pair: Pair
-  close(): void
 }
 
 export interface ServerOptions {
@@ -61,7 +59,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   await untilListening(port, () => child.exitCode !== null)
   return {
     port,
-    async end() {
+    async [Symbol.asyncDispose]() {
       running.delete(kill)
       const gone = new Promise((resolve) => child.once('exit', resolve))
       child.kill(endWith)

@@ -32,6 +32,6 @@ export async function openZooKeeperLocks(port: number): Promise<PeerLocks> {
       await create(`/lane-${lane}`)
       await remove(`/lane-${lane}`)
     },
-    close: () => client.close(),
+    [Symbol.dispose]: () => client.close(),
   }
 }

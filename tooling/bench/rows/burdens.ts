@@ -113,9 +113,11 @@ export const burdenRows: readonly Row[] = Object.entries(burdens).map(([name, bu
 
 async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
   const ports = await atOnce(nodes, findFreePort)
-  const members = ports.map((port) => startSide('member', port, ...ports))
+  await using sides = new AsyncDisposableStack()
+  const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
   const addresses = await Promise.all(members.map((member) => member.hear()))
-  const [cluster, other] = [await open(addresses[0]), await open(addresses.at(-1))]
+  await using cluster = await open(addresses[0])
+  await using other = await open(addresses.at(-1))
   const [firstNode, lastNode] = [members[0], members.at(-1)] as [Side, Side]
   const act = await prepare({
     cluster,
@@ -126,18 +128,13 @@ async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
       await delay(RECOVERY_MS)
     },
   })
-  const modest = startSide('modest', addresses.at(-1) ?? '')
-  try {
-    await modest.hear()
-    lastNode.say('measure')
-    const outcome = await act()
-    await delay(AFTER_MS)
-    const { ratio, detail } = await findingOf(lastNode, modest)
-    return { ratio, detail: typeof outcome === 'string' ? `${detail}; ${outcome}` : detail }
-  } finally {
-    await Promise.all([cluster.close(), other.close()])
-    await Promise.all([modest, ...members].map((side) => side.end()))
-  }
+  await using modest = startSide('modest', addresses.at(-1) ?? '')
+  await modest.hear()
+  lastNode.say('measure')
+  const outcome = await act()
+  await delay(AFTER_MS)
+  const { ratio, detail } = await findingOf(lastNode, modest)
+  return { ratio, detail: typeof outcome === 'string' ? `${detail}; ${outcome}` : detail }
 }
 
 async function findingOf(node: Side, modest: Side): Promise<Finding> {

@@ -4,9 +4,9 @@ import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
 import type { PeerLocks, Server } from '../peers/server.ts'
 import { openZooKeeperLocks, startZooKeeper } from '../peers/zookeeper.ts'
-import { startSide } from '../sides/start-side.ts'
+import { type Side, startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { compare, median } from './compare.ts'
+import { compare, inMs, median } from './compare.ts'
 import { type Echo, openEcho } from './echo.ts'
 import { latencies, type Pair, runLanes } from './lanes.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
@@ -57,51 +57,30 @@ export const clientRows: readonly Row[] = [
     name: 'etcd-128',
     what: 'client and daemon, 128 in flight, pairs per second',
     against: 'etcd, a key under a lease',
-    measure: async ({ forMs }) => measureStore(await startEtcd(), openEtcdLocks, forMs),
+    measure: ({ forMs }) => measureStore(startEtcd, openEtcdLocks, forMs),
   },
   {
     name: 'zookeeper-128',
     what: 'client and daemon, 128 in flight, pairs per second',
     against: 'ZooKeeper, an ephemeral node',
-    measure: async ({ forMs }) => measureStore(await startZooKeeper(), openZooKeeperLocks, forMs),
+    measure: ({ forMs }) => measureStore(startZooKeeper, openZooKeeperLocks, forMs),
   },
 ]
 
-interface Daemon {
-  readonly cluster: Cluster
-  readonly space: Lockspace
-  cpuMs(): Promise<number>
-  close(): Promise<void>
-}
-
-async function openDaemon(): Promise<Daemon> {
-  const side = startSide('node')
-  const cluster = await connect(await side.hear(), { token: CLIENT_TOKEN })
-  return {
-    cluster,
-    space: cluster.lockspace('bench'),
-    cpuMs: () => side.cpuMs(),
-    async close() {
-      await cluster.close()
-      await side.end()
-    },
-  }
+/** Opens a session at a process that tells the address of its node. */
+export async function connectTo(node: Side): Promise<Cluster> {
+  return connect(await node.hear(), { token: CLIENT_TOKEN })
 }
 
 async function withRedis(
   inFlight: number,
   measure: (space: Lockspace, redis: RedisLocks) => Promise<Finding>,
 ): Promise<Finding> {
-  const server = await startRedis()
-  const daemon = await openDaemon()
-  const redis = await openRedisLocks(server.port, inFlight)
-  try {
-    return await measure(daemon.space, redis)
-  } finally {
-    redis.close()
-    await daemon.close()
-    await server.end()
-  }
+  await using server = await startRedis()
+  await using daemon = startSide('node')
+  await using cluster = await connectTo(daemon)
+  using redis = await openRedisLocks(server.port, inFlight)
+  return await measure(cluster.lockspace('bench'), redis)
 }
 
 async function compareRates(space: Lockspace, redis: RedisLocks, forMs: number): Promise<Finding> {
@@ -133,26 +112,20 @@ export function rate(pair: Pair, inFlight: number): (forMs: number) => Promise<n
 
 async function compareLatency(ours: Pair, theirs: Pair, forMs: number): Promise<Finding> {
   const latency = (pair: Pair) => async (roundMs: number) => median(await latencies(pair, roundMs))
-  const compared = await compare(latency(ours), latency(theirs), forMs)
-  const { ratio } = compared
-  return { ratio, detail: `${compared.ours.toFixed(3)} ms, ${compared.theirs.toFixed(3)} ms` }
+  return inMs(await compare(latency(ours), latency(theirs), forMs))
 }
 
 async function measureProcessorTime({ forMs }: MeasureOptions): Promise<Finding> {
-  const daemon = await openDaemon()
-  const echo = await openEcho()
-  try {
-    const compared = await compare(
-      costOf(unlocking(daemon.space), daemon),
-      costOf(echo.pair, echo),
-      forMs,
-    )
-    const { ours, theirs, ratio } = compared
-    return { ratio, detail: `${ours.toFixed(1)} µs, ${theirs.toFixed(1)} µs for a pair` }
-  } finally {
-    await echo.close()
-    await daemon.close()
-  }
+  await using daemon = startSide('node')
+  await using cluster = await connectTo(daemon)
+  await using echo = await openEcho()
+  const compared = await compare(
+    costOf(unlocking(cluster.lockspace('bench')), daemon),
+    costOf(echo.pair, echo),
+    forMs,
+  )
+  const { ours, theirs, ratio } = compared
+  return { ratio, detail: `${ours.toFixed(1)} µs, ${theirs.toFixed(1)} µs for a pair` }
 }
 
 /** Processor time of this process and the other one for a pair, µs. */
@@ -168,25 +141,21 @@ function costOf(pair: Pair, other: Pick<Echo, 'cpuMs'>): (forMs: number) => Prom
 
 /** Such a store writes each lock to its disk, and Holdfast does not. */
 async function measureStore(
-  server: Server,
+  start: () => Promise<Server>,
   open: (port: number) => Promise<PeerLocks>,
   forMs: number,
 ): Promise<Finding> {
-  const daemon = await openDaemon()
-  const store = await open(server.port)
-  try {
-    const compared = await compare(
-      rate(unlocking(daemon.space), MANY),
-      rate(store.pair, MANY),
-      forMs,
-    )
-    const { ours, theirs, ratio } = compared
-    return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
-  } finally {
-    store.close()
-    await daemon.close()
-    await server.end()
-  }
+  await using server = await start()
+  await using daemon = startSide('node')
+  await using cluster = await connectTo(daemon)
+  using store = await open(server.port)
+  const compared = await compare(
+    rate(unlocking(cluster.lockspace('bench')), MANY),
+    rate(store.pair, MANY),
+    forMs,
+  )
+  const { ours, theirs, ratio } = compared
+  return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
 }
 
 export function thousands(figure: number): string {

@@ -7,7 +7,7 @@ import { findFreePort } from '../peers/free-port.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
-import { type Compared, medians } from './compare.ts'
+import { type Compared, compared, inMs, medians } from './compare.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const ROUNDS = 9
@@ -44,8 +44,8 @@ async function measureStart(): Promise<Finding> {
     hundreds.push(compared(ours.inHundredMs, theirs.inHundredMs))
     await Promise.all([ours.end(), theirs.end()])
   }
-  const { ratio, detail } = told(seconds)
-  return { ratio, detail: `${detail}; the first 100 locks ${told(hundreds).ratio.toFixed(2)}` }
+  const { ratio, detail } = inMs(medians(seconds))
+  return { ratio, detail: `${detail}; the first 100 locks ${medians(hundreds).ratio.toFixed(2)}` }
 }
 
 async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {
@@ -64,7 +64,7 @@ async function measureQuiet({ forMs }: MeasureOptions): Promise<Finding> {
     compared(figures[2 * round] ?? Number.NaN, figures[2 * round + 1] ?? Number.NaN),
   )
   await Promise.all(pairs.flat().map((newcomer) => newcomer.end()))
-  const { ratio, detail } = told(rounds)
+  const { ratio, detail } = inMs(medians(rounds))
   const less = quietMs < QUIET_MS ? `; quiet for ${quietMs / 1_000} s only` : ''
   return { ratio, detail: detail + less }
 }
@@ -84,36 +84,27 @@ async function openHoldfast(): Promise<Newcomer> {
   const daemon = startSide('daemon', port, folder)
   await untilListening(port)
   return newcomer('holdfast', `ws://127.0.0.1:${port}`, async () => {
-    await daemon.end()
+    await daemon[Symbol.asyncDispose]()
     removeFolder(folder)
   })
 }
 
 async function openRedis(): Promise<Newcomer> {
   const server = await startRedis()
-  return newcomer('redis', String(server.port), () => server.end())
+  return newcomer('redis', String(server.port), () => server[Symbol.asyncDispose]())
 }
 
 async function newcomer(
   whose: string,
   where: string,
-  endServer: () => Promise<void>,
+  endServer: () => PromiseLike<void>,
 ): Promise<Newcomer> {
   const side = startSide('newcomer', whose, where)
   const inSecondMs = Number(await side.hear())
   const inHundredMs = Number(await side.hear())
   const end = async (): Promise<void> => {
-    await side.end()
+    await side[Symbol.asyncDispose]()
     await endServer()
   }
   return { inSecondMs, inHundredMs, side, end }
-}
-
-function compared(ours: number, theirs: number): Compared {
-  return { ours, theirs, ratio: ours / theirs }
-}
-
-function told(rounds: readonly Compared[]): Finding {
-  const { ours, theirs, ratio } = medians(rounds)
-  return { ratio, detail: `${ours.toFixed(3)} ms, ${theirs.toFixed(3)} ms` }
 }

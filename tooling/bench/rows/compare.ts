@@ -1,3 +1,5 @@
+import type { Finding } from './row.ts'
+
 /** What one side did in one round, e.g. pairs per second. */
 export type Round = (forMs: number) => Promise<number>
 
@@ -24,10 +26,18 @@ export async function compare(ours: Round, theirs: Round, forMs: number): Promis
   await theirs(WARM_UP_MS)
   const rounds: Compared[] = []
   for (let round = 0; round < ROUNDS; round += 1) {
-    const figures = { ours: await ours(roundMs), theirs: await theirs(roundMs) }
-    rounds.push({ ...figures, ratio: figures.ours / figures.theirs })
+    rounds.push(compared(await ours(roundMs), await theirs(roundMs)))
   }
   return medians(rounds)
+}
+
+export function compared(ours: number, theirs: number): Compared {
+  return { ours, theirs, ratio: ours / theirs }
+}
+
+/** Two times in ms, with so many digits behind the point. */
+export function inMs({ ours, theirs, ratio }: Compared, digits = 3): Finding {
+  return { ratio, detail: `${ours.toFixed(digits)} ms, ${theirs.toFixed(digits)} ms` }
 }
 
 export function medians(rounds: readonly Compared[]): Compared {

@@ -7,7 +7,7 @@ import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/p
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { thousands } from './client.ts'
-import { type Compared, compare, median, medians } from './compare.ts'
+import { type Compared, compare, compared, inMs, median, medians } from './compare.ts'
 import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const CLIENTS = 64
@@ -61,13 +61,14 @@ async function withBoth(
   { forMs }: MeasureOptions,
   measure: (ours: Party, theirs: Party, forMs: number) => Promise<Finding>,
 ): Promise<Finding> {
-  const server = await startPostgres()
-  const side = startSide('node')
+  await using server = await startPostgres()
+  await using side = startSide('node')
   const address = await side.hear()
+  await using sessions = new AsyncDisposableStack()
   const clusters: Cluster[] = []
   const postgres: PostgresLocks[] = []
   for (let client = 0; client < count; client += 1) {
-    clusters.push(await connect(address, { token: CLIENT_TOKEN }))
+    clusters.push(sessions.use(await connect(address, { token: CLIENT_TOKEN })))
     postgres.push(await openPostgresLocks(server.port))
   }
   const ours = clusters.map((cluster): Client => {
@@ -84,29 +85,19 @@ async function withBoth(
         return () => locks.unlock(KEY)
       },
   )
-  try {
-    return await measure(
-      { clients: ours, owner: ['holdfast', address, KEY] },
-      { clients: theirs, owner: ['postgres', server.port, KEY] },
-      forMs,
-    )
-  } finally {
-    await Promise.all(clusters.map((cluster) => cluster.close()))
-    await side.end()
-    await server.end()
-  }
+  return await measure(
+    { clients: ours, owner: ['holdfast', address, KEY] },
+    { clients: theirs, owner: ['postgres', server.port, KEY] },
+    forMs,
+  )
 }
 
 /** Shows what the machine allows for any lock server in Node.js. */
 async function measureBare(theirs: Party, forMs: number): Promise<Finding> {
-  const side = startSide('bare-queue')
+  await using side = startSide('bare-queue')
   const address = await side.hear()
   const clients = await Promise.all(theirs.clients.map(() => openBare(address)))
-  try {
-    return await compareGrants({ clients, owner: [] }, theirs, forMs)
-  } finally {
-    await side.end()
-  }
+  return await compareGrants({ clients, owner: [] }, theirs, forMs)
 }
 
 async function openBare(address: string): Promise<Client> {
@@ -140,11 +131,11 @@ async function compareGrants(
     disorder[whose] += outOfOrder(order)
     return order.length / (roundMs / 1_000)
   }
-  const compared = await compare(side(ours, 'ours'), side(theirs, 'theirs'), forMs)
-  const figures = `${thousands(compared.ours)}/s, ${thousands(compared.theirs)}/s`
+  const rates = await compare(side(ours, 'ours'), side(theirs, 'theirs'), forMs)
+  const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
   const order = disorder.ours === 0 ? 'all in order' : `${disorder.ours} grants OUT OF ORDER`
   const detail = `${figures}; ${order} (PostgreSQL: ${disorder.theirs} out of order)`
-  return { ratio: compared.ratio, detail, isInOrder: disorder.ours === 0 }
+  return { ratio: rates.ratio, detail, isInOrder: disorder.ours === 0 }
 }
 
 /** All clients lock and unlock without a pause. Gives who had the lock, in order. */
@@ -180,7 +171,7 @@ async function measureHandOff(ours: Party, theirs: Party, forMs: number): Promis
     while (performance.now() < end) times.push(await handOff(party.clients))
     return median(times)
   }
-  return told(await compare(side(ours), side(theirs), forMs))
+  return inMs(await compare(side(ours), side(theirs), forMs), 2)
 }
 
 async function handOff([first, second]: readonly Client[]): Promise<number> {
@@ -200,14 +191,13 @@ async function handOff([first, second]: readonly Client[]): Promise<number> {
 async function measureKills(ours: Party, theirs: Party): Promise<Finding> {
   const rounds: Compared[] = []
   for (let round = 0; round < KILLS; round += 1) {
-    const figures = { ours: await killHolder(ours), theirs: await killHolder(theirs) }
-    rounds.push({ ...figures, ratio: figures.ours / figures.theirs })
+    rounds.push(compared(await killHolder(ours), await killHolder(theirs)))
   }
-  return told(medians(rounds))
+  return inMs(medians(rounds), 2)
 }
 
 async function killHolder({ clients: [client], owner }: Party): Promise<number> {
-  const holder = startSide('owner', ...owner)
+  await using holder = startSide('owner', ...owner)
   if ((await holder.hear()) !== 'held') throw new Error('the holder has no lock')
   const next = client?.()
   await delay(10 * QUEUED_MS)
@@ -216,10 +206,5 @@ async function killHolder({ clients: [client], owner }: Party): Promise<number> 
   const unlock = await next
   const took = performance.now() - from
   await unlock?.()
-  await holder.end()
   return took
-}
-
-function told({ ours, theirs, ratio }: Compared): Finding {
-  return { ratio, detail: `${ours.toFixed(2)} ms, ${theirs.toFixed(2)} ms` }
 }

@@ -10,11 +10,10 @@ import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
 import { startSide } from '../sides/start-side.ts'
 import type { Pair } from './lanes.ts'
 
-export interface Echo {
+export interface Echo extends AsyncDisposable {
   /** Sends two messages there and back, one after the other. */
   readonly pair: Pair
   cpuMs(): Promise<number>
-  close(): Promise<void>
 }
 
 /** `packed`: both sides read and write objects, as programs without a wire form of their own do. */
@@ -48,9 +47,9 @@ export async function openEcho(form: 'raw' | 'packed' = 'raw'): Promise<Echo> {
       }
     },
     cpuMs: () => side.cpuMs(),
-    async close() {
+    async [Symbol.asyncDispose]() {
       socket.terminate()
-      await side.end()
+      await side[Symbol.asyncDispose]()
     },
   }
 }

@@ -34,17 +34,12 @@ async function againstMutex(
   { forMs }: MeasureOptions,
   open: (cluster: Cluster) => Loop,
 ): Promise<Finding> {
-  const node = await createNode({ name: 'near', listen: { port: 0 } })
-  const cluster = await node.connect()
-  try {
-    const ours = open(cluster)
-    const compared = await compare(speed(ours), speed(lockMutex), forMs)
-    const [holdfast, mutex] = [1 / compared.ours, 1 / compared.theirs]
-    return { ratio: compared.ratio, detail: `${holdfast.toFixed(2)} µs, ${mutex.toFixed(2)} µs` }
-  } finally {
-    await cluster.close()
-    await node.close()
-  }
+  await using node = await createNode({ name: 'near', listen: { port: 0 } })
+  await using cluster = await node.connect()
+  const ours = open(cluster)
+  const compared = await compare(speed(ours), speed(lockMutex), forMs)
+  const [holdfast, mutex] = [1 / compared.ours, 1 / compared.theirs]
+  return { ratio: compared.ratio, detail: `${holdfast.toFixed(2)} µs, ${mutex.toFixed(2)} µs` }
 }
 
 /**

@@ -48,8 +48,9 @@ const keysMeasured = new Map<number, number>()
 async function keyBytes(many: number): Promise<number> {
   const known = keysMeasured.get(many)
   if (known !== undefined) return known
-  const server = await startRedis()
-  const { client, close } = await openRedisLocks(server.port, 1)
+  await using server = await startRedis()
+  using redis = await openRedisLocks(server.port, 1)
+  const { client } = redis
   const used = async (): Promise<number> =>
     Number(/used_memory:(\d+)/.exec(await client.info('memory'))?.[1])
   const before = await used()
@@ -61,8 +62,6 @@ async function keyBytes(many: number): Promise<number> {
     await pipeline.exec()
   }
   const bytes = ((await used()) - before) / many
-  close()
-  await server.end()
   keysMeasured.set(many, bytes)
   return bytes
 }
@@ -82,15 +81,12 @@ function measureHeld(many: number): Promise<Held> {
 }
 
 async function holdLocks(many: number): Promise<Held> {
-  const node = startSide('node')
-  const crowd = startSide('crowd', await node.hear(), many)
+  await using node = startSide('node')
+  await using crowd = startSide('crowd', await node.hear(), many)
   await crowd.hear()
   const before = await node.heapBytes()
   const client = Number(await crowd.hear())
-  const held = { node: ((await node.heapBytes()) - before) / many, client }
-  await crowd.end()
-  await node.end()
-  return held
+  return { node: ((await node.heapBytes()) - before) / many, client }
 }
 
 function measureIdle(many: number): number {

@@ -21,10 +21,10 @@ export const remoteRows: readonly Row[] = [
 ]
 
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
-  const master = startSide('master', MANY)
+  await using master = startSide('master', MANY)
   const port = await findFreePort()
   master.say(`ws://127.0.0.1:${port}`)
-  const node = await createNode({
+  await using node = await createNode({
     name: 'near',
     // Otherwise this node would become the master of the names that it uses, after 8 s.
     weight: 0,
@@ -34,24 +34,16 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
     quickStart: true,
     peers: [{ node: 'far', address: await master.hear() }],
   })
-  const cluster = await node.connect()
-  const echo = await openEcho()
-  const packed = await openEcho('packed')
-  try {
-    if ((await master.hear()) !== 'mastered') throw new Error('the far node did not become master')
-    const pair = unlocking(cluster.lockspace('bench'))
-    const { ours, theirs, ratio } = await compare(rate(pair, MANY), rate(echo.pair, MANY), forMs)
-    const objects = await compare(rate(pair, MANY), rate(packed.pair, MANY), forMs / 2)
-    const held = await cluster.lockspace('bench').acquire('lane/0')
-    if ((await cluster.locks()).length > 0) throw new Error('the near node has become a master')
-    await held.unlock()
-    const detail = `${thousands(ours)}/s, ${thousands(theirs)}/s; ${objects.ratio.toFixed(2)} times an echo of MessagePack`
-    return { ratio, detail }
-  } finally {
-    await packed.close()
-    await echo.close()
-    await cluster.close()
-    await node.close()
-    await master.end()
-  }
+  await using cluster = await node.connect()
+  await using echo = await openEcho()
+  await using packed = await openEcho('packed')
+  if ((await master.hear()) !== 'mastered') throw new Error('the far node did not become master')
+  const pair = unlocking(cluster.lockspace('bench'))
+  const { ours, theirs, ratio } = await compare(rate(pair, MANY), rate(echo.pair, MANY), forMs)
+  const objects = await compare(rate(pair, MANY), rate(packed.pair, MANY), forMs / 2)
+  const held = await cluster.lockspace('bench').acquire('lane/0')
+  if ((await cluster.locks()).length > 0) throw new Error('the near node has become a master')
+  await held.unlock()
+  const detail = `${thousands(ours)}/s, ${thousands(theirs)}/s; ${objects.ratio.toFixed(2)} times an echo of MessagePack`
+  return { ratio, detail }
 }

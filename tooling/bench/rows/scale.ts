@@ -41,9 +41,8 @@ export const scaleRows: readonly Row[] = [
 
 async function namesCost({ forMs, many }: MeasureOptions): Promise<Finding> {
   const most = totalmem() > ROOM_BYTES ? 5 * many : 2 * many
-  const side = startSide('names', forMs / 6, most)
+  await using side = startSide('names', forMs / 6, most)
   const rows = JSON.parse(await side.hear()) as readonly NameRow[]
-  await side.end()
   const ratios = (of: (row: (typeof rows)[number]) => number): readonly number[] =>
     rows.map((row) => of(row) / of(rows[0] ?? row))
   const names = most.toLocaleString('en')

@@ -16,13 +16,11 @@ export const turnRows: readonly Row[] = [
 ]
 
 async function measure({ many }: MeasureOptions): Promise<Finding> {
-  const host = startSide('host', many)
+  await using host = startSide('host', many)
   const address = await host.hear()
-  const joiner = startSide('joiner', await findFreePort(), address)
+  await using _joiner = startSide('joiner', await findFreePort(), address)
   host.say('measure')
   const { p999, longest } = JSON.parse(await host.hear()) as Record<'p999' | 'longest', number>
-  await joiner.end()
-  await host.end()
   const names = many.toLocaleString('en')
   const detail = `${p999.toFixed(1)} ms, the longest ${longest.toFixed(1)} ms, at ${names}`
   return { ratio: p999 / BOUND_MS, detail }

@@ -19,7 +19,7 @@ export type SideName =
   | 'names'
 
 /** Another process that takes part in a measurement. */
-export interface Side {
+export interface Side extends AsyncDisposable {
   readonly pid: number
   say(message: string): void
   /** Resolves with the next thing that the process says. Rejects when the process ends instead. */
@@ -30,7 +30,6 @@ export interface Side {
   heapBytes(): Promise<number>
   startProfile(): Promise<unknown>
   stopProfile(): Promise<Stages>
-  end(): Promise<void>
 }
 
 const running = new Set<ChildProcess>()
@@ -71,7 +70,7 @@ export function startSide(name: SideName, ...args: readonly (string | number)[])
     heapBytes: async () => Number(await ask('heap')),
     startProfile: () => ask('profile'),
     stopProfile: async () => JSON.parse(await ask('stages')) as Stages,
-    async end() {
+    async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')
       await gone
       running.delete(child)

@@ -1,21 +1,23 @@
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
+import { heapBytesMax, MIB } from '../src/heap-size.ts'
 import { isShortAt } from '../src/memory.ts'
 import { startNodeProcess } from './node-process.ts'
 
 const token = 'a-token-for-the-clients'
 
-/** Takes locks with long names until the node refuses one. */
+/** Takes locks until the node refuses one. */
 async function takeAll(
   cluster: Cluster,
+  { useValue, nameLength } = { useValue: true, nameLength: 250 },
 ): Promise<{ readonly locks: Lock[]; readonly error: unknown }> {
   const space = cluster.lockspace('greedy')
   const locks: Lock[] = []
   for (;;) {
-    const names = Array.from({ length: 200 }, (_, at) => `${locks.length + at}`.padEnd(250, 'x'))
-    const taken = await Promise.allSettled(
-      names.map((name) => space.acquire(name, { useValue: true })),
+    const names = Array.from({ length: 200 }, (_, at) =>
+      `${locks.length + at}`.padEnd(nameLength, 'x'),
     )
+    const taken = await Promise.allSettled(names.map((name) => space.acquire(name, { useValue })))
     for (const outcome of taken) if (outcome.status === 'fulfilled') locks.push(outcome.value)
     const refused = taken.find((outcome) => outcome.status === 'rejected')
     if (refused !== undefined) return { locks, error: refused.reason }
@@ -24,7 +26,7 @@ async function takeAll(
 
 test('a node whose memory runs short refuses new locks, keeps the others, and takes new ones when some are gone', async () => {
   await using node = await startNodeProcess({
-    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token, limits: { locksMax: 1_000_000 } },
     flags: ['--max-old-space-size=64'],
   })
   await using careful = await connect(node.address, { token })
@@ -47,4 +49,31 @@ test('a node whose memory runs short refuses new locks, keeps the others, and ta
 
 test('a node lowers its limit only above three quarters of the heap, and lifts it at 70 %', () => {
   expect([0.76, 0.75, 0.71, 0.7].map(isShortAt)).toEqual([true, undefined, undefined, false])
+})
+
+// The limits and the true sizes are those that these releases report with so much memory, in MiB.
+test.each([
+  ['24 in a small container', 512, '', 259, 256],
+  ['24 in a container of 1 GiB', 1_024, '', 560, 512],
+  ['24 on a large machine', 16_384, '', 4_288, 4_096],
+  ['22 on a large machine', 16_384, '', 4_144, 4_096],
+  ['22 with a small heap', 16_384, '--max-old-space-size=512 --max_old_space_size=128', 176, 128],
+  ['24 with little room for new objects', 16_384, '--max-semi-space-size=20', 4_192, 4_096],
+])('a node knows its heap within a tenth: Node.js %s', (...row) => {
+  const [, memory, flags, limit, truth] = row
+  const found = heapBytesMax({ limit: limit * MIB, memory: memory * MIB, flags }) / MIB
+  expect(found).toBeLessThanOrEqual(truth)
+  expect(found).toBeGreaterThan(0.9 * truth)
+})
+
+test('a node has room to convert all the locks that it has accepted', async () => {
+  await using node = await startNodeProcess({
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+    flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
+  })
+  await using cluster = await connect(node.address, { token })
+  const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
+  expect(String(error)).toContain('locks already')
+  await Promise.all(locks.map((lock) => lock.convert('PR')))
+  expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
 })

@@ -1,11 +1,14 @@
 /** Gives a message of another engine, or of this one, to the table that it is for. */
+
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Directory } from './directory/directory.ts'
 import type { HolderTable } from './holder/holder-table.ts'
 import type { LockMessage } from './lock-messages.ts'
 import type { MasterTable } from './master/master-table.ts'
+import type { Activity } from './remastering/activity.ts'
 import { type ResourceKey, rootOf } from './resource-key.ts'
 import type { ClusterView, Services } from './services.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import type { MovedTrees } from './takeover/moved-trees.ts'
 
 export interface LockTables extends Services, ClusterView {
@@ -13,6 +16,8 @@ export interface LockTables extends Services, ClusterView {
   readonly directory: Directory
   readonly holders: HolderTable
   readonly movedTrees: MovedTrees
+  readonly activity: Activity
+  readonly endedAdopters: EndedAdopters
 }
 
 export interface Delivery {
@@ -34,6 +39,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       break
     case 'retired':
       if (isOfThisView) masters.trees.retired(message.key)
+      tables.activity.forget(message.key)
       break
     case 'master-is':
     case 'appointed':
@@ -43,7 +49,7 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
       tables.movedTrees.taken(from, message.key, message.takenOver)
       break
     case 'request':
-      if (!masters.onRequest(from, message)) correctDirectory(tables, rootOf(message.key))
+      if (!masters.onRequest(from, message, epoch)) correctDirectory(tables, rootOf(message.key))
       break
     case 'convert':
     case 'unlock':
@@ -52,7 +58,15 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
     case 'took':
       masters.onHolder(from, message)
       break
+    case 'heard':
+      masters.trees.onHeard(from, message)
+      break
+    case 'let-go':
+      tables.endedAdopters.onLetGo(from, message.lock)
+      break
     default:
+      if (message.kind === 'denied' && message.wasQueued === true)
+        tables.send(from, { kind: 'heard', lock: message.lock, ask: message.ask })
       holders.onMaster(from, message, epoch)
   }
 }

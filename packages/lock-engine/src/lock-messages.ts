@@ -165,6 +165,10 @@ export type MasterMessage =
       readonly demoted?: boolean
       readonly held?: Held
       readonly words?: string
+      /** The request was queued, so the master wants `heard`. */
+      readonly wasQueued?: boolean
+      /** With `busy`: the memory of the master is short. */
+      readonly isFull?: boolean
       readonly takenOver: Epoch
     }
   | { readonly kind: 'unlocked'; readonly lock: number; readonly ask: number }
@@ -200,8 +204,15 @@ export interface Adopted {
   readonly priority?: number
 }
 
+/** Messages that let their receiver forget something. No call waits for them, and older releases send none. */
+export type Receipt =
+  /** The holder has heard the denial of its queued request. */
+  | { readonly kind: 'heard'; readonly lock: number; readonly ask: number }
+  /** The former holder of an adopted lock tells the adopter's node that it has let go of this lock. */
+  | { readonly kind: 'let-go'; readonly lock: number }
+
 /** A message about one lock between its holder, its master and the directory node. */
-export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage
+export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Receipt
 
 export const isMode: Check<LockMode> = isOneOf(lockModes)
 export const isValue: Check<Uint8Array> = isBytes(valueBytesMax)
@@ -279,7 +290,13 @@ const isMessage = isOpenUnion<LockMessage>({
   ],
   denied: [
     { ...answer, why: isDenialReason, takenOver: number },
-    { demoted: isFlag, held: isHeld, words: isText(wordsLengthMax) },
+    {
+      demoted: isFlag,
+      held: isHeld,
+      words: isText(wordsLengthMax),
+      wasQueued: isFlag,
+      isFull: isFlag,
+    },
   ],
   unlocked: [answer, {}],
   'cancel-done': [
@@ -290,6 +307,8 @@ const isMessage = isOpenUnion<LockMessage>({
   blocking: [{ lock: number, mode: isMode }, {}],
   adopted: [{ lock: number }, {}],
   taken: [{ key: isKey, takenOver: number }, {}],
+  heard: [answer, {}],
+  'let-go': [{ lock: number }, {}],
 })
 
 /** True when a value from another node has the exact form of a lock message. */

@@ -1,3 +1,4 @@
+/** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
 import type { ContinuationMessage } from './continuation/continuation-messages.ts'
 import { Continuations } from './continuation/continuations.ts'
@@ -9,9 +10,9 @@ import { Directory } from './directory/directory.ts'
 import { dispatch, type LockTables } from './dispatch.ts'
 import { erasAfter, erasToWarnOf } from './fencing-tokens.ts'
 import { HolderTable } from './holder/holder-table.ts'
-import { internalSession } from './holder/session-calls.ts'
 import type { EngineLimits } from './limits.ts'
 import type { EngineOutput } from './lock-engine.ts'
+import { internalSession } from './lock-id.ts'
 import { createLockTimes, type LockTimes } from './lock-times.ts'
 import { LoneLocks } from './lone/lone-locks.ts'
 import { LongWork } from './long-work.ts'
@@ -24,13 +25,14 @@ import { Queries } from './queries/queries.ts'
 import type { QueryMessage } from './queries/query-messages.ts'
 import { Activity, type MasteryTuning } from './remastering/activity.ts'
 import { type Candidate, candidatesOf, directoryNode } from './rendezvous.ts'
-import { type ResourceKey, spaceOf } from './resource-key.ts'
+import { type ResourceKey, rootOf, spaceOf } from './resource-key.ts'
 import { Room } from './room.ts'
 import type { EngineFact, EngineMessage, MasterServices } from './services.ts'
 import { defaultAttributes } from './spaces/attributes.ts'
 import { Spaces } from './spaces/spaces.ts'
 import { CurrentTakeovers } from './takeover/current-takeovers.ts'
 import { DirectoryTakeover } from './takeover/directory-takeover.ts'
+import type { EndedAdopters } from './takeover/ended-adopters.ts'
 import { HolderTakeover } from './takeover/holder-takeover.ts'
 import { LoneTakeover } from './takeover/lone-takeover.ts'
 import { MasterTakeover } from './takeover/master-takeover.ts'
@@ -117,6 +119,7 @@ export class Tables implements MasterServices, LockTables {
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.continuations = new Continuations(this, this.holders, {
       unfold: (session, lock) => this.lone.unfoldOne(session, lock),
+      unfoldRoot: (key) => this.lone.unfoldKey(rootOf(key)),
       tell: (kind, session) => this.#outputs.push({ kind, session }),
     })
     this.holders.openSession(internalSession, 'lockspaces')
@@ -167,6 +170,10 @@ export class Tables implements MasterServices, LockTables {
     return this.takeover.master.movedTrees
   }
 
+  get endedAdopters(): EndedAdopters {
+    return this.takeover.holder.endedAdopters
+  }
+
   // --- what the master reports --------------------------------------------------------------------------
 
   watch(copy: MasterCopy): void {
@@ -183,6 +190,10 @@ export class Tables implements MasterServices, LockTables {
 
   ended(copy: MasterCopy): void {
     this.masters.copies.delete(copy)
+  }
+
+  awaitHeard(copy: MasterCopy): void {
+    this.masters.trees.awaitHeard(copy)
   }
 
   used(key: ResourceKey, by: NodeId): void {

@@ -9,9 +9,9 @@
  *   H4  A lock ends only when its master says so, or when no master was asked. Otherwise a master could keep a
  *       lock that no session holds.
  */
-
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
+import { internalSession } from '../lock-id.ts'
 import type { FormerLock, MasterMessage } from '../lock-messages.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
@@ -32,7 +32,7 @@ import { type HeldLock, isConfirmed, type KnownTree, newUnlock, noteAdopted } fr
 import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
-import { internalSession, SessionCalls } from './session-calls.ts'
+import { SessionCalls } from './session-calls.ts'
 import { WaitClocks } from './wait-clocks.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */
@@ -277,10 +277,9 @@ export class HolderTable {
   #onNotMaster(lock: HeldLock): void {
     const { tree, sentTo } = lock
     const isBelieved = tree.mastery?.master === sentTo
-    if (isBelieved && !hasGranted(tree)) tree.mastery = undefined
+    // A master cannot give up a tree with a confirmed lock. A lock that is being unlocked may be of an earlier master.
+    if (isBelieved && !hasConfirmed(tree)) tree.mastery = undefined
     lock.sentTo = undefined
-    if (lock.cancel !== undefined) lock.cancel.sent = false
-    if (lock.unlock !== undefined) lock.unlock.sent = false
     this.advance(lock)
   }
 
@@ -371,8 +370,7 @@ export class HolderTable {
   }
 }
 
-/** True when the tree has a master for certain. A master cannot give up a tree with granted locks. */
-function hasGranted({ locks }: KnownTree): boolean {
-  for (const { granted } of locks) if (granted !== undefined) return true
+function hasConfirmed({ locks }: KnownTree): boolean {
+  for (const lock of locks) if (isConfirmed(lock)) return true
   return false
 }

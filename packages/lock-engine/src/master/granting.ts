@@ -149,6 +149,7 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
 export interface Denial {
   readonly why: DenialReason
   readonly words?: string
+  readonly isFull?: boolean
 }
 
 /** Denies the call of a copy that is in no queue. A conversion keeps its granted mode; a request is gone. */
@@ -156,7 +157,10 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
   const { holder, lock, ask, resource } = copy
   keepGranted(master, copy)
   const { takenOver } = resource.tree
-  master.send(holder, { kind: 'denied', lock, ask, ...denial, ...correctionsOf(copy), takenOver })
+  const wasQueued = copy.granted === undefined && copy.pending !== undefined
+  if (wasQueued) master.awaitHeard(copy)
+  const told = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
+  master.send(holder, { kind: 'denied', lock, ask, ...told, takenOver })
   forgetPending(copy)
 }
 

@@ -182,11 +182,7 @@ const nodeNumber = wholeKind('N', 'the small number of a node, as `holdfast memb
 
 const purge: Fields<FieldsOf<'purge'>> = {
   space: named('space', nameKind('SPACE'), 'only orphans of this lockspace'),
-  node: named(
-    'node',
-    nodeNumber,
-    'only orphans that a session of this node left, by its small number',
-  ),
+  node: named('node', nodeNumber, 'only the orphans that this member holds, by its small number'),
 }
 
 const masteringKind: Kind<SpaceAttributes['mastering']> = oneOf('directory|hash', {

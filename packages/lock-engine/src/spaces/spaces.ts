@@ -5,9 +5,8 @@
  * The files: the life of one lockspace in `space.ts`, its attributes in `attributes.ts`, the ways to leave it in
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
-
-import { internalSession } from '../holder/session-calls.ts'
 import { nameBytesMax } from '../limits.ts'
+import { internalSession } from '../lock-id.ts'
 import type { Job } from '../long-work.ts'
 import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
 import type { SavedSpace } from '../saved/saved-lock.ts'

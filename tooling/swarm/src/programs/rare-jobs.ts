@@ -104,7 +104,7 @@ const tree: Job = async (desk) => {
   const owner = random.chance(1, 2) ? random.pick(['one team', 'another team']) : undefined
   const space = owner ? cluster.lockspace('tree').as(owner) : cluster.lockspace('tree')
   const parent = await space.acquire('file', { mode: 'CR' })
-  const entries: Entry[] = []
+  const entries: Entry<Lock>[] = []
   let isUnlocking = false
   const takeRange = async (): Promise<Lock> => {
     const options = { parent, mode: random.pick(MODES), range: drawRange(random) }
@@ -118,7 +118,8 @@ const tree: Job = async (desk) => {
   await delay(drawHoldMs(random) + drawHoldMs(random))
   isUnlocking = true
   for (const entry of entries) ledger.leave(entry)
-  await parent.unlock({ subtree: true })
+  const child = random.chance(1, 3) ? entries[0]?.lock : undefined
+  await Promise.all([parent.unlock({ subtree: true }), child?.unlock()])
   for (const result of await asked) {
     if (result.status === 'rejected') {
       if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)
@@ -143,10 +144,13 @@ export const heir: Job = async (desk) => {
     if (!OrphanNotFoundError.is(error)) throw error
     return space.acquire(name, options)
   })
-  const entry = { process, key: `estate/${name}`, lock }
+  const entry: Entry<Lock> = { process, key: `estate/${name}`, lock, isSteady: true }
   ledger.enter(entry)
   ledger.assertNewest(entry)
-  await holding(desk, entry, () => delay(drawHoldMs(random)))
+  await holding(desk, entry, async () => {
+    if (random.chance(1, 2)) entry.isBackedUp = await lock.backUp()
+    await delay(entry.isBackedUp === true ? random.below(3_000) : drawHoldMs(random))
+  })
 }
 
 /** The ledger's view of a lock that a recipe does not show. `look` lets the library read the clock. */

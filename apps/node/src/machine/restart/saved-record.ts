@@ -13,11 +13,12 @@
  * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
  * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
  *   So no other node can get a lease meanwhile.
- * - K5: Stale locks come back with new tokens, and with values that are not valid. They are stale when another start may
- *   have served since the save: a later start has written the record, or the record is older than `keptMs`.
- * - K6: No orphan comes back after a later start has written the record, because that start may have freed the orphan.
- *   The start that has saved refuses all further calls on locks.
- * - K7: A start replaces saved locks that programs still trust only by the same locks, and for at least the same time.
+ * - K5: Another start may have granted locks since the save. That is so when a later start has written the record, or the
+ *   record is older than `keptMs`. The saved locks are *stale* then, and come back with new tokens and values that are not valid.
+ * - K6: An orphan that was purged or adopted does not come back. So the start that has saved refuses all further calls on
+ *   locks. And no start restores orphans from a record that a later start has written.
+ * - K7: A start may stop while programs still trust the locks that it has restored. It then leaves the record as it is, or
+ *   saves all these locks again for at least as long.
  */
 import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'

@@ -1,28 +1,50 @@
 /** A persistent lock and its backup leave one orphan, and only when the program can use neither of them. */
 import { describe, expect, test } from 'vitest'
+import type { LockMode } from '../src/messages.ts'
 import { allBut } from './harness/cluster.ts'
 import { type Play, TICKET, ticketed } from './harness/tickets.ts'
 import { lastOutcome, World } from './harness/world.ts'
 
-/** Node `master` masters the resource, node 1 has the lock, and node 2 its backup. */
-function backUp(master: number): Play {
+/** Node `master` masters the resource, node 1 has the lock, and node 2 asks for its backup. */
+function askForBackup(master: number, mode: LockMode = 'EX'): Play {
   const world = new World({ nodes: 4, checksEachStep: true })
   const first = world.hold(world.session(master), 'a', 'NL')
   const main = ticketed(world, 1)
-  const lock = world.hold(main, 'a', 'EX', { persistent: true })
+  const lock = world.hold(main, 'a', mode, { persistent: true })
   world.unlock(first)
-  const second = world.session(2)
+  const second = ticketed(world, 2)
   world.continue(second, main, TICKET, [lock.number])
-  world.settle()
-  expect(second.inherited.size).toBe(1)
   return { world, main, lock, second }
 }
 
+function backUp(master: number, mode?: LockMode): Play {
+  const play = askForBackup(master, mode)
+  play.world.settle()
+  expect(play.second.inherited.size).toBe(1)
+  return play
+}
+
+/** Node 3 has granted the backup, and that grant is on its way. */
+function grantBackup(): Play {
+  const play = askForBackup(3)
+  sendGrant(play.world, 2)
+  return play
+}
+
+/** Delivers messages until a grant of node 3 is on its way to that node. */
+function sendGrant({ cluster }: World, to: number): void {
+  while (!cluster.underWay(3, to).some(isGrant)) expect(cluster.deliverOne()).toBe(true)
+}
+
+function isGrant(message: unknown): boolean {
+  return (message as { readonly kind: string }).kind === 'granted'
+}
+
 /** Whether each listed lock is an orphan, and how two adoptions end. */
-function look(world: World): unknown {
+function look(world: World, mode: LockMode = 'EX'): unknown {
   const session = world.session(4)
   const orphans = world.ask(session).map(({ orphan = false }) => orphan)
-  const adoptions = [world.adopt(session, 'a', 'EX'), world.adopt(session, 'a', 'EX')]
+  const adoptions = [world.adopt(session, 'a', mode), world.adopt(session, 'a', mode)]
   world.settle()
   return { orphans, adoptions: adoptions.map(lastOutcome) }
 }
@@ -88,12 +110,137 @@ describe.each([1, 2, 3])('the master is on node %i', (master) => {
   })
 })
 
-test('a backup in use finds the orphan of a node that has left, also at a new master', () => {
+/** The view lacks the node at once, and its last messages do not arrive. */
+function leaveAtOnce(world: World, node: number): void {
+  world.halt(node, { mute: true })
+  world.changeView()
+}
+
+describe.each(['EX', 'PR'] as const)(
+  'a new master has the orphan in %s of a node that has left',
+  (mode) => {
+    test('nobody adopts the orphan before its backup has ended', () => {
+      const { world, main, second } = backUp(3, mode)
+      world.close(main)
+      leaveInOrder(world, 1)
+      leaveInOrder(world, 3)
+      world.changeView({ leaving: [4] })
+      world.changeView()
+      expect(look(world, mode)).toEqual(held)
+      world.close(second)
+      world.settle()
+      expect(look(world, mode)).toEqual(oneOrphan)
+    })
+
+    test('a backup in use finds the orphan', () => {
+      const { world, main, second } = backUp(3, mode)
+      world.close(main)
+      leaveInOrder(world, 1)
+      world.continue(second, main, TICKET)
+      world.cluster.settle(allBut('2>3'))
+      world.changeView({ leaving: [3] })
+      expect(look(world, mode)).toEqual(held)
+    })
+
+    test('an unlock that the former master has not heard frees the orphan', () => {
+      const { world, main, lock, second } = backUp(3, mode)
+      world.close(main)
+      leaveInOrder(world, 1)
+      world.continue(second, main, TICKET)
+      world.call(second, { kind: 'unlock', lock: lock.number })
+      world.changeView({ leaving: [3] })
+      expect(world.ask(second)).toEqual([])
+    })
+
+    test('a third session that has inherited the backup finds the orphan', () => {
+      const { world, main, second } = backUp(3, mode)
+      world.close(main)
+      leaveInOrder(world, 1)
+      const third = world.session(4)
+      world.continue(third, second, TICKET)
+      while (third.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+      world.changeView({ leaving: [3] })
+      expect(look(world, mode)).toEqual(held)
+    })
+  },
+)
+
+describe('the program goes on with a backup whose grant is on its way', () => {
+  test('the end of that session leaves an orphan that can be adopted', () => {
+    const { world, main, second } = grantBackup()
+    world.continue(second, main, TICKET)
+    world.close(second)
+    world.close(main)
+    world.cluster.settle(allBut('3>2'))
+    world.settle()
+    expect(look(world)).toEqual(oneOrphan)
+  })
+
+  test('the unlock leaves nothing, although the first node has left meanwhile', () => {
+    const { world, main, lock, second } = grantBackup()
+    world.continue(second, main, TICKET)
+    world.close(main)
+    for (const change of [{ leaving: [1] }, { without: [1] }]) {
+      const view = world.propose(change)
+      world.installAll(view)
+      world.activateAll(view)
+      world.cluster.settle(allBut('3>2'))
+    }
+    world.halt(1)
+    world.settle()
+    world.call(second, { kind: 'unlock', lock: lock.number })
+    world.settle()
+    expect(world.ask(second)).toEqual([])
+  })
+})
+
+test('the backup of an unlocked lock is no orphan when its node leaves', () => {
+  const { world, lock, second } = backUp(3)
+  world.changeView({ leaving: [2] })
+  world.unlock(lock)
+  world.settle()
+  world.close(second)
+  leaveAtOnce(world, 2)
+  expect(world.ask(world.session(4))).toEqual([])
+})
+
+test.each([true, false])(
+  'a used backup stays as an orphan when its node leaves before the first lock has gone (unlocked: %s)',
+  (isUnlocked) => {
+    const { world, main, lock, second } = backUp(3)
+    world.changeView({ leaving: [2] })
+    world.close(main)
+    world.continue(second, main, TICKET)
+    if (isUnlocked) world.call(second, { kind: 'unlock', lock: lock.number })
+    world.close(second)
+    world.cluster.settle(allBut('3>1'))
+    leaveAtOnce(world, 2)
+    const nothing = { orphans: [], adoptions: ['not-found', 'not-found'] }
+    expect(look(world)).toEqual(isUnlocked ? nothing : oneOrphan)
+  },
+)
+
+test('a third session inherits an unused backup, and a new master finds one lock', () => {
   const { world, main, second } = backUp(3)
   world.close(main)
-  leaveInOrder(world, 1)
-  world.continue(second, main, TICKET)
-  world.cluster.settle(allBut('2>3'))
-  world.changeView({ leaving: [3] })
+  world.settle()
+  const third = world.session(4)
+  world.continue(third, second, TICKET)
+  world.cluster.settle(allBut('3>1'))
+  world.kill(3)
+  expect(third.inherited.size).toBe(1)
   expect(look(world)).toEqual(held)
+})
+
+test('a third session inherits an unused backup by a repeated grant, and the first lock goes', () => {
+  const { world, main, second } = backUp(3)
+  world.close(main)
+  world.settle()
+  const third = world.session(4)
+  world.continue(third, second, TICKET)
+  sendGrant(world, 4)
+  world.kill(2)
+  world.close(third)
+  world.settle()
+  expect(look(world)).toEqual(oneOrphan)
 })

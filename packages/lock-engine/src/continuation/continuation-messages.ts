@@ -11,7 +11,8 @@
  */
 import { isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
 import { flagsMax } from '../flags.ts'
-import { isMode, isOwner } from '../lock-messages.ts'
+import type { LockId } from '../lock-id.ts'
+import { isLockId, isMode, isOwner } from '../lock-messages.ts'
 import type { LockMode } from '../lock-mode.ts'
 import { isKey, type ResourceKey } from '../resource-key.ts'
 
@@ -45,6 +46,8 @@ export interface OfferedLock extends Sessions {
   readonly parent?: number
   /** As in `FormerLock`. */
   readonly ask?: number
+  /** For an unused backup: its partner. The heir adopts that lock, too. */
+  readonly partner?: LockId
 }
 
 /** A request that keeps its place for the heir. A node that drops this message loses only the place. */
@@ -87,7 +90,7 @@ const isMessage = isOpenUnion<ContinuationMessage>({
       mode: isMode,
       flags: isUint(flagsMax),
     },
-    { owner: isOwner, parent: number, ask: number },
+    { owner: isOwner, parent: number, ask: number, partner: isLockId },
   ],
   'session-wait': [{ ...sessions, lock: number, sessionLock: number }, {}],
   'session-told': [{ ...sessions, isKnown: isFlag }, { isOver: isFlag }],

@@ -147,7 +147,7 @@ export class FormerSessions {
   }
 
   #offer({ to, former, heir, call }: Heir, lock: HeldLock, more = 0): void {
-    const { number, sessionLock, key, granted = 'NL', traits, owner, value } = lock
+    const { number, sessionLock, key, granted = 'NL', traits, owner, value, partner } = lock
     const parent =
       this.#registry.sessions.get(former)?.parents?.get(sessionLock) ?? lock.parent?.sessionLock
     this.#engine.send(to, {
@@ -162,6 +162,7 @@ export class FormerSessions {
       flags: (traits & ~flag.backup) | more | (value.block === undefined ? 0 : flag.useValue),
       ...(owner === undefined ? {} : { owner }),
       ...(parent === undefined ? {} : { parent }),
+      ...(partner === undefined ? {} : { partner }),
       ...(has(more, flag.backup) ? { ask: lock.asks } : {}),
     })
   }

@@ -33,6 +33,7 @@ import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { internalSession, SessionCalls } from './session-calls.ts'
+import { isBeingInherited } from './subtree.ts'
 import { WaitClocks } from './wait-clocks.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */
@@ -208,10 +209,7 @@ export class HolderTable {
   #answer(lock: HeldLock, answer: MasterMessage): void {
     switch (answer.kind) {
       case 'granted':
-        if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
-        onGranted(this.#engine, lock, answer)
-        if (answer.adopted?.from !== undefined) this.#sayTook(lock)
-        else if (lock.partner !== undefined && !has(lock.traits, flag.backup)) this.#useBackup(lock)
+        this.#onGranted(lock, answer)
         break
       case 'queued':
         onQueued(this.#engine, lock, answer)
@@ -238,6 +236,15 @@ export class HolderTable {
     }
   }
 
+  #onGranted(lock: HeldLock, answer: Extract<MasterMessage, { readonly kind: 'granted' }>): void {
+    // The grant of a backup names no former lock, and a repeated grant may name none.
+    const isInherited = isBeingInherited(lock)
+    if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
+    onGranted(this.#engine, lock, answer)
+    if (has(lock.traits, flag.backup)) return
+    if (isInherited || answer.adopted?.from !== undefined) this.#sayTook(lock)
+  }
+
   /** The session has continued another one, so its backups are its ordinary locks from now on. */
   *useBackups(session: number): Generator<void, void> {
     for (const lock of this.registry.sessions.get(session)?.locks.values() ?? []) {
@@ -245,22 +252,20 @@ export class HolderTable {
         lock.traits &= ~flag.backup
         // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
         const { pending } = lock
-        if (pending === undefined) this.#useBackup(lock)
+        if (pending === undefined) this.#sayTook(lock)
         else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
       }
       yield
     }
   }
 
-  #useBackup(lock: HeldLock): void {
-    noteAdopted(lock, lock.partner)
-    this.#sayTook(lock)
-  }
-
-  /** Confirms the adoption, so that the former holder can let go of its lock. */
+  /** Confirms the adoption, so that the former holder can let go of its lock. A used backup adopts its partner. */
   #sayTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, asks: ask } = lock
+    if (lock.partner !== undefined) noteAdopted(lock, lock.partner)
     lock.partner = undefined
+    // The master forgets that an adopter is an orphan.
+    if (lock.survival?.orphan === 'sent') lock.survival.orphan = 'unsent'
     if (sentTo === undefined) return
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }

@@ -119,7 +119,7 @@ interface Grant {
   range: LockRange | undefined
   token: bigint | undefined
   value: KnownValue
-  /** For a backup: its partner, while this node may think that the partner exists. */
+  /** For a backup, and for the orphan of a node that has left: its partner, while this node may think that the partner exists. */
   partner: LockId | undefined
 }
 

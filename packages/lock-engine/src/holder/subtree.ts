@@ -50,6 +50,6 @@ export function keptAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> 
 }
 
 /** The master may have given the lock of a former session to this one already. Then the former session leaves no orphan. */
-function isBeingInherited({ pending }: HeldLock): boolean {
+export function isBeingInherited({ pending }: HeldLock): boolean {
   return pending?.former !== undefined && has(pending.flags, flag.adopt)
 }

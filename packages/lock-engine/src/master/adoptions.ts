@@ -89,6 +89,22 @@ export class Adoptions {
     return true
   }
 
+  /** The messages of an adopter that wait for step 4. */
+  waitingOf(adopter: MasterCopy): readonly WaitingMessage[] {
+    const former = this.#formerByAdopter.get(adopter)
+    return (former && this.#adoptionByFormer.get(former)?.messages) ?? []
+  }
+
+  /** Puts another copy in the place of an adopter, and drops the waiting messages. Returns false for a copy that is no adopter. */
+  replace(adopter: MasterCopy, next: MasterCopy): boolean {
+    const former = this.#formerByAdopter.get(adopter)
+    if (former === undefined) return false
+    this.#formerByAdopter.delete(adopter)
+    noteAdopted(next, former)
+    this.begin(former, next)
+    return true
+  }
+
   /** Steps 1 to 3 at once: a program goes on with its backup, so the backup adopts its partner. */
   adoptPartner(backup: MasterCopy, partner: MasterCopy): void {
     noteAdopted(backup, partner)

@@ -2,7 +2,7 @@
  * A program can hold one resource through two nodes: by a lock of its session, and by a backup in another session. The
  * master knows both as *partners*, which do not conflict. So the program keeps the lock when either node dies.
  *
- *   the first lock ends, and nobody used the backup ──► the backup is an ordinary lock
+ *   the first lock ends, and nobody used the backup ──► the backup blocks like an ordinary lock, and leaves no orphan
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */
@@ -44,8 +44,6 @@ export function unpair(copy: MasterCopy): MasterCopy | undefined {
   if (partner === undefined) return undefined
   noteSurvival(copy, { partner: undefined })
   noteSurvival(partner, { partner: undefined })
-  copy.traits &= ~flag.backup
-  partner.traits &= ~flag.backup
   if (isOrphan(partner)) partner.resource.noteOrphan(partner)
   return partner
 }

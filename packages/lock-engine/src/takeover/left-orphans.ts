@@ -10,11 +10,11 @@ import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
-import { isBackup, isBackupInUse, pairAgain } from '../master/backups.ts'
+import { isBackupInUse, pairAgain } from '../master/backups.ts'
 import { newCopy } from '../master/new-copy.ts'
 import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isOrphan, noteSurvival } from '../master/survival.ts'
+import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
 import { rootOf } from '../resource-key.ts'
 import type { Tables } from '../tables.ts'
 import { invalidated } from '../value-block.ts'
@@ -51,13 +51,15 @@ export class LeftOrphans {
     }
   }
 
-  /** A lock with an adopter lives on in that one, and a backup in its partner. An unused backup leaves no orphan. */
+  /** A lock lives on in its adopter, or in its backup when the program uses that. An unused backup leaves no orphan. */
   #isLeftOrphan(copy: MasterCopy): boolean {
-    const { resource, placed, granted, traits, survival } = copy
+    const { resource, placed, granted, traits } = copy
+    const { adoptions } = this.#tables.masters
     if (!placed || granted === undefined || resource.tree.state !== 'open') return false
-    const isPaired = survival?.adopted?.from !== undefined || isBackup(copy) || isBackupInUse(copy)
-    if (isPaired || this.#tables.masters.adoptions.isAdopted(copy)) return false
-    return isOrphan(copy) || has(traits, flag.persistent)
+    if (has(traits, flag.backup) || isBackupInUse(copy) || adoptions.isAdopted(copy)) return false
+    const waiting = adoptions.waitingOf(copy).map(({ message }) => message.kind)
+    if (waiting.includes('unlock')) return false
+    return isOrphan(copy) || waiting.includes('orphan') || has(traits, flag.persistent)
   }
 
   #newSession({ holder: from, session: former }: MasterCopy): TakenSession {
@@ -74,6 +76,7 @@ export class LeftOrphans {
     const { takenOver } = resource.tree
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
+    const backup = partnerOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
       session,
@@ -97,8 +100,9 @@ export class LeftOrphans {
       asks: 1,
       cancel: undefined,
       unlock: undefined,
-      survival: { orphan: 'sent', adopted: undefined },
-      partner: undefined,
+      survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
+      // The holder of the backup does not know the new name of the orphan. So the orphan names its backup to a new master.
+      partner: backup && { holder: backup.holder, lock: backup.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
     }
     holders.registry.addOrphan(lock)
@@ -118,12 +122,23 @@ export class LeftOrphans {
     copy.granted = former.granted
     copy.range = former.range
     copy.token = former.token
-    noteSurvival(copy, { orphan: true })
+    if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
+    else noteSurvival(copy, { orphan: true })
     pairAgain(former, copy)
     resource.remove(former)
     masters.copies.delete(former)
     resource.insert(copy)
     masters.copies.add(copy)
     if (former.wanted !== undefined) masters.passes.add(resource, [])
+  }
+
+  /** The lock of the node that has left was an adopter. The new holder confirms the adoption, and then reports the orphan. */
+  #finishAdoption({ holder: from, lock, ask, resource }: MasterCopy): void {
+    const { released, passes } = this.#tables.masters
+    const { takenOver } = resource.tree
+    for (const kind of ['took', 'orphan'] as const) {
+      released.push({ from, message: { kind, lock, takenOver, ask } })
+    }
+    passes.add(resource, [])
   }
 }

@@ -140,7 +140,9 @@ function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
   const isWriter = canWriteValue(granted)
   const writes = isWriter && (unlock.invalidate || unlock.value !== undefined)
   if (!value.isUnconfirmed || writes) {
-    return isWriter || survival?.adopted !== undefined ? unlockInFlight(lock) : undefined
+    // A persistent lock may be a used backup, which does not know the new name of its orphan.
+    const endsAnother = survival?.adopted !== undefined || has(lock.traits, flag.persistent)
+    return isWriter || endsAnother ? unlockInFlight(lock) : undefined
   }
   // If the message with the earlier write was lost, the master still has the lock in PW or EX.
   const { valid, block } = value

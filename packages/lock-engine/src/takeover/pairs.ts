@@ -10,46 +10,67 @@ import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { noteAdopted, noteSurvival, partnerOf } from '../master/survival.ts'
 import type { RebuiltResource } from './rebuild-state.ts'
+import type { UnlockInFlight } from './transfer.ts'
 
 /** The keys of the former locks that these copies have adopted. */
 export function formersOf(copies: Iterable<MasterCopy>): ReadonlySet<string> {
   return new Set([...copies].flatMap(({ survival }) => survival?.adopted?.from ?? []).map(lockKey))
 }
 
-/** `ofEnded`: the former locks of adopters that have ended with the change of view. */
+/** A lock that ended with the change of view, and the former lock that it had adopted. */
+interface Ended extends LockId {
+  readonly unlock: UnlockInFlight
+  readonly adopted?: LockId
+}
+
 export function joinPairs(
   table: MasterTable,
   rebuilt: RebuiltResource,
-  ofEnded: readonly LockId[],
+  ended: readonly Ended[],
 ): void {
   const { resource } = rebuilt
-  pairByNames(table, rebuilt)
+  const leftOrphans = pairByNames(table, rebuilt)
   pairByTokens([...resource.allCopies()])
-  if (resource.orphans !== undefined) findLeftOrphans([...resource.copies()])
   for (const adopter of resource.allCopies()) {
     const former = table.copies.on(resource, adopter.survival?.adopted?.from)
     if (former !== undefined) adoptAgain(table, rebuilt, former, adopter)
     else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
   }
-  for (const id of ofEnded) {
-    const former = table.copies.on(resource, id)
+  for (const lock of ended) {
+    const orphan = lock.unlock.isBackup === true ? undefined : leftOrphans.get(lockKey(lock))
+    const former = orphan ?? table.copies.on(resource, lock.adopted)
     if (former !== undefined) adoptAgain(table, rebuilt, former, undefined)
   }
 }
 
-/** A backup names the holder that its partner had at first. A third session may have inherited the partner since. */
-function pairByNames({ copies }: MasterTable, { resource, locks }: RebuiltResource): void {
+/**
+ * A backup names the holder that its partner had at first. A third session may have inherited the partner since.
+ *
+ * An orphan gets a new name when its node leaves. So that orphan names its backup, which may be in use by now. Returns
+ * such orphans by the keys of their backups.
+ */
+function pairByNames(
+  { copies }: MasterTable,
+  { resource, locks }: RebuiltResource,
+): ReadonlyMap<string, MasterCopy> {
   const adopters = new Map<string, MasterCopy>()
-  const backups: [MasterCopy, LockId][] = []
+  const naming: [MasterCopy, LockId][] = []
   for (const copy of resource.allCopies()) {
     const [from, named] = [copy.survival?.adopted?.from, locks.get(copy)?.partner]
-    if (named !== undefined) backups.push([copy, named])
+    if (named !== undefined) naming.push([copy, named])
     else if (from !== undefined) adopters.set(lockKey(from), copy)
   }
-  for (const [backup, named] of backups) {
-    const partner = adopters.get(lockKey(named)) ?? copies.on(resource, named)
-    if (partner !== undefined) pairUp(partner, backup)
+  const leftOrphans = new Map<string, MasterCopy>()
+  for (const [copy, named] of naming) {
+    const other = adopters.get(lockKey(named)) ?? copies.on(resource, named)
+    const isLeftOrphan = copy.session > firstTakenSession
+    if (isLeftOrphan) leftOrphans.set(lockKey(named), copy)
+    if (other === undefined) continue
+    if (!isLeftOrphan) pairUp(other, copy)
+    else if (has(other.traits, flag.backup)) pairUp(copy, other)
+    else noteAdopted(other, copy)
   }
+  return leftOrphans
 }
 
 /**
@@ -67,19 +88,6 @@ function pairByTokens(copies: readonly MasterCopy[]): void {
     const backup = same.find(({ traits }) => has(traits, flag.backup))
     const lock = same.find(({ traits }) => !has(traits, flag.backup))
     if (lock !== undefined && backup !== undefined) pairUp(lock, backup)
-  }
-}
-
-/** An orphan gets a new name when its node leaves. So a backup that is in use by now finds that orphan by its token. */
-function findLeftOrphans(copies: readonly MasterCopy[]): void {
-  const unpaired = copies.filter(
-    (copy) => partnerOf(copy) === undefined && copy.token !== undefined,
-  )
-  const taken = unpaired.filter(({ session }) => session > firstTakenSession)
-  const orphans = new Map(taken.map((copy) => [copy.token, copy]))
-  for (const copy of unpaired) {
-    const orphan = orphans.get(copy.token)
-    if (orphan !== undefined && orphan !== copy) noteAdopted(copy, orphan)
   }
 }
 

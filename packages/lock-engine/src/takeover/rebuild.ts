@@ -79,8 +79,7 @@ export function finishRebuild(
   // A former lock must not overwrite the value of its adopter.
   const formers = formersOf(resource.allCopies())
   const writes = finalWrites.filter((write) => !formers.has(lockKey(write)))
-  const ofEnded = writes.flatMap(({ adopted }) => adopted ?? [])
-  joinPairs(table, rebuilt, ofEnded)
+  joinPairs(table, rebuilt, writes)
   restoreOrder(resource)
   resolveConversions(master, rebuilt)
   resource.value = survivingValue(rebuilt)

@@ -51,7 +51,7 @@ export type TransferRecord =
       readonly orphan?: boolean
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
-      /** For a backup: its partner. */
+      /** For a backup, and for the orphan of a node that has left: its partner. */
       readonly partner?: LockId
       /** The newest sequence number of the value block that the holder knows. */
       readonly known: number

@@ -428,3 +428,19 @@ test('the second session stays when each look finds another unlock that waits fo
   })
   expect(wishes).toEqual([])
 })
+
+test('a thousand wishes for backups share calls, because each call under way costs the node a look at all others', () => {
+  const { former } = first.machine
+  const locks = Array.from({ length: 1_000 }, (_, at) => 10_000 + at)
+  const outputs = locks.flatMap((lock) => give(second, { kind: 'back-up', former, locks: [lock] }))
+  expect(outputs).toHaveLength(64)
+  const dropped = give(second, { kind: 'drop-backups', locks: [10_999], isLost: false })
+  expect(dropped).toEqual([{ kind: 'no-backups', locks: [10_999] }])
+  expect(second.machine.backupOf(10_998)).toBe('asked')
+  const answered = outputs.flatMap((output) =>
+    second.event({ kind: 'continued', call: call([output], 'continue'), isKnown: true }, 3),
+  )
+  const calls = [...outputs, ...answered].flatMap((one) => (one.kind === 'send' ? [one.call] : []))
+  expect(calls).toHaveLength(68)
+  expect(calls.flatMap((one) => ('locks' in one ? one.locks : []))).toEqual(locks.slice(0, -1))
+})

@@ -8,6 +8,7 @@ import type { LockMode } from '../messages.ts'
 import type { SentCall } from './outgoing.ts'
 import type {
   Asked,
+  Credentials,
   FormerSession,
   LockListener,
   MovedLock,
@@ -40,12 +41,18 @@ interface Fate {
 /** Whether a second session has the backup of a lock, or waits for it. */
 export type BackupState = 'held' | 'asked' | 'none'
 
+/** With so many calls for backups under way, further locks wait and share a call. Each answer costs a look at all calls. */
+const CALLS_MAX = 64
+
 export class Backups {
   /** True once the session has asked for a backup. */
   wereAsked = false
   readonly #services: BackupsServices
   /** The locks for which each call wants a backup, until the node has answered. */
   readonly #asked = new Map<number, Set<number>>()
+  /** The locks that wait for their call, oldest first. */
+  readonly #queued = new Set<number>()
+  #first: Credentials | undefined
   /** Locks that the first session has given up or lost since. Their backups go back when they come. */
   readonly #unwanted = new Map<number, Fate>()
   readonly #mine = new Map<number, Backup>()
@@ -59,11 +66,18 @@ export class Backups {
   ask({ credentials }: FormerSession, locks: readonly number[]): void {
     if (credentials === undefined) return
     this.wereAsked = true
-    for (let at = 0; at < locks.length; at += BACKUPS_MAX) {
+    this.#first = credentials
+    for (const lock of locks) this.#queued.add(lock)
+    this.#askForQueued()
+  }
+
+  #askForQueued(): void {
+    while (this.#first !== undefined && this.#queued.size > 0 && this.#asked.size < CALLS_MAX) {
       const call = this.#services.nextNumber()
-      const some = locks.slice(at, at + BACKUPS_MAX)
-      this.#asked.set(call, new Set(some))
-      this.#services.send({ kind: 'continue', call, ...credentials, locks: some })
+      const locks = [...this.#queued.values().take(BACKUPS_MAX)]
+      for (const lock of locks) this.#queued.delete(lock)
+      this.#asked.set(call, new Set(locks))
+      this.#services.send({ kind: 'continue', call, ...this.#first, locks })
     }
   }
 
@@ -101,6 +115,7 @@ export class Backups {
     this.#asked.delete(call)
     for (const lock of locks) this.#unwanted.delete(lock)
     this.#services.put({ kind: 'no-backups', locks: [...locks] })
+    this.#askForQueued()
     return true
   }
 
@@ -112,6 +127,7 @@ export class Backups {
   /** Gives backups back. The first session hears when they have gone, also those that are still on their way. */
   drop(locks: readonly number[], fate: Fate): void {
     for (const lock of locks) {
+      this.#queued.delete(lock)
       if (this.#mine.has(lock)) this.#giveBack(lock, fate)
       else if (this.stateOf(lock) === 'asked') this.#unwanted.set(lock, fate)
       else if (!this.#dropping.has(lock)) this.#tellNone(lock)
@@ -124,6 +140,7 @@ export class Backups {
   }
 
   stateOf(lock: number): BackupState {
+    if (this.#queued.has(lock)) return 'asked'
     if ([...this.#asked.values()].some((locks) => locks.has(lock))) return 'asked'
     return this.#mine.has(lock) ? 'held' : 'none'
   }
@@ -147,6 +164,7 @@ export class Backups {
     const mine = [...this.#mine]
     // The answers to these calls may still come. They must not count as the end of the move.
     for (const locks of this.#asked.values()) locks.clear()
+    this.#queued.clear()
     this.#unwanted.clear()
     return mine.flatMap(([lock, { blocked }]) => {
       const moved = former.take(lock)

@@ -291,6 +291,22 @@ describe('query', () => {
     const names = async () => (await clusters[0]?.locks())?.map(({ resource }) => resource.name)
     await expect.poll(names).toEqual(['all', 'all'])
   })
+
+  test('costs the pieces of a long name once, however many requests wait', async () => {
+    const name = 'x'.repeat(2_000)
+    const holder = await hold(here, name)
+    const before = node.lockCount
+    const others = [hold(here, name), hold(here, name)] as const
+    await here.query()
+    expect(node.lockCount).toBe(before + 2)
+    holder.release('done')
+    const next = await others[0]
+    await holder.ended
+    expect(await there.query()).toMatchObject({ held: [{ name }], pending: [{ name }] })
+    next.release('done')
+    ;(await others[1]).release('done')
+    await expect.poll(() => node.lockCount).toBe(before - 10)
+  })
 })
 
 describe('when the session is lost', () => {

@@ -27,7 +27,7 @@ import { type Name, nameOf } from '../name.ts'
 import type { AcquireOptions } from '../request-options.ts'
 import { UNREAD } from '../who-has.ts'
 import type { LockRequest } from './arguments.ts'
-import { piecesOf } from './long-names.ts'
+import { LongNames } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'
 
 const rootName = 'all'
@@ -58,13 +58,13 @@ export class LockTree {
   lastQuery: Promise<unknown> | undefined
   /** How many roots were lost with their session, or are on a node that leaves. */
   #rootsLeft = 0
-  /** The locks that spell the long name of a request. */
-  readonly #pieces = new Map<LockRequest, Promise<readonly (Lock | undefined)[]>>()
+  readonly #longNames: LongNames
 
   constructor(cluster: Cluster, space: Name) {
     this.#cluster = cluster
     this.#space = space
     this.#lockspace = cluster.lockspace(space)
+    this.#longNames = new LongNames(this.#lockspace)
     cluster.onLeaving(() => this.#leaveRoot())
   }
 
@@ -126,21 +126,13 @@ export class LockTree {
 
   /** The pieces of a long name go first, so that a query finds them with the lock. */
   #acquire(request: LockRequest, options: AcquireOptions & { parent: Lock }): Promise<Lock> {
-    const { parent } = options
-    this.end(request)
-    const pieces = piecesOf(request.name).map((piece) =>
-      this.#lockspace.acquire(piece, { parent, mode: 'NL', anyOrder: true }).catch(() => undefined),
-    )
-    if (pieces.length > 0) this.#pieces.set(request, Promise.all(pieces))
+    this.#longNames.spell(request, options.parent)
     return this.#lockspace.acquire(resourceOf(request.name), options)
   }
 
-  /** Call this when a request has ended. Gives the pieces of its name back. */
+  /** Call this when a request has ended. */
   end(request: LockRequest): void {
-    void this.#pieces.get(request)?.then((pieces) => {
-      for (const piece of pieces) piece?.release()
-    })
-    this.#pieces.delete(request)
+    this.#longNames.end(request)
   }
 
   /** While no node is up, searches again for as long as the caller waits. All callers share each search. */

@@ -244,3 +244,11 @@ test('a third session inherits an unused backup by a repeated grant, and the fir
   world.settle()
   expect(look(world)).toEqual(oneOrphan)
 })
+
+test('the last node saves the orphan of a node that has left, although it has the backup', () => {
+  const { world, main, second } = backUp(2)
+  world.close(main)
+  for (const node of [1, 3, 4]) leaveInOrder(world, node)
+  const saved = [...world.node(2).engine.save([second.number]).values()]
+  expect(saved).toMatchObject([{ locks: [{ mode: 'EX', persistent: true }] }])
+})

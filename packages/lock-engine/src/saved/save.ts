@@ -12,8 +12,8 @@ import type { HeldLock } from '../holder/lock.ts'
 import { keptAsOrphans } from '../holder/subtree.ts'
 import { canWriteValue } from '../lock-mode.ts'
 import { wholeMs } from '../lock-times.ts'
+import { isBackupInUse } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { partnerOf } from '../master/survival.ts'
 import type { ValueBlock } from '../messages.ts'
 import { nameOf } from '../resource-key.ts'
 import type { Tables } from '../tables.ts'
@@ -116,14 +116,14 @@ function orphansOf(
   return Map.groupBy(saved, ({ session }) => session)
 }
 
-/** Leaves out each lock that has a partner or an adopter, because the two would conflict when both come back. */
+/** Leaves out backups, and locks that live on in another one. Both locks of a pair would conflict when they come back. */
 function withCopies({ holders, masters, view }: Tables, all: readonly HeldLock[]): Locks {
   const locks = new Map<HeldLock, MasterCopy>()
   for (const held of [...all].sort((a, b) => a.key.length - b.key.length)) {
     const copy = masters.copies.get(view.self, held.number)
     if (copy === undefined || has(held.traits, flag.backup)) continue
     const isAdopted = holders.registry.adoptedEarly.has(held) || masters.adoptions.isAdopted(copy)
-    if (!isAdopted && partnerOf(copy) === undefined) locks.set(held, copy)
+    if (!isAdopted && !isBackupInUse(copy)) locks.set(held, copy)
   }
   return locks
 }

@@ -66,11 +66,15 @@ function pairByNames(
     const isLeftOrphan = copy.session > firstTakenSession
     if (isLeftOrphan) leftOrphans.set(lockKey(named), copy)
     if (other === undefined) continue
-    if (!isLeftOrphan) pairUp(other, copy)
-    else if (has(other.traits, flag.backup)) pairUp(copy, other)
-    else noteAdopted(other, copy)
+    if (isLeftOrphan) joinLeftOrphan(copy, other)
+    else pairUp(other, copy)
   }
   return leftOrphans
+}
+
+function joinLeftOrphan(orphan: MasterCopy, backup: MasterCopy): void {
+  if (has(backup.traits, flag.backup)) pairUp(orphan, backup)
+  else noteAdopted(backup, orphan)
 }
 
 /**

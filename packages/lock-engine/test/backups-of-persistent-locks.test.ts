@@ -252,3 +252,32 @@ test('the last node saves the orphan of a node that has left, although it has th
   const saved = [...world.node(2).engine.save([second.number]).values()]
   expect(saved).toMatchObject([{ locks: [{ mode: 'EX', persistent: true }] }])
 })
+
+test('a lock moves twice before its first holder has let go, and a new master finds one lock', () => {
+  const { world, main, second } = grantBackup()
+  const third = world.session(4)
+  world.continue(second, main, TICKET)
+  world.close(main)
+  world.continue(third, second, TICKET)
+  world.cluster.settle(allBut('3>1', '3>2'))
+  world.cluster.settle(allBut('3>1'))
+  expect(third.inherited.size).toBe(1)
+  world.changeView({ leaving: [3] })
+  expect(look(world)).toEqual(held)
+})
+
+test('a new master joins the parent of an orphan with its backup, too', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  world.hold(world.session(3), 'a', 'NL')
+  const [main, second] = [ticketed(world, 1), world.session(2)]
+  const parent = world.hold(main, 'a', 'CR')
+  const child = world.hold(main, 'b', 'PR', { parent, persistent: true })
+  world.continue(second, main, TICKET, [parent.number, child.number])
+  world.settle()
+  world.close(main)
+  for (const node of [1, 3]) leaveInOrder(world, node)
+  world.continue(second, main, TICKET)
+  world.call(second, { kind: 'unlock', lock: parent.number, subtree: 'with' })
+  world.settle()
+  expect(world.ask(second)).toEqual([])
+})

@@ -31,16 +31,33 @@ export function joinPairs(
   const { resource } = rebuilt
   const leftOrphans = pairByNames(table, rebuilt)
   pairByTokens([...resource.allCopies()])
+  const formerByEnded = formersOfEnded(table, rebuilt, ended, leftOrphans)
+  for (const former of formerByEnded.values()) adoptAgain(table, rebuilt, former, undefined)
   for (const adopter of resource.allCopies()) {
-    const former = table.copies.on(resource, adopter.survival?.adopted?.from)
+    const from = adopter.survival?.adopted?.from
+    // The adopted lock may have ended before its own former lock. Then the adopter waits for that one.
+    const earlier = from && formerByEnded.get(lockKey(from))
+    if (earlier !== undefined) noteAdopted(adopter, earlier)
+    const former = earlier ?? table.copies.on(resource, from)
     if (former !== undefined) adoptAgain(table, rebuilt, former, adopter)
     else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
   }
+}
+
+/** The former locks that are still there, by the keys of their ended adopters. */
+function formersOfEnded(
+  { copies }: MasterTable,
+  { resource }: RebuiltResource,
+  ended: readonly Ended[],
+  leftOrphans: ReadonlyMap<string, MasterCopy>,
+): ReadonlyMap<string, MasterCopy> {
+  const formers = new Map<string, MasterCopy>()
   for (const lock of ended) {
     const orphan = lock.unlock.isBackup === true ? undefined : leftOrphans.get(lockKey(lock))
-    const former = orphan ?? table.copies.on(resource, lock.adopted)
-    if (former !== undefined) adoptAgain(table, rebuilt, former, undefined)
+    const former = orphan ?? copies.on(resource, lock.adopted)
+    if (former !== undefined) formers.set(lockKey(lock), former)
   }
+  return formers
 }
 
 /**

@@ -79,7 +79,7 @@ export function finishRebuild(
   // A former lock must not overwrite the value of its adopter.
   const formers = formersOf(resource.allCopies())
   const writes = finalWrites.filter((write) => !formers.has(lockKey(write)))
-  joinPairs(table, rebuilt, writes)
+  joinPairs(table, rebuilt, finalWrites)
   restoreOrder(resource)
   resolveConversions(master, rebuilt)
   resource.value = survivingValue(rebuilt)

@@ -144,7 +144,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'orphans-leave-with-their-node',
     file: 'packages/lock-engine/src/takeover/left-orphans.ts',
-    find: 'return isOrphan(copy) || has(traits, flag.persistent)',
+    find: "return isOrphan(copy) || waiting.includes('orphan') || has(traits, flag.persistent)",
     replace: 'return false',
     note: 'the masters free the orphans of a node that has left in order',
     schedule: 'rolling-restarts',

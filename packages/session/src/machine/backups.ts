@@ -74,8 +74,11 @@ export class Backups {
   #askForQueued(): void {
     while (this.#first !== undefined && this.#queued.size > 0 && this.#asked.size < CALLS_MAX) {
       const call = this.#services.nextNumber()
-      const locks = [...this.#queued.values().take(BACKUPS_MAX)]
-      for (const lock of locks) this.#queued.delete(lock)
+      const locks: number[] = []
+      for (const lock of this.#queued) {
+        this.#queued.delete(lock)
+        if (locks.push(lock) === BACKUPS_MAX) break
+      }
       this.#asked.set(call, new Set(locks))
       this.#services.send({ kind: 'continue', call, ...this.#first, locks })
     }

@@ -123,10 +123,15 @@ const tree: Job = async (desk) => {
   for (const result of await asked) {
     if (result.status === 'rejected') {
       if (result.reason?.name !== 'LockUnlockedError') desk.judge(result.reason)
-    } else if (result.value.held || !result.value.signal.aborted) {
+    } else if (seemsHeld(result.value, child)) {
       throw new Violation('programs', `${process.program} has a lock below an unlocked one`)
     }
   }
+}
+
+/** The program has unlocked `child` itself, and that aborts no signal. */
+function seemsHeld(lock: Lock, child: Lock | undefined): boolean {
+  return lock.held || (lock !== child && !lock.signal.aborted)
 }
 
 /** Takes over the persistent lock of a program that has gone, or purges it. */

@@ -7,7 +7,7 @@ import { command, type Running } from './running.ts'
 const node = process.execPath
 /** A process that says its number, and what it is told. */
 const stubborn = `process.on('SIGTERM', () => console.log('asked')); console.log('pid', process.pid); setInterval(() => {}, 1e3)`
-const cluster = await startPlayCluster({ nodes: 1, sessionLeaseMs: 2_000 })
+const cluster = await startPlayCluster({ nodes: 1, flags: ['--session-lease-ms', '2000'] })
 
 const run = (...args: string[]): Running => cluster.holdfast(['run', ...args])
 
@@ -128,6 +128,7 @@ test('a lost lock ends all processes, also those that do not listen', async () =
   )
   const pid = await pidSaid(running)
   cluster.nodes.get('n1')?.kill('SIGKILL')
-  const { code, stdout } = await running.ended
+  const { code, stdout, stderr } = await running.ended
   expect([code, isRunning(pid), stdout.endsWith('asked\n')]).toEqual([76, false, true])
+  expect(stderr).toContain('lost')
 })

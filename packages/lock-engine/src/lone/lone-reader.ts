@@ -14,6 +14,9 @@ interface OtherTables {
   readonly masters: MasterTable
 }
 
+/** A lone lock has no number between nodes. */
+const NO_NUMBER = 0
+
 /** Reads lone locks for queries, reports and checks, without unfolding them. */
 export class LoneReader {
   readonly #engine: Services & ClusterView
@@ -61,11 +64,8 @@ export class LoneReader {
 
   /** The lock as its master would keep it. If the lock was unfolded meanwhile, the master's own copy. */
   #copyOf(lone: LoneLock): MasterCopy | undefined {
-    const { holders, masters } = this.#tables
-    const { session, lock } = lone
-    const full = holders.registry.lockOf(session, lock)
-    if (full !== undefined) return masters.copies.get(this.#engine.view.self, full.number)
-    return holders.lone.isHeld(lone) ? copyOfLone(this.#engine, lone) : undefined
+    if (this.#tables.holders.lone.isHeld(lone)) return copyOfLone(this.#engine, lone)
+    return this.#unfolded(lone.session, lone.lock)
   }
 
   copyAt(key: ResourceKey): MasterCopy | undefined {
@@ -75,10 +75,18 @@ export class LoneReader {
     return isHeld ? copyOfLone(this.#engine, lone) : undefined
   }
 
-  /** True while the lone lock exists from which that copy was made. */
-  has({ holder, session, sessionLock }: MasterCopy): boolean {
-    const isOwn = holder === this.#engine.view.self
-    return isOwn && this.#tables.holders.lone.of(session)?.get(sessionLock) !== undefined
+  /** For the copy of a lone lock: that copy while the lock is lone, and the master's own copy once it is unfolded. */
+  findAgain(copy: MasterCopy): MasterCopy | undefined {
+    const { holder, lock, session, sessionLock } = copy
+    if (holder !== this.#engine.view.self || lock !== NO_NUMBER) return undefined
+    const isLone = this.#tables.holders.lone.of(session)?.get(sessionLock) !== undefined
+    return isLone ? copy : this.#unfolded(session, sessionLock)
+  }
+
+  #unfolded(session: number, sessionLock: number): MasterCopy | undefined {
+    const { holders, masters } = this.#tables
+    const full = holders.registry.lockOf(session, sessionLock)
+    return full && masters.copies.get(this.#engine.view.self, full.number)
   }
 
   /** Checks L1, and that each session finds its lone locks. Throws `InvariantViolation`. */
@@ -103,5 +111,5 @@ function copyOfLone(engine: ClusterView, lone: LoneLock): MasterCopy {
   const { counter, common } = lone
   const { takenOver, entryAt } = common
   const fields = { key: keyOfLone(lone), takenOver, counter, entryAt }
-  return masterCopyOf(engine, lone, new Tree(fields, { last: 0 }).root, 0)
+  return masterCopyOf(engine, lone, new Tree(fields, { last: 0 }).root, NO_NUMBER)
 }

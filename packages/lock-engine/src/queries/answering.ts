@@ -98,11 +98,11 @@ export class Answering {
     const places = new Places()
     let bytes = 0
     while (locks.length < locksMax && this.#left > 0) {
-      const { value: copy, done } = scan.next()
+      const { value: found, done } = scan.next()
       if (done === true) return { locks, isOver: true }
       this.#left -= 1
-      if (copy === undefined || !this.#locks.isThere(copy) || !isAskedFor(copy, scan.filter))
-        continue
+      const copy = found === undefined ? undefined : this.#locks.findAgain(found)
+      if (copy === undefined || !isAskedFor(copy, scan.filter)) continue
       const told = this.#tellOne(copy, scan.filter, places)
       bytes += sizeOf(told)
       if (locks.length > 0 && bytes > toldBytesMax) {

@@ -16,10 +16,10 @@ export class LocksHere {
     this.#lone = lone
   }
 
-  /** False when the lock has gone since it was found. */
-  isThere(copy: MasterCopy): boolean {
+  /** The lock as it is now. `undefined` when the lock has gone since it was found. */
+  findAgain(copy: MasterCopy): MasterCopy | undefined {
     const { placed, resource } = copy
-    return (placed && this.masters.trees.hasStill(resource)) || this.#lone.has(copy)
+    return placed && this.masters.trees.hasStill(resource) ? copy : this.#lone.findAgain(copy)
   }
 
   /**

@@ -137,7 +137,9 @@ function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
   if (unlock === undefined) return undefined
   const isWriter = canWriteValue(granted)
   const writes = isWriter && (unlock.invalidate || unlock.value !== undefined)
-  if (!value.isUnconfirmed || writes) return isWriter ? unlockInFlight(lock) : undefined
+  // A persistent lock may be a used backup. The new master must hear of its end, to free the orphan that names it.
+  const isAwaited = isWriter || has(lock.traits, flag.persistent)
+  if (!value.isUnconfirmed || writes) return isAwaited ? unlockInFlight(lock) : undefined
   // If the message with the earlier write was lost, the master still has the lock in PW or EX.
   const { valid, block } = value
   return { invalidate: !valid, ...(valid && block && { value: block.bytes }) }

@@ -39,7 +39,7 @@ function tellListeners(this: AbortSignal): void {
 }
 
 /**
- * A controller that aborts with the first of these signals, which must be short-lived. Node.js never frees a signal of
+ * A controller that aborts with the first of these signals, which must be short-lived. Node.js may never free a signal of
  * `AbortSignal.any` that has a listener and does not abort. So use this for a signal that a program gets.
  */
 export function abortingWith(signals: readonly AbortSignal[]): AbortController {

@@ -1,4 +1,5 @@
 /** A program takes locks for years. So nothing of a lock may stay in its memory, also when the work listens to the signal. */
+import { getEventListeners } from 'node:events'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
@@ -40,6 +41,7 @@ test.each(Object.entries(ways))('%s', async (_, take) => {
     if (lock !== null) seen.push(new WeakRef(lock.signal))
   })
   await expectFreed(seen)
+  expect(getEventListeners(signal, 'abort')).toEqual([])
 })
 
 test('a lockspace that the program has left', async () => {

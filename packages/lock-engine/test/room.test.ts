@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { LoneTable } from '../src/lone/lone-table.ts'
 import { Room } from '../src/room.ts'
 import { World } from './harness/world.ts'
 
@@ -71,4 +72,14 @@ test('a master whose memory is short refuses further locks of other nodes, until
   expect(refused.completions).toMatchObject([{ outcome: 'refused', code: 'quota' }])
   world.unlock(spare)
   world.hold(there, 'a', 'PR')
+})
+
+test('the table of lone locks forgets the shared records of lockspaces that were used once', () => {
+  const table = new LoneTable()
+  const share = (space: string) => table.share({ space, era: 1, takenOver: 0, entryAt: 1 })
+  const first = share('first')
+  share('second')
+  expect(share('first')).toBe(first)
+  for (let space = 0; space < 5_000; space += 1) share(`${space}`)
+  expect(share('first')).not.toBe(first)
 })

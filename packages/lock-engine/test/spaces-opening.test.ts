@@ -164,6 +164,20 @@ test('a node whose memory is short still opens a lockspace', () => {
   expect(call().said).toBe('opened')
 })
 
+test('a master whose memory is short still lets another node open a lockspace', () => {
+  const world = new World({ nodes: 2, limits: { locksMax: 32 } })
+  openAt(world, 1)
+  world.settle()
+  const [here, there] = [world.session(1), world.session(2)]
+  world.hold(here, 'a', 'PR', { owner: 'billing' })
+  here.process.engine.onMemory(true)
+  // This lock takes the master's last spare place.
+  world.hold(there, 'a', 'PR')
+  const call = openAt(world, 2)
+  world.settle()
+  expect(call().said).toBe('opened')
+})
+
 describe('a session ends while it waits', () => {
   test('a session that waits with it takes its place', () => {
     const world = masteredBy3(3)

@@ -444,3 +444,15 @@ test('a thousand wishes for backups share calls, because each call under way cos
   expect(calls).toHaveLength(68)
   expect(calls.flatMap((one) => ('locks' in one ? one.locks : []))).toEqual(locks.slice(0, -1))
 })
+
+test('one look asks for a part of many backups, and the next look for the rest', () => {
+  for (let count = 1; count < 5_000; count += 1) first.grant(first.request(1), 2)
+  give(first, { kind: 'second', isOpen: true }, 3)
+  const asked = [400, 800, 1_200, 1_600].flatMap((now) => {
+    const locks = locksIn(first.tick(now), 'back-up')
+    first.pong(now)
+    return locks
+  })
+  const sizes = asked.map((locks) => [locks].flat().length)
+  expect([Math.max(...sizes), asked.flat().length]).toEqual([2_560, 5_000])
+})

@@ -6,7 +6,6 @@
  * Every program takes the locks in the order of their names' bytes. So two calls never wait for each other, in
  * whatever order their names are given.
  */
-
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'

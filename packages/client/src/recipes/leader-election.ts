@@ -8,7 +8,6 @@
  * The leader has the lock in PW, and writes its term into the value block. Followers read that value in NL or
  * CR, which the leader's lock allows.
  */
-
 import { assertOptions, assertWork } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'

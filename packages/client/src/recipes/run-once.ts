@@ -7,7 +7,6 @@
  * lock for `atLeastMs`. That must be longer than the difference of the clocks, and shorter than the time
  * between two runs.
  */
-
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'

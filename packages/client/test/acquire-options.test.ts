@@ -186,13 +186,17 @@ describe('a lock that goes with one above it', () => {
       given.node.complete(await given.node.next('unlock'), { outcome: 'unlocked', also })
       await unlocking
     }
-    return { ...given, row, signal, go }
+    return { ...given, parent, row, signal, go }
   }
 
-  test('has an unlock that may join that of the subtree', async () => {
-    const { node, row } = await family()
-    row.release()
-    expect(await node.next('unlock')).toMatchObject({ force: true })
+  test('ends a conversion as unlocked that the node refuses while it frees the subtree', async () => {
+    const { node, row, parent } = await family()
+    void parent.unlock({ subtree: true })
+    const converting = row.convert('NL')
+    const unlock = await node.next('unlock')
+    node.complete(await node.next('convert'), { outcome: 'refused' })
+    node.complete(unlock, { outcome: 'unlocked', also: [row.handle.number] })
+    await expect(converting).rejects.toMatchObject({ code: 'lock-unlocked' })
   })
 
   test('aborts its signal, and is unlocked as by a second unlock', async () => {

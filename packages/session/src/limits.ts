@@ -21,7 +21,10 @@ export interface ClientLimits {
   readonly guardMs: Millis
   /** How long a node may take to open a session, ms. Default 5,000. */
   readonly openMs: Millis
-  /** How long a lock is held, at least, before it gets a backup on another node, ms. Default 300. */
+  /**
+   * How long a lock is held, at least, before it gets a backup on another node, ms. Default 20. About 80 locks in a second get
+   * their backups so soon. Further locks get theirs within two pauses between pings.
+   */
   readonly backUpAfterMs: Millis
   /**
    * How many locks may have a backup, which costs the nodes as much as a second lock. While a program holds more, only
@@ -36,7 +39,7 @@ export const CLIENT_LIMITS: ClientLimits = {
   pingMsMax: 400,
   guardMs: 50,
   openMs: 5_000,
-  backUpAfterMs: 300,
+  backUpAfterMs: 20,
   backupsMax: 10_000,
 }
 

@@ -49,15 +49,19 @@ function wishesIn(outputs: readonly SessionOutput[]): readonly string[] {
   return outputs.flatMap((output) => (output.kind === 'second-session' ? [output.wish] : []))
 }
 
+function backedUpAt(now: number): readonly unknown[] {
+  return locksIn(first.tick(now), 'back-up').flat()
+}
+
 /** Gives the lock a backup. */
 function backUp(): void {
   give(first, { kind: 'second', isOpen: true }, 3)
+  expect(backedUpAt(22)).toEqual([held.lock])
   for (const now of [400, 800]) {
-    const locks = locksIn(first.tick(now), 'back-up')
-    first.pong(now)
-    second.tick(now)
-    second.pong(now)
-    expect(locks).toEqual(now === 400 ? [] : [[held.lock]])
+    for (const session of [first, second]) {
+      session.tick(now)
+      session.pong(now)
+    }
   }
   const { former } = first.machine
   const asked = call(give(second, { kind: 'back-up', former, locks: [held.lock] }, 800), 'continue')
@@ -68,11 +72,49 @@ function backUp(): void {
 }
 
 test('a lock that is held for a while wants a backup, again and again until it has one', () => {
-  for (const now of [400, 800, 1_200]) {
-    const wishes = wishesIn(first.tick(now))
+  const wishes = [21, 22, 400, 800, 1_200].map((now) => {
+    const outputs = first.tick(now)
     first.pong(now)
-    expect(wishes).toEqual(now === 400 ? [] : ['open'])
-  }
+    return wishesIn(outputs)
+  })
+  expect(wishes).toEqual([[], ['open'], [], ['open'], ['open']])
+})
+
+test('a lock gets its backup as soon as the second session is open, and a younger lock when it is 20 to 40 ms old', () => {
+  const younger = first.request(10)
+  first.grant(younger, 21)
+  expect([first.machine.deadline(), wishesIn(first.tick(22))]).toEqual([22, ['open']])
+  give(first, { kind: 'second', isOpen: true }, 25)
+  expect([backedUpAt(25), backedUpAt(44), backedUpAt(45)]).toEqual([
+    [held.lock],
+    [],
+    [younger.lock],
+  ])
+})
+
+test('a busy program gets 32 early backups between two looks, and the others at the looks', () => {
+  give(first, { kind: 'second', isOpen: true }, 3)
+  for (let more = 0; more < 99; more += 1) first.grant(first.request(3), 3)
+  const counts = [22, 42, 62, 400, 800].map((now) => {
+    const { length } = backedUpAt(now)
+    first.pong(now)
+    return length
+  })
+  expect(counts).toEqual([1, 31, 0, 0, 68])
+})
+
+test('a program with only short locks sets two timers between two looks', () => {
+  first.through(unlock(first, held), {})
+  const timers = [30, 60, 90, 410].map((now) => {
+    first.tick(now)
+    first.pong(now)
+    const request = first.request(now)
+    first.grant(request, now)
+    const isSet = first.machine.deadline() === now + 20
+    first.through(unlock(first, request), {})
+    return isSet
+  })
+  expect(timers).toEqual([true, false, false, true])
 })
 
 test('a request that waits for a while makes its program look for other nodes, once', () => {
@@ -350,8 +392,6 @@ test('an unlock that waits for the end of the backup ends, when the lock is revo
 
 test('a lock with a call under way gets no backup, because the call would wait for it', () => {
   give(first, { kind: 'second', isOpen: true }, 3)
-  first.tick(400)
-  first.pong(400)
   const { lock } = held
   const call = first.machine.nextNumber()
   const convert = {
@@ -363,7 +403,7 @@ test('a lock with a call under way gets no backup, because the call would wait f
     useValue: false,
   } as const
   expect(kinds(first.put({ ...convert, queueFair: false } as LockCall))).toEqual(['send convert'])
-  expect(locksIn(first.tick(800), 'back-up')).toEqual([])
+  expect([22, 400, 800].flatMap(backedUpAt)).toEqual([])
 })
 
 test('the backup of a lock that is lost is given up, as the program may not have written a newer value', () => {

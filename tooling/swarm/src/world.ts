@@ -240,7 +240,7 @@ export class World {
         ...CLIENT_LIMITS,
         pingMsMax: this.options.pingMs,
         guardMs: this.options.timing.guardMs,
-        backUpAfterMs: this.options.pingMs / 2,
+        backUpAfterMs: this.options.pingMs / 20,
       },
       outliveMs: this.#drawOutliveMs(options.name),
       connectionMs: this.options.connectionMs,

@@ -2,19 +2,21 @@
  * The locks of a session that have a backup: a second lock of the same program, in its second session on another node.
  * When the node of this session dies, the second session has the locks already (`backups.ts`).
  *
- *   held since the last ping, or `back-up-now` ──► back-up ──► the second session gets a backup
+ *   held for a moment, or `back-up-now` ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
  *
- * `backup-order.ts` has the rules for those calls.
+ * A *look* is the search for locks without a backup that comes with a ping. `young-locks.ts` finds a few of them sooner.
+ * `backup-order.ts` has the rules for the calls that wait.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'
 import type { LockCall } from '../messages.ts'
 import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
 import type { Asked, AskedOfLock, LockListener, Trusted } from './session-words.ts'
+import { YoungLocks } from './young-locks.ts'
 
-/** With more calls under way, a lock gets its backup only at a look, because each `hurry` reads all calls. */
-const HURRY_CALLS_MAX = 1_000
+/** With more calls under way or more locks, a lock waits for a look, because an early backup would read them all. */
+const HURRY_MAX = 1_000
 /** One look asks for at most so many backups, so that the nodes have time for other work. */
 const ASKED_MAX = 2_560
 /** After so many looks, the session asks again for a backup that it did not get. */
@@ -33,9 +35,10 @@ export interface BackedLocksServices extends BackupOrderServices {
   readonly trust: Trusted
 }
 
-export type BackupLimits = Pick<ClientLimits, 'backUpAfterMs' | 'backupsMax'>
+export type BackupLimits = Pick<ClientLimits, 'backUpAfterMs' | 'backupsMax' | 'pingMsMax'>
 
 export class BackedLocks {
+  readonly young: YoungLocks
   readonly #services: BackedLocksServices
   readonly #pauseMs: Millis
   readonly #backupsMax: number
@@ -53,11 +56,12 @@ export class BackedLocks {
   /** A call that waits for the end of a backup, and the end of the trust at the first two looks that saw it. */
   #heldBack: { readonly call: LockCall; readonly trusts: Instant[] } | undefined
 
-  /** A lock that the session has at two looks gets a backup. At least `backUpAfterMs` pass between them. */
-  constructor(services: BackedLocksServices, { backUpAfterMs, backupsMax }: BackupLimits) {
+  constructor(services: BackedLocksServices, limits: BackupLimits) {
+    this.young = new YoungLocks(limits.backUpAfterMs)
     this.#services = services
-    this.#pauseMs = backUpAfterMs
-    this.#backupsMax = backupsMax
+    // A busy session pings more often than it should look.
+    this.#pauseMs = Math.max(limits.backUpAfterMs, 0.75 * limits.pingMsMax)
+    this.#backupsMax = limits.backupsMax
     this.#backed = new BackupOrder(services)
   }
 
@@ -66,10 +70,11 @@ export class BackedLocks {
     return this.#backed.size === 0
   }
 
-  /** Asks for backups of the locks that the session had at the last look, too. Short locks never get one. */
+  /** Asks for backups of the locks that the session had at the last look, too. */
   look(now: Instant): void {
     if (now < this.#lookAt) return
     this.#lookAt = now + this.#pauseMs
+    this.young.onLook()
     const { held, pending, put } = this.#services
     const isTooMany = Math.max(held.size, pending.size) > this.#backupsMax
     const all = isTooMany || held.size === this.#backed.size ? NONE : held.keys()
@@ -82,6 +87,16 @@ export class BackedLocks {
     if (isStuck || (isIdle && due.length === 0)) put({ kind: 'second-session', wish: 'close' })
     else this.#ask(due)
     this.#lookAtWaits()
+  }
+
+  /** Call this with each tick. Asks for the early backups that are due, unless the session's locks are moving. */
+  backUpYoung(isMoving: boolean, now: Instant): void {
+    if (now < (this.young.deadline ?? Number.POSITIVE_INFINITY)) return
+    const { held, pending } = this.#services
+    const isTooMany = Math.max(held.size, pending.size) > Math.min(HURRY_MAX, this.#backupsMax)
+    const all = isMoving || isTooMany ? NONE : held.keys()
+    const locks = all.filter((lock) => !this.#backed.has(lock) && !this.#resting.has(lock))
+    this.#ask(this.#choose(this.young.takeDue(locks, now)))
   }
 
   #ask(locks: readonly number[]): void {
@@ -103,7 +118,7 @@ export class BackedLocks {
   /** Asks for backups of a lock and of those above it, without waiting for a look. The session may hold any number of others. */
   hurry(lock: number): void {
     const { held, pending } = this.#services
-    if (this.#backed.size >= this.#backupsMax || pending.size > HURRY_CALLS_MAX) return
+    if (this.#backed.size >= this.#backupsMax || pending.size > HURRY_MAX) return
     const locks = [...this.#above(held.get(lock)), lock].filter((one) => held.has(one))
     for (const one of locks) this.#resting.delete(one)
     this.#ask(this.#choose(locks))
@@ -160,9 +175,12 @@ export class BackedLocks {
   }
 
   /** The second session is open, or has ended with its locks. */
-  onSecond(isOpen: boolean): void {
+  onSecond(isOpen: boolean, now: Instant): void {
     this.#hasSecond = isOpen
-    if (isOpen) return
+    if (isOpen) {
+      this.young.onSecondOpen(now)
+      return
+    }
     // The next second session gets the quick tries anew.
     this.#resting.clear()
     for (const call of this.#backed.clear().calls) this.#services.send(call)

@@ -1,6 +1,6 @@
 /** What a continuation needs from its session. */
 import type { Instant, NumberMap } from '@holdfast/primitives'
-import type { SessionEnd } from '../ends.ts'
+import type { LockEnd, SessionEnd } from '../ends.ts'
 import type { BackupLimits } from './backed-locks.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import type { SentCall } from './outgoing.ts'
@@ -19,6 +19,7 @@ export interface ContinuationServices {
   /** Makes a call of the program. */
   call(asked: Asked, now: Instant): void
   complete(completion: CompletionEvent): void
+  lose(lock: number, end: LockEnd): void
   end(end: SessionEnd): void
   /** Ends the session, and tells the node that it may free the locks. */
   stop(end: SessionEnd): void

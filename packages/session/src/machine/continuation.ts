@@ -37,6 +37,7 @@ import type {
 } from './session-words.ts'
 import { UnwantedLocks } from './unwanted-locks.ts'
 import { Withdrawals } from './withdrawals.ts'
+import type { YoungLocks } from './young-locks.ts'
 
 export class Continuation implements FormerSession {
   isAdrift = false
@@ -78,7 +79,8 @@ export class Continuation implements FormerSession {
   handle(input: SessionInput, now: Instant): void {
     if (input.kind === 'disconnected') this.onDisconnected(input.reason, now)
     else if (input.kind === 'continue') this.#continue(input.former, now)
-    else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen)
+    else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen, now)
+    else if (input.kind === 'tick') this.#backed?.backUpYoung(this.#backable === undefined, now)
     else if (input.kind === 'back-up-now') this.#backable?.hurry(input.lock)
     else if (input.kind === 'back-up') this.#backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.#backups.drop(input.locks, input)
@@ -118,6 +120,10 @@ export class Continuation implements FormerSession {
   /** Call this with each ping. Looks for locks that should have a backup. */
   look(now: Instant): void {
     this.#backable?.look(now)
+  }
+
+  get young(): YoungLocks | undefined {
+    return this.#backed?.young
   }
 
   /** No new backups while locks move. At the end of a backup the session sends its calls, and would skip `#early`. */

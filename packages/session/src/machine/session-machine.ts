@@ -19,14 +19,8 @@ import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
 import type { BackupState } from './backups.ts'
-import {
-  answersTo,
-  endedLost,
-  endedRefused,
-  isOfLock,
-  unlockedBy,
-  whyRefused,
-} from './call-ends.ts'
+import { answersTo, endedLost, endedRefused, isOfLock, whyRefused } from './call-ends.ts'
+import { Completions } from './completions.ts'
 import { Continuation } from './continuation.ts'
 import type { ContinuationServices } from './continuation-services.ts'
 import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
@@ -36,7 +30,6 @@ import type {
   Answer,
   AskedOfLock,
   AskedOfNode,
-  CompletionEvent,
   Event,
   FormerSession,
   LockListener,
@@ -66,6 +59,7 @@ class OwnedSession implements SessionMachine {
   readonly #held = new NumberMap<LockListener | undefined>()
   readonly #outgoing = new Outgoing()
   readonly #continuation: Continuation
+  readonly #completions: Completions
   readonly #numbers: Numbers
   readonly #trust: Trust
   #outputs: SessionOutput[] = []
@@ -91,6 +85,7 @@ class OwnedSession implements SessionMachine {
       survival,
       backups: backups ? limits : undefined,
     })
+    this.#completions = new Completions(this.#services, this.#continuation)
   }
 
   get #services(): ContinuationServices & RevocationServices {
@@ -101,7 +96,7 @@ class OwnedSession implements SessionMachine {
       put: (output) => void this.#outputs.push(output),
       send: (call) => this.#send(call),
       call: (asked, now) => this.#onCall(asked, now),
-      complete: (completion) => this.#complete(completion),
+      complete: (completion) => this.#completions.take(completion),
       end: (end) => this.#end(end),
       lose: (lock, end) => this.#lose(lock, end),
       stop: (end) => this.#stop(end),
@@ -140,7 +135,12 @@ class OwnedSession implements SessionMachine {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
     const { leaseUntil } = this.#trust
-    const next = this.#continuation.pings ? Math.min(this.#pingAt, leaseUntil) : leaseUntil
+    const { pings, young } = this.#continuation
+    const next = Math.min(
+      leaseUntil,
+      pings ? this.#pingAt : leaseUntil,
+      young?.deadline ?? leaseUntil,
+    )
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
 
@@ -222,6 +222,7 @@ class OwnedSession implements SessionMachine {
       return
     }
     this.#pending.set(call.call, asked)
+    if (isOfLock(asked)) this.#completions.onCall(asked.call)
     if (this.#continuation.holdsBack(asked)) return
     this.#send(call)
     if (this.#outgoing.wantsPing) this.#ping(now)
@@ -326,6 +327,7 @@ class OwnedSession implements SessionMachine {
   #onLockEvent(event: Parked, now: Instant): void {
     const isGranted = event.kind === 'completion' && event.outcome === 'granted'
     const isGrant = isGranted || event.kind === 'inherited'
+    if (isGranted) this.#continuation.young?.onGranted(event.lock, now)
     const mustWait = this.#parked.length > 0 || (isGrant && now >= this.#trust.until)
     if (!mustWait) {
       this.#pass(event, now)
@@ -336,7 +338,7 @@ class OwnedSession implements SessionMachine {
   }
 
   #pass(event: Parked, now: Instant): void {
-    if (event.kind === 'completion') this.#complete(event)
+    if (event.kind === 'completion') this.#completions.take(event)
     else if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
     else if (event.kind === 'continued') this.#continuation.onEvent(event, now)
     else this.#tellHolder(event)
@@ -351,29 +353,6 @@ class OwnedSession implements SessionMachine {
       this.#continuation.onBlocking(lock, mode)
       this.#outputs.push({ kind: 'blocking', lock, mode, listener: this.#held.get(lock) })
     }
-  }
-
-  #complete(completion: CompletionEvent): void {
-    const asked = this.#pending.get(completion.call)
-    if (asked === undefined || !isOfLock(asked)) return
-    const { call } = asked
-    if (this.#continuation.keeps(call, completion)) return
-    this.#pending.delete(completion.call)
-    for (const lock of unlockedBy(call, completion)) {
-      const listener = this.#held.get(lock)
-      this.#continuation.left(lock)
-      if (this.#held.delete(lock)) this.#outputs.push({ kind: 'unlocked', lock, listener })
-    }
-    if (call.kind === 'unlock') this.#continuation.onUnlocked(call.lock)
-    if (completion.outcome === 'granted') this.#granted(asked)
-    if (completion.outcome === 'lost' && call.kind !== 'cancel' && this.#held.has(call.lock)) {
-      this.#lose(call.lock, { reason: 'lockspace-left' })
-    }
-    this.#outputs.push({ kind: 'completed', asked, completion })
-  }
-
-  #granted({ call: { lock }, listener }: AskedOfLock): void {
-    if (!this.#held.has(lock)) this.#held.set(lock, listener)
   }
 
   #lose(lock: number, end: LockEnd): void {

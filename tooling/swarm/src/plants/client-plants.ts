@@ -87,8 +87,8 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'call-ends-twice',
-    file: machine,
-    find: '    this.#pending.delete(completion.call)\n',
+    file: 'packages/session/src/machine/completions.ts',
+    find: '    pending.delete(completion.call)\n',
     replace: '',
     note: 'a call that had its completion ends once more with its session',
   },

@@ -1,0 +1,82 @@
+/**
+ * Ends the calls on locks when their completions come, and keeps the table of held locks up to date.
+ *
+ * The node frees a subtree lock by lock, and names these locks only at the end. Meanwhile it refuses calls on those that are gone.
+ * Such a refusal waits here for that end, so the program first hears why it has the lock no more.
+ */
+import type { LockCall } from '../messages.ts'
+import { endsTree, isOfLock, unlockedBy } from './call-ends.ts'
+import type { Continuation } from './continuation.ts'
+import type { ContinuationServices } from './continuation-services.ts'
+import type { AskedOfLock, CompletionEvent } from './session-words.ts'
+
+type Services = Pick<ContinuationServices, 'held' | 'pending' | 'put' | 'lose'>
+
+interface TreeUnlock {
+  readonly call: number
+  readonly refusals: CompletionEvent[]
+}
+
+export class Completions {
+  readonly #services: Services
+  readonly #continuation: Continuation
+  /** The last pending unlock of each subtree, by the lock at its top. */
+  readonly #trees = new Map<number, TreeUnlock>()
+
+  constructor(services: Services, continuation: Continuation) {
+    this.#services = services
+    this.#continuation = continuation
+  }
+
+  onCall(call: LockCall): void {
+    if (!endsTree(call)) return
+    const refusals = this.#trees.get(call.lock)?.refusals ?? []
+    this.#trees.set(call.lock, { call: call.call, refusals })
+  }
+
+  take(completion: CompletionEvent): void {
+    const asked = this.#services.pending.get(completion.call)
+    if (asked === undefined || !isOfLock(asked)) return
+    const { call } = asked
+    if (this.#continuation.keeps(call, completion)) return
+    const above = completion.outcome === 'refused' ? this.#unlockAbove(call.lock) : undefined
+    if (above !== undefined) above.refusals.push(completion)
+    else this.#end(asked, completion)
+  }
+
+  #unlockAbove(lock: number): TreeUnlock | undefined {
+    const parent = this.#services.held.get(lock)?.parentNumber
+    if (parent === undefined) return undefined
+    const tree = this.#trees.get(parent)
+    const isPending = tree !== undefined && this.#services.pending.has(tree.call)
+    return isPending ? tree : this.#unlockAbove(parent)
+  }
+
+  #end(asked: AskedOfLock, completion: CompletionEvent): void {
+    const { held, pending, put, lose } = this.#services
+    const { call, listener } = asked
+    pending.delete(completion.call)
+    for (const lock of unlockedBy(call, completion)) this.#onUnlocked(lock)
+    if (call.kind === 'unlock') this.#continuation.onUnlocked(call.lock)
+    if (completion.outcome === 'granted' && !held.has(call.lock)) held.set(call.lock, listener)
+    if (completion.outcome === 'lost' && call.kind !== 'cancel' && held.has(call.lock)) {
+      lose(call.lock, { reason: 'lockspace-left' })
+    }
+    put({ kind: 'completed', asked, completion })
+    if (endsTree(call)) this.#endRefusals(call)
+  }
+
+  #onUnlocked(lock: number): void {
+    const { held, put } = this.#services
+    const listener = held.get(lock)
+    this.#continuation.left(lock)
+    if (held.delete(lock)) put({ kind: 'unlocked', lock, listener })
+  }
+
+  #endRefusals({ call, lock }: LockCall): void {
+    const tree = this.#trees.get(lock)
+    if (tree?.call !== call) return
+    this.#trees.delete(lock)
+    for (const refusal of tree.refusals) this.take(refusal)
+  }
+}

@@ -225,11 +225,13 @@ test('the record takes as many locks as its bytes allow, with the longest names 
   const value = new Uint8Array(1_024)
   const range = { start: 2n ** 62n, end: 2n ** 63n }
   const terms = { useValue: true, owner: '€'.repeat(64), persistent: true, range }
-  const take = async (_: unknown, at: number) => {
+  const take = async (at: number) => {
     const lock = await holder.lockspace(longest(0)).acquire(longest(at), terms)
     await lock.convert('EX', { value })
   }
-  await Promise.all(Array.from({ length: 6_200 }, take))
+  // The node shares this thread. On a busy machine all calls at once would keep it from its pings.
+  for (let from = 0; from < 6_200; from += 100)
+    await Promise.all(Array.from({ length: 100 }, (_, at) => take(from + at)))
   const ask = (_: unknown, at: number) => late.lockspace('more').acquire(`${at}`)
   await Promise.all(Array.from({ length: 6_201 }, ask))
   await node.stop()

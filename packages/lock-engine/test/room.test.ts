@@ -3,6 +3,14 @@ import { LoneTable } from '../src/lone/lone-table.ts'
 import { Room } from '../src/room.ts'
 import { World } from './harness/world.ts'
 
+function masteredAt({ process }: ReturnType<World['session']>): number {
+  const counting = process.engine.census()
+  for (;;) {
+    const step = counting.next()
+    if (step.done === true) return step.value.mastered
+  }
+}
+
 test('while memory is short, some locks have to go before others come', () => {
   const room = new Room(1_000)
   expect(room.fault(999)).toBeUndefined()
@@ -35,11 +43,7 @@ test.each([
   const use = (name: number): number => {
     world.unlock(world.hold(session, `order-${name}`, 'EX', options))
     world.settle()
-    const counting = session.process.engine.census()
-    for (;;) {
-      const step = counting.next()
-      if (step.done === true) return step.value.mastered
-    }
+    return masteredAt(session)
   }
   for (let name = 1; name < kept; name += 1) use(name)
   world.pass(1_000)
@@ -48,6 +52,22 @@ test.each([
   world.pass(1_000)
   expect(use(kept)).toBeLessThanOrEqual(kept)
 })
+
+test.each([
+  [10, 10],
+  [100, 101],
+])(
+  'while memory is short, a node with %i held names knows %i a second after the end of one more',
+  (held, known) => {
+    const world = new World()
+    const session = world.session(1)
+    for (let name = 0; name < held; name += 1) world.hold(session, `order-${name}`, 'EX')
+    world.unlock(world.hold(session, 'once', 'EX'))
+    session.process.engine.onMemory(true)
+    world.pass(1_000)
+    expect(masteredAt(session)).toBe(known)
+  },
+)
 
 test('a master keeps no counts of a name that it has given up', () => {
   const world = new World({ nodes: 2 })

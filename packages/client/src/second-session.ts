@@ -103,7 +103,8 @@ export class SecondSession {
       const second = await this.#findOther(first, await countAddresses(first))
       this.#preparing = second
       if (second !== undefined) await this.#options.prepare(second)
-      if (second === undefined || this.#first !== first || first.ended !== undefined)
+      // Either session may have ended meanwhile.
+      if (second?.canGrant !== true || this.#first !== first || first.ended !== undefined)
         second?.close()
       else this.#begin(first, second)
     } catch {

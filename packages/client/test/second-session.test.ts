@@ -42,6 +42,21 @@ describe('an unlock does not wait for a second node', () => {
     expect(ended).toBe(undefined)
   })
 
+  test('whose connection ends just as it has opened the lockspaces', async () => {
+    const nodes = new SeveralNodes(['n1', 'n2'])
+    const cluster = await nodes.connect()
+    const space = await cluster.openLockspace('s')
+    nodes.stalls = ({ node }, { kind }) => node === 'n2' && kind === 'space'
+    const lock = await space.acquire('a')
+    await until(() => nodes.stalled.length > 0)
+    nodes.line(1).client.onEvents(nodes.stalled.splice(0).map(([, event]) => event))
+    nodes.cut(nodes.line(1))
+    await pause(50)
+    const ended = await inTime(lock.unlock())
+    await cluster.close()
+    expect(ended).toBe(undefined)
+  })
+
   test('that stands still before it has given the backup, for longer than locks are trusted', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])
     nodes.authorityMs = 300

@@ -106,7 +106,7 @@ export interface AskFact {
   readonly range: LockRange | undefined
 }
 
-/** A call failed, and the client uses the lock as before the call. */
+/** The client goes on with a lock, after a failed call or a move. */
 export interface KeptFact {
   readonly at: Instant
   readonly belief: Belief

@@ -88,6 +88,8 @@ export interface SwarmOptions {
   readonly connectionMs?: Millis
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis
+  /** True when each client takes backups, if it can continue its sessions. */
+  readonly allBackUp?: true
   readonly pingMs: Millis
   readonly workload: WorkloadOptions
   readonly warmUpMs: Millis

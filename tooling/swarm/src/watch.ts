@@ -188,6 +188,7 @@ function createTeller(checkers: readonly Checker[]): Hooks {
     onWrite: hook('onWrite'),
     onLoss: hook('onLoss'),
     onKept: hook('onKept'),
+    onMoved: hook('onMoved'),
     onWritten: hook('onWritten'),
     onOrphan: hook('onOrphan'),
     onAdopting: hook('onAdopting'),

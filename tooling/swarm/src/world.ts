@@ -269,7 +269,7 @@ export class World {
   }
 
   #drawBackups(client: string): boolean {
-    return this.simulation.random(`backups of ${client}`).chance(1, 2)
+    return this.options.allBackUp ?? this.simulation.random(`backups of ${client}`).chance(1, 2)
   }
 
   /** A paused node still accepts connections; a dead node does not. */

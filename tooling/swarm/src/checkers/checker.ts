@@ -32,8 +32,10 @@ export interface Checker {
   onGrant?(fact: GrantFact): void
   /** A request waits no longer: it was cancelled or refused, or its client is gone. */
   onNoMore?(belief: Belief): void
-  /** A conversion failed, and the client uses the lock as before the call. */
+  /** A conversion or an unlock failed, and the client uses the lock as before the call. */
   onKept?(fact: KeptFact): void
+  /** The client trusts the lock by another session from now on. */
+  onMoved?(fact: KeptFact): void
   /** From now on the client uses the lock only in the mode of the belief. */
   onYield?(belief: Belief): void
   onWrite?(fact: WriteFact): void

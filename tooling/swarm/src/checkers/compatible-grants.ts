@@ -1,5 +1,4 @@
-import type { Instant } from '@holdfast/primitives'
-import type { Belief, GrantFact, KeptFact } from '../facts.ts'
+import type { Belief, KeptFact } from '../facts.ts'
 import { Records } from '../records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
@@ -11,34 +10,39 @@ const NAME = 'compatible-grants'
  * conflict when their modes conflict, their ranges overlap, and their owners differ.
  *
  * A belief begins when the client reads `granted`. A belief ends when the client calls for an unlock or a
- * weaker mode, reads that the lock is lost, or passes its own deadline.
+ * weaker mode, or reads that the lock is lost. A belief counts until the deadline of its session, or the later
+ * deadline of its backup.
  *
- * Beliefs grow only at a grant, or when a conversion that had given something up fails. So this checker
- * compares the locks only then. The belief of an orphan lasts as long as the process that keeps the orphan may
+ * Beliefs grow only at a grant, in a move, or when a call that had given something up fails. So this checker
+ * compares the locks only then. The belief of an orphan ends when the process that keeps the orphan may no longer
  * act.
  */
 export function createCompatibleGrants(): Checker {
   const beliefs = new Records<string, Set<Belief>>(() => new Set())
+  const orphans = new WeakSet<Belief>()
 
-  const compare = (at: Instant, belief: Belief): void => {
+  const compare = ({ at, belief }: KeptFact): void => {
     const others = beliefs.of(belief.resource)
     for (const other of others) {
-      if (other.mode === undefined || other.trust.until <= at) others.delete(other)
-      else if (other !== belief && conflict(belief, other)) {
+      const isTrusted = other.trust.until > at
+      if (other.mode === undefined || (!isTrusted && orphans.has(other))) others.delete(other)
+      else if (isTrusted && other !== belief && conflict(belief, other)) {
         throw new Violation(
           NAME,
           `${describe(belief)} was granted while ${describe(other)} was still believed in`,
         )
       }
     }
-    if (belief.mode !== undefined && belief.trust.until > at) others.add(belief)
+    others.add(belief)
   }
   return {
     name: NAME,
-    onGrant: ({ at, belief }: GrantFact) => compare(at, belief),
-    onKept: ({ at, belief }: KeptFact) => compare(at, belief),
-    onOrphan({ at, belief, certain }) {
-      if (certain) compare(at, belief)
+    onGrant: compare,
+    onKept: compare,
+    onMoved: compare,
+    onOrphan(fact) {
+      orphans.add(fact.belief)
+      if (fact.certain) compare(fact)
     },
   }
 }

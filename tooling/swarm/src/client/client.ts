@@ -56,13 +56,14 @@ class VirtualClient implements Client {
     this.name = name
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
-    this.#book = new LockBook({ client: name, tell, now })
+    const backedUntil = (lock: number): Instant => this.#sessions.backedUntil(lock)
+    this.#book = new LockBook({ client: name, tell, now, backedUntil })
     this.#sessions = new Sessions({
       ...setup,
       process: this.#process,
       book: this.#book,
       hear: (output, session) => this.#hear(output, session),
-      onExpired: (session) => this.#endBook(session),
+      onExpired: (session) => this.#onExpired(session),
     })
   }
 
@@ -148,26 +149,17 @@ class VirtualClient implements Client {
   }
 
   rest(lock: ClientLock): boolean {
-    if (lock.uses?.endUse() !== true) return false
-    this.#book.yields(lock, undefined, undefined)
-    return true
+    return lock.uses?.endUse() === true
   }
 
   useAgain(lock: ClientLock): boolean {
     if (!lock.uses?.isReady || !this.#has(lock) || !this.#sessions.isHomeTrusted(lock)) return false
     lock.uses.next()
-    this.#book.usesAgain(lock)
     return true
   }
 
   cancel(lock: ClientLock, options: CancelOptions = {}): void {
-    const locks = options.subtree === true ? [lock, ...this.#book.below(lock)] : [lock]
-    const waiting = locks.filter(({ pending }) => pending !== undefined && !pending.cancelling)
-    if (waiting.length === 0 || !this.#has(lock)) return
-    for (const one of waiting) {
-      if (one.pending !== undefined) one.pending.cancelling = true
-      this.#book.waitsNoMore(one)
-    }
+    if (!this.#has(lock) || !this.#book.cancels(lock, options)) return
     const call = this.#nextCall('cancel')
     this.#send({ kind: 'cancel', call, lock: lock.lock, ...options }, lock)
   }
@@ -177,14 +169,7 @@ class VirtualClient implements Client {
   }
 
   leaveSpace(options: LeaveSpaceOptions): void {
-    const { space, force } = options
-    const locks = [...this.locks.values()].filter(
-      ({ resource, unlocking }) => resource.space === space && !unlocking,
-    )
-    const isIdle = locks.every(({ belief }) => belief.mode === undefined || belief.mode === 'NL')
-    const dropped = force === 'discard' || (force === 'idle' && isIdle) ? locks : []
-    for (const lock of dropped) this.#book.abandons(lock)
-    const call = this.#nextCall('leave-space', { dropped })
+    const call = this.#nextCall('leave-space', { dropped: this.#book.abandons(options) })
     this.#send({ kind: 'leave-space', call, ...options })
   }
 
@@ -355,9 +340,10 @@ class VirtualClient implements Client {
       for (const number of event.also ?? []) this.#book.dropNumber(number)
     } else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
-      // The unlock was refused, because there are locks below. The client holds the lock without using it.
+      // The unlock was refused, because there are locks below. The client has the lock again.
       if (open?.kind !== 'unlock' || event.code !== 'children') return
       lock.unlocking = false
+      if (lock.pending === undefined) this.#book.usesAgain(lock)
       this.#setup.behaviour.onKept?.(this, lock)
     }
   }
@@ -383,6 +369,16 @@ class VirtualClient implements Client {
     this.#isOpen = false
     this.retired = false
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))
+  }
+
+  /** The node cannot end a belief by itself. The client goes on with each lock that it trusts, as by a backup. */
+  #onExpired(session: VirtualSession): void {
+    const lost = this.#book.untrusted()
+    if (lost.length === this.locks.size) this.#endBook(session)
+    for (const { lock, pending } of lost) {
+      if (pending !== undefined) this.openCalls.delete(pending.call)
+      this.#sessions.lose(lock)
+    }
   }
 
   #endBook({ connection }: VirtualSession): void {

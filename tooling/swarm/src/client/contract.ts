@@ -123,7 +123,7 @@ export interface Client {
   adopt(options: AdoptOptions): ClientLock
   convert(lock: ClientLock, options: ConvertOptions): void
   unlock(lock: ClientLock, options: UnlockOptions): void
-  /** Ends the use of a lock but keeps the lock. Returns false when the client has to unlock it instead. */
+  /** Ends the use of a lock but keeps the lock, and the belief in it. Returns false when the client has to unlock it instead. */
   rest(lock: ClientLock): boolean
   /** Starts a new use of a kept lock. Returns false when the lock cannot be used. */
   useAgain(lock: ClientLock): boolean

@@ -22,8 +22,10 @@ import { pathKey } from '../path-key.ts'
 import type { Completion } from './completion.ts'
 import type {
   AdoptOptions,
+  CancelOptions,
   ClientLock,
   ConvertOptions,
+  LeaveSpaceOptions,
   PendingCall,
   RequestOptions,
   UnlockOptions,
@@ -34,6 +36,8 @@ export interface BookSetup {
   /** The checkers hear what the client believes. */
   readonly tell: Hooks
   readonly now: () => Instant
+  /** Until when the client trusts the backup of a lock. 0 for a lock without a backup. */
+  readonly backedUntil: (lock: number) => Instant
 }
 
 export class LockBook {
@@ -51,6 +55,7 @@ export class LockBook {
     const path = parent === undefined ? [] : [...(parent.resource.path ?? []), parent.resource.name]
     const { space, name } = options.resource
     const resource = path.length === 0 ? { space, name } : { space, name, path }
+    const { backedUntil } = this.#setup
     const belief: Belief = {
       client: this.#setup.client,
       lock: this.#lastLock,
@@ -58,7 +63,7 @@ export class LockBook {
       owner,
       trust: {
         get until(): Instant {
-          return lock.home.until
+          return Math.max(lock.home.until, backedUntil(lock.lock))
         },
       },
       mode: undefined,
@@ -121,12 +126,14 @@ export class LockBook {
     const writes = lock.granted !== undefined && mayWriteValue(lock.granted)
     if (writes && value !== undefined) this.#wrote(lock, { bytes: value })
     else if (writes && invalidate === true) this.#wrote(lock, 'invalidate')
-    for (const one of locks) {
-      one.unlocking = true
-      one.uses?.end()
-      this.waitsNoMore(one)
-      this.yields(one, undefined, undefined)
-    }
+    for (const one of locks) this.#stopsUsing(one)
+  }
+
+  #stopsUsing(lock: ClientLock): void {
+    lock.unlocking = true
+    lock.uses?.end()
+    this.waitsNoMore(lock)
+    this.yields(lock, undefined, undefined)
   }
 
   yields(lock: ClientLock, mode: LockMode | undefined, range: LockRange | undefined): void {
@@ -142,19 +149,35 @@ export class LockBook {
   }
 
   /**
-   * Notes a lock that may end with its lockspace. The client stops using the lock, and nobody can tell whether
-   * it becomes an orphan.
+   * Returns the locks that may end with their lockspace. The client stops using them, and nobody can tell whether
+   * they become orphans.
    */
-  abandons(lock: ClientLock): void {
+  abandons({ space, force }: LeaveSpaceOptions): readonly ClientLock[] {
     const { tell, now } = this.#setup
-    lock.unlocking = true
-    lock.uses?.end()
-    this.waitsNoMore(lock)
-    this.yields(lock, undefined, undefined)
-    tell.onLoss({ at: now(), belief: lock.belief, mode: undefined })
+    const locks = [...this.locks.values()].filter(
+      ({ resource, unlocking }) => resource.space === space && !unlocking,
+    )
+    const isIdle = locks.every(({ belief }) => belief.mode === undefined || belief.mode === 'NL')
+    if (force !== 'discard' && !(force === 'idle' && isIdle)) return []
+    for (const lock of locks) {
+      this.#stopsUsing(lock)
+      tell.onLoss({ at: now(), belief: lock.belief, mode: undefined })
+    }
+    return locks
   }
 
-  /** Notes a new use of a kept lock: the client uses all that the lock has. */
+  /** Notes the call for a cancel. Returns false when no call is left to cancel. */
+  cancels(lock: ClientLock, { subtree }: CancelOptions): boolean {
+    const locks = subtree === true ? [lock, ...this.below(lock)] : [lock]
+    const waiting = locks.filter(({ pending }) => pending !== undefined && !pending.cancelling)
+    for (const one of waiting) {
+      if (one.pending !== undefined) one.pending.cancelling = true
+      this.waitsNoMore(one)
+    }
+    return waiting.length > 0
+  }
+
+  /** Notes that a call has failed: the client uses all that the lock has. */
   usesAgain(lock: ClientLock): void {
     lock.belief.mode = lock.granted
     lock.belief.range = lock.range
@@ -199,9 +222,8 @@ export class LockBook {
    * refusal changes nothing.
    */
   failed(lock: ClientLock, pending: PendingCall, event: Completion): void {
-    const { tell, now } = this.#setup
     this.waitsNoMore(lock)
-    if (pending.kind === 'adopt') tell.onAdopting(lock.belief, 'failed')
+    if (pending.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'failed')
     const isRefused = event.outcome === 'refused'
     const mode = event.mode ?? (isRefused ? lock.granted : undefined)
     // Nobody outside can tell whether the call was queued, which would have changed `persistent`.
@@ -211,10 +233,7 @@ export class LockBook {
     else if (mode !== undefined && lock.granted !== undefined) {
       lock.granted = mode
       if (event.mode !== undefined) lock.range = event.range
-      if (lock.unlocking) return
-      lock.belief.mode = mode
-      lock.belief.range = lock.range
-      tell.onKept({ at: now(), belief: lock.belief })
+      if (!lock.unlocking) this.usesAgain(lock)
     }
   }
 
@@ -234,6 +253,12 @@ export class LockBook {
     if (stays) tell.onOrphan({ at, belief: former, former: belief, certain: false, incarnation })
     else tell.onLoss({ at, belief, mode: former.mode })
     this.locks.delete(lock.lock)
+  }
+
+  /** The locks that the client does not trust any more. */
+  untrusted(): readonly ClientLock[] {
+    const now = this.#setup.now()
+    return [...this.locks.values()].filter(({ belief }) => belief.trust.until <= now)
   }
 
   dropNumber(number: number): void {

@@ -142,6 +142,10 @@ export class VirtualSession {
     this.put({ kind: 'back-up', former: first.#machine.former, locks })
   }
 
+  hasBackup(lock: number): boolean {
+    return this.#machine.backupOf(lock) === 'held'
+  }
+
   /** Notes that another session now has the lock. Returns false when this session did not have it. */
   gaveAway(lock: number): boolean {
     return this.#heard.held.delete(lock)

@@ -55,6 +55,12 @@ export class Sessions {
     return Math.max(this.current?.trust.until ?? 0, this.#second.session?.trust.until ?? 0)
   }
 
+  /** As in `BookSetup`. */
+  backedUntil(lock: number): Instant {
+    const { session } = this.#second
+    return session?.hasBackup(lock) === true ? session.trust.until : 0
+  }
+
   get isTrusted(): boolean {
     return this.current?.isTrusted === true || this.#second.session?.isTrusted === true
   }
@@ -169,7 +175,7 @@ export class Sessions {
       // The session may have had only a backup of the lock.
       if (this.#setup.book.locks.get(output.lock)?.home !== session.trust) return
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
-      this.#lose(output.lock)
+      this.lose(output.lock)
     } else if (output.kind === 'ended') {
       this.#formers.delete(session)
       session.cut(0)
@@ -180,7 +186,7 @@ export class Sessions {
   #loseUnanswered({ call, lock: number, outcome }: Completion): void {
     const lock = this.#setup.book.locks.get(number)
     const isNew = lock?.granted === undefined && lock?.pending?.call === call
-    if (isNew && outcome === 'lost') this.#lose(number)
+    if (isNew && outcome === 'lost') this.lose(number)
   }
 
   /** A move loses no lock, unless the lock had reached an earlier heir, and was lost with that one. */
@@ -196,19 +202,22 @@ export class Sessions {
 
   #move(number: number, to: VirtualSession): void {
     for (const former of this.#formers) if (former.gaveAway(number)) to.took(number)
-    const lock = this.#setup.book.locks.get(number)
-    if (lock !== undefined) lock.home = to.trust
+    const { book, tell, now } = this.#setup
+    const lock = book.locks.get(number)
+    if (lock === undefined) return
+    lock.home = to.trust
+    tell.onMoved({ at: now(), belief: lock.belief })
     // The former session may have adopted an orphan unheard.
-    if (lock?.pending?.kind === 'adopt') this.#setup.tell.onAdopting(lock.belief, 'unheard')
+    if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
   }
 
   /** An operator has taken a lock, which may have been on its way from a former session. */
   #revoke(number: number): void {
     for (const former of this.#formers) former.gaveAway(number)
-    this.#lose(number)
+    this.lose(number)
   }
 
-  #lose(number: number): void {
+  lose(number: number): void {
     const lock = this.#setup.book.locks.get(number)
     const { incarnation } = this.current?.connection ?? {}
     if (lock !== undefined && incarnation !== undefined) this.#setup.book.lose(lock, incarnation)

@@ -37,6 +37,14 @@ export const continuationPlants: readonly Bug[] = [
     note: 'a node frees the locks of a broken connection while their owner trusts them',
   },
   {
+    name: 'session-expires-early',
+    file: 'apps/node/src/machine/session-desk.ts',
+    find: 'this.#promises.pass(now)',
+    replace: 'this.#promises.pass(now + 100)',
+    note: 'a node ends the session of a silent program, and frees its locks while the program trusts them',
+    schedule: 'sleepy-clients',
+  },
+  {
     name: 'moving-locks-not-kept',
     file: 'apps/node/src/machine/endings.ts',
     find: '    ending.until = Math.max(ending.until, now + forMs)\n',
@@ -122,6 +130,14 @@ export const continuationPlants: readonly Bug[] = [
     replace: 'has(traits, flag.persistent)',
     note: 'a persistent lock and its backup leave two orphans',
     schedule: 'estates-move',
+  },
+  {
+    name: 'adopted-beside-its-backup',
+    file: 'packages/lock-engine/src/master/survival.ts',
+    find: 'isOrphan(copy) && partnerOf(copy) === undefined',
+    replace: 'isOrphan(copy)',
+    note: 'a program adopts an orphan while its former program goes on with the backup',
+    schedule: 'estates-lag',
   },
   {
     name: 'revoked-locks-end-with-connection',

@@ -147,6 +147,34 @@ export const estatesMove: Schedule = {
   run: runWithoutFaults,
 }
 
+/**
+ * Persistent locks with backups move, while the lock messages of one node are late. So a master hears of an orphan
+ * long before it hears that the program goes on with the backup. Some clients hang for about as long as a promise.
+ */
+export const estatesLag: Schedule = inRounds({
+  name: 'estates-lag',
+  prepare(options) {
+    const world = estatesMove.prepare(options)
+    const { promiseMs } = options.timing
+    const workload = {
+      ...world.workload,
+      spaces: ['a'],
+      thinkMs: promiseMs / 2,
+      holdMs: 4 * promiseMs,
+      soleHeirs: options.seed % 3 > 0,
+    }
+    const pace = { connectionMs: 2 * promiseMs, faultMs: 30 * promiseMs }
+    return { ...world, ...pace, workload, allBackUp: true }
+  },
+  promises: 5,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const { client } = random.pick(world.workingClients)
+    stage.after(promiseMs, () => client.hang((promiseMs * (50 + random.below(50))) / 100))
+    stage.after(2 * promiseMs, () => stage.loseLink({ from: random.pick(stage.others()) }))
+  },
+})
+
 /** The connections of clients break often, in a world with its own nodes, network and faults. */
 export const movesInFaults: Schedule = {
   name: 'moves-in-faults',

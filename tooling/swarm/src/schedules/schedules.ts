@@ -20,6 +20,7 @@ import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import {
   brokenMoves,
+  estatesLag,
   estatesMove,
   lateConversions,
   masterDiesUnheard,
@@ -107,6 +108,7 @@ export const schedules: readonly Schedule[] = [
   joinedWhileAlone,
   restoredAlone,
   shortMemory,
+  estatesLag,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -32,7 +32,7 @@ export class Testator extends Behaviour {
       return
     }
     const { resource, owner } = this.#estate()
-    const named = { resource, mode: random.pick(modes), useValue: true, ...owner }
+    const named = { resource, mode: this.#mode(), useValue: true, ...owner }
     if (this.chance(50)) {
       client.adopt({ ...named, notify: this.chance(50), persistent: this.chance(50) })
     } else {
@@ -45,7 +45,8 @@ export class Testator extends Behaviour {
         ...(this.chance(30) ? { noQueue: true } : { noQueue: false, timeoutMs: 500 }),
       })
     }
-    if (this.chance(2)) {
+    // The call before may have ended the session.
+    if (this.chance(2) && client.connected) {
       client.purge({
         ...(this.chance(50) ? { space: resource.space } : {}),
         ...(this.chance(50) ? { node: 1 + random.below(3) } : {}),
@@ -61,16 +62,20 @@ export class Testator extends Behaviour {
     const { random, options } = this.setup
     const index = random.below(3)
     const resource = { space: random.pick(options.spaces), name: `estate-${index}` }
-    return { resource, owner: index === 0 ? { owner: 'heirs' } : {} }
+    return { resource, owner: index === 0 && !options.soleHeirs ? { owner: 'heirs' } : {} }
+  }
+
+  #mode(): LockMode {
+    const { random, options } = this.setup
+    return options.soleHeirs ? 'EX' : random.pick(modes)
   }
 
   #below(client: Client, parent: ClientLock): void {
-    const { random } = this.setup
     const { owner } = parent.belief
     client.request({
       resource: { space: parent.resource.space, name: 'below' },
       parent,
-      mode: random.pick(modes),
+      mode: this.#mode(),
       noQueue: true,
       useValue: true,
       notify: false,

@@ -55,6 +55,8 @@ export interface WorkloadOptions {
     | undefined
   /** How often a client leaves a lockspace. */
   readonly leaveShare: number
+  /** Testators take only EX, and have no owner. So a wrong adoption always makes a conflict. */
+  readonly soleHeirs?: boolean
 }
 
 export const termNames = [

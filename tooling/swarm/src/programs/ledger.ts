@@ -1,7 +1,7 @@
 /** Checks the locks of all programs by what the client library shows, and by nothing else. */
 import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
-import { areCompatible } from '../checkers/lock-modes.ts'
+import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { World } from '../world.ts'
 import type { Process } from './process.ts'
 
@@ -27,6 +27,8 @@ const BACKED_UP_MS = 3_000
 export class Ledger {
   /** The names of persistent locks that no program unlocks, adopts or purges. */
   readonly bequests: string[] = []
+  /** The programs with a tiny `backupsMax`. Only `backUp` tells them whether a lock has its backup. */
+  readonly withFewBackups = new Set<string>()
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -71,8 +73,8 @@ export class Ledger {
   /** A program notices a fault within one promise. */
   #assertYoung({ process: { program }, key, lock, isBackedUp }: Entry, heldMs: number): void {
     const { mayLose, timing } = this.#world.options
-    const isYoung = isBackedUp !== true && heldMs < BACKED_UP_MS + timing.promiseMs
-    if (mayLose === undefined || isYoung) return
+    const mayHaveNone = heldMs < BACKED_UP_MS + timing.promiseMs || this.withFewBackups.has(program)
+    if (mayLose === undefined || (isBackedUp !== true && mayHaveNone)) return
     const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
     throw new Violation('programs', `${text}: ${lock.signal.reason}`)
   }
@@ -93,7 +95,8 @@ export class Ledger {
     this.#world.counts.grants += 1
     if (!lock.held) return
     for (const other of this.#entries) {
-      if (other === entry || other.process.isKilled || !conflicts(other, entry)) continue
+      if (other === entry || other.key !== key || other.process.isKilled) continue
+      if (!conflict(claimOf(other), claimOf(entry))) continue
       // A suspended machine runs no code, and its clock shows the lost time only afterwards.
       if (other.process.host?.state === 'suspended') continue
       // No signal aborts in a process that stands still. It must notice the loss when it looks at the lock.
@@ -164,9 +167,6 @@ export class Ledger {
   }
 }
 
-function conflicts(one: Entry, other: Entry): boolean {
-  if (one.key !== other.key || (one.owner !== undefined && one.owner === other.owner)) return false
-  const [a, b] = [one.lock.range, other.lock.range]
-  if (a !== undefined && b !== undefined && (a.end < b.start || b.end < a.start)) return false
-  return !areCompatible(one.lock.mode ?? 'NL', other.lock.mode ?? 'NL')
+function claimOf({ lock: { mode, range }, owner }: Entry): Claim {
+  return { mode, range, owner }
 }

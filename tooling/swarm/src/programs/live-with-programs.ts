@@ -97,6 +97,8 @@ function createPrograms(
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
   const habit = habits.pick(['none', 'threads', 'embedded'])
+  const limits = world.simulation.random('limits')
+  const maxima = limits.chance(1, 4) ? [1, 2, 3, undefined] : [undefined]
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
@@ -107,6 +109,7 @@ function createPrograms(
       jobs: menu,
       fate: random.pick(fates),
       bequeaths: mayLose === 'nothing' && at === 0,
+      backupsMax: limits.pick(maxima),
       ledger,
       random,
       start: () => new Process(name, neighbours, after),

@@ -186,13 +186,22 @@ describe('a lock that goes with one above it', () => {
       given.node.complete(await given.node.next('unlock'), { outcome: 'unlocked', also })
       await unlocking
     }
-    return { ...given, row, signal, go }
+    return { ...given, parent, row, signal, go }
   }
 
   test('has an unlock that may join that of the subtree', async () => {
     const { node, row } = await family()
     row.release()
     expect(await node.next('unlock')).toMatchObject({ force: true })
+  })
+
+  test('ends its unlock with that of the subtree, also when the node has freed it first', async () => {
+    const { node, parent, row } = await family()
+    const both = Promise.all([parent.unlock({ subtree: true }), row.unlock()])
+    const [ofTree, ofRow] = [await node.next('unlock'), await node.next('unlock')]
+    node.complete(ofRow, { outcome: 'refused', reason: 'there is no lock' })
+    node.complete(ofTree, { outcome: 'unlocked', also: [row.handle.number] })
+    await expect(both).resolves.toEqual([undefined, undefined])
   })
 
   test('aborts its signal, and is unlocked as by a second unlock', async () => {

@@ -18,6 +18,13 @@ const bugs: readonly Bug[] = [
     note: 'an aborted request below a lock is granted, and the unlock of the parent fails',
   },
   {
+    name: 'child-freed-before-its-tree',
+    file: 'packages/client/src/lock.ts',
+    find: "completion.outcome !== 'refused' || earlier === undefined",
+    replace: 'true',
+    note: 'the unlock of a lock fails, because the unlock of its subtree has freed it and has not ended yet',
+  },
+  {
     name: 'unlock-passes-request',
     file: 'packages/session/src/machine/early-calls.ts',
     find: 'this.fresh.add(asked.call.lock)',

@@ -2,6 +2,7 @@
 import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
+import { FAILURES_APART } from '../schedules/moves.ts'
 import type { World } from '../world.ts'
 import type { Process } from './process.ts'
 
@@ -58,23 +59,31 @@ export class Ledger {
     this.#entries.add(entry)
     this.granted(entry)
     // A program that blocks gets no backups meanwhile.
-    const since = this.#world.simulation.now - process.stoodMs
+    const [since, stoodMs] = [this.#world.simulation.now, process.stoodMs]
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
       this.assertExcused(process, `lost ${key}`, lock.signal.reason)
       if (entry.isSteady === true && !process.isClosed)
-        this.#assertYoung(entry, this.#world.simulation.now - process.stoodMs - since)
+        this.#assertYoung(entry, this.#world.simulation.now - since, process.stoodMs - stoodMs)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
   }
 
   /** A program notices a fault within one promise. */
-  #assertYoung({ process: { program }, key, lock, isBackedUp }: Entry, heldMs: number): void {
+  #assertYoung(entry: Entry, ageMs: number, stoodMs: number): void {
+    const {
+      process: { program },
+      key,
+      lock,
+    } = entry
+    const heldMs = ageMs - stoodMs
     const { mayLose, timing } = this.#world.options
     const mayHaveNone = heldMs < BACKED_UP_MS + timing.promiseMs || this.withFewBackups.has(program)
-    if (mayLose === undefined || (isBackedUp !== true && mayHaveNone)) return
+    // An earlier failure may have taken the backup that `backUp` has promised.
+    const isPromised = entry.isBackedUp === true && ageMs < FAILURES_APART * timing.promiseMs
+    if (mayLose === undefined || (mayHaveNone && !isPromised)) return
     const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
     throw new Violation('programs', `${text}: ${lock.signal.reason}`)
   }

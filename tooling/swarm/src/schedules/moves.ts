@@ -35,11 +35,14 @@ export const rollingRestarts: Schedule = inRounds({
   },
 })
 
+/** So many promises pass between two failures in `one-node-fails`. */
+export const FAILURES_APART = 8
+
 /** One node dies, hangs or is cut off, long after the last one. Each lock with a backup must stay. */
 export const oneNodeFails: Schedule = inRounds({
   name: 'one-node-fails',
   prepare: (options) => ({ ...withMovingClients(options), mayLose: 'locks without a backup' }),
-  promises: 8,
+  promises: FAILURES_APART,
   round(stage) {
     const { promiseMs, random } = stage
     const node = random.pick(stage.others())

@@ -80,9 +80,12 @@ export class Ledger {
     } = entry
     const heldMs = ageMs - stoodMs
     const { mayLose, timing } = this.#world.options
+    const apartMs = FAILURES_APART * timing.promiseMs
+    // A program that blocks for so long may meet two failures, and gets no new backup between them.
+    if (stoodMs >= apartMs) return
     const mayHaveNone = heldMs < BACKED_UP_MS + timing.promiseMs || this.withFewBackups.has(program)
     // An earlier failure may have taken the backup that `backUp` has promised.
-    const isPromised = entry.isBackedUp === true && ageMs < FAILURES_APART * timing.promiseMs
+    const isPromised = entry.isBackedUp === true && ageMs < apartMs
     if (mayLose === undefined || (mayHaveNone && !isPromised)) return
     const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
     throw new Violation('programs', `${text}: ${lock.signal.reason}`)

@@ -18,6 +18,13 @@ const bugs: readonly Bug[] = [
     note: 'an aborted request below a lock is granted, and the unlock of the parent fails',
   },
   {
+    name: 'child-freed-before-its-tree',
+    file: 'packages/session/src/machine/completions.ts',
+    find: "completion.outcome === 'refused' ?",
+    replace: 'false ?',
+    note: 'the unlock of a lock fails, because the unlock of its subtree has freed it and has not ended yet',
+  },
+  {
     name: 'unlock-passes-request',
     file: 'packages/session/src/machine/early-calls.ts',
     find: 'this.fresh.add(asked.call.lock)',

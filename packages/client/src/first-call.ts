@@ -1,6 +1,7 @@
 /** Turns the options of a program into a lock, and into the call that asks for it. */
 import { textOfName } from '@holdfast/session'
-import { EnqueuedLock, type FirstCall } from './handle.ts'
+import { EnqueuedLock } from './handle.ts'
+import type { FirstCall } from './handle-parts.ts'
 import type { Lock } from './lock.ts'
 import type { LockHandle } from './lock-handle.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
@@ -26,14 +27,10 @@ export function newLock(context: LockspaceContext, session: Session, wish: Wish)
   const { mode = 'EX', parent: above } = wish.options
   const parent = parentOf(context, above)
   const name = nameOf(wish.name)
-  if (parent === undefined) {
-    // A kept lock that no task uses must not block this request.
-    keeper.kept.find(space, name)?.giveUp()
-    return new EnqueuedLock(session, { space, name }, mode)
-  }
-  parent.leaveKept()
-  const path = [...(parent.resource.path ?? []), parent.resource.name]
-  return new EnqueuedLock(parent.home, { space, name, path }, mode)
+  if (parent !== undefined) return parent.newChild(name, mode)
+  // A kept lock that no task uses must not block this request.
+  keeper.kept.find(space, name)?.giveUp()
+  return new EnqueuedLock(session, { space, name }, mode)
 }
 
 /** Options that the call does not have, or has in another form. */

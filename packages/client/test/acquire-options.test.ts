@@ -189,14 +189,12 @@ describe('a lock that goes with one above it', () => {
     return { ...given, parent, row, signal, go }
   }
 
-  test('ends a conversion as unlocked that the node refuses while it frees the subtree', async () => {
-    const { node, row, parent } = await family()
+  test('is not held from the call on, because the node frees it before it answers', async () => {
+    const { node, row, parent, signal } = await family()
     void parent.unlock({ subtree: true })
-    const converting = row.convert('NL')
-    const unlock = await node.next('unlock')
-    node.complete(await node.next('convert'), { outcome: 'refused' })
-    node.complete(unlock, { outcome: 'unlocked', also: [row.handle.number] })
-    await expect(converting).rejects.toMatchObject({ code: 'lock-unlocked' })
+    await expect(row.convert('NL')).rejects.toMatchObject({ code: 'lock-unlocked' })
+    expect([row.held, signal.aborted]).toEqual([false, true])
+    expect(node.calls.filter(({ kind }) => kind === 'convert')).toEqual([])
   })
 
   test('aborts its signal, and is unlocked as by a second unlock', async () => {
@@ -224,13 +222,12 @@ describe('a lock that goes with one above it', () => {
   })
 
   test('ends an unlock of its own that crossed it', async () => {
-    const { node, row, signal, go } = await family()
+    const { node, row, go } = await family()
     const going = go()
     const unlocking = row.unlock()
     await going
     node.complete(await node.next('unlock'), { outcome: 'refused', reason: 'there is no lock' })
-    await unlocking
-    expect(signal.aborted).toBe(false)
+    await expect(unlocking).resolves.toBeUndefined()
   })
 })
 

@@ -25,6 +25,13 @@ const bugs: readonly Bug[] = [
     note: 'the unlock of a lock fails, because the unlock of its subtree has freed it and has not ended yet',
   },
   {
+    name: 'child-hears-late',
+    file: 'packages/client/src/handle.ts',
+    find: "call.kind === 'unlock' && call.subtree !== undefined",
+    replace: 'false',
+    note: 'a lock counts as held until the unlock of its subtree has its answer, and another program has it by then',
+  },
+  {
     name: 'unlock-passes-request',
     file: 'packages/session/src/machine/early-calls.ts',
     find: 'this.fresh.add(asked.call.lock)',
@@ -97,8 +104,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'silent-signal',
     file: 'packages/client/src/handle.ts',
-    find: '    this.#phase = end\n    this.#abort()\n',
-    replace: '    this.#phase = end\n',
+    find: '    this.abort()\n  }\n\n  heardBlocking',
+    replace: '  }\n\n  heardBlocking',
     note: 'the signal of a lost lock aborts only when the program reads it',
   },
   {

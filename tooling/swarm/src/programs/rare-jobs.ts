@@ -105,19 +105,17 @@ const tree: Job = async (desk) => {
   const space = owner ? cluster.lockspace('tree').as(owner) : cluster.lockspace('tree')
   const parent = await space.acquire('file', { mode: 'CR' })
   const entries: Entry<Lock>[] = []
-  let isUnlocking = false
   const takeRange = async (): Promise<Lock> => {
     const options = { parent, mode: random.pick(MODES), range: drawRange(random) }
     const lock = await space.acquire('content', { ...drawLimit(random), ...options })
     const entry = { process, key: 'tree/file/content', lock, owner }
-    if (!isUnlocking) ledger.enter(entry)
+    ledger.enter(entry)
     entries.push(entry)
     return lock
   }
   const asked = Promise.allSettled(Array.from({ length: 1 + random.below(3) }, takeRange))
   await delay(drawHoldMs(random) + drawHoldMs(random))
-  isUnlocking = true
-  for (const entry of entries) ledger.leave(entry)
+  // The locks below stay in the ledger until their signals abort.
   const child = random.chance(1, 3) ? entries[0]?.lock : undefined
   await Promise.all([parent.unlock({ subtree: true }), child?.unlock()])
   for (const result of await asked) {

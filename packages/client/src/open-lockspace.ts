@@ -51,7 +51,7 @@ export interface LeaveOptions {
    *
    * - `unused`: refused while the session has any lock there.
    * - `idle`: refused while a lock is granted in a higher mode than NL.
-   * - `discard`: all its locks are lost, and the values that they wrote are marked not valid.
+   * - `discard`: all its locks are lost with the call, and the values that they wrote are marked not valid.
    */
   readonly force?: 'unused' | 'idle' | 'discard'
 }

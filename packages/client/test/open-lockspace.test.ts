@@ -1,5 +1,6 @@
 import type { SpaceAttributes } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
+import type { Lock } from '../src/lock.ts'
 import type { OpenLockspace, OpenLockspaceOptions } from '../src/open-lockspace.ts'
 import type { FakeNode } from './fake-node.ts'
 import { type Setting, setting, turn } from './setting.ts'
@@ -147,6 +148,27 @@ describe('leaving', () => {
     given.node.cut('cable')
     await given.cluster.ready()
     expect(given.node.calls).toHaveLength(2)
+  })
+
+  test('with `discard` ends the locks at once, also one whose grant crosses the call', async () => {
+    const given = await setting()
+    const space = await opened(given)
+    const { node, cluster } = given
+    const asked = [
+      space.acquire('held'),
+      space.acquire('crossing'),
+      cluster.lockspace('other').acquire('a'),
+    ]
+    await node.grantNext()
+    const calls = [await node.next('request'), await node.next('request')]
+    const { signal } = await (asked[0] as Promise<Lock>)
+    void space.leave({ force: 'discard' })
+    await node.next('leave-space')
+    expect(signal.reason).toMatchObject({ reason: 'lockspace-left' })
+    asked.push(space.acquire('later'))
+    for (const call of calls) node.complete(call, { outcome: 'granted', mode: 'EX', token: 1n })
+    await node.grantNext()
+    expect((await Promise.all(asked)).map(({ held }) => held)).toEqual([false, false, true, true])
   })
 
   test('that is refused changes nothing', async () => {

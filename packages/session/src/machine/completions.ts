@@ -3,8 +3,11 @@
  *
  * The node frees a subtree lock by lock, and names these locks only at the end. Meanwhile it refuses calls on those that are gone.
  * Such a refusal waits here for that end, so the program first hears why it has the lock no more.
+ *
+ * The node also frees the locks of a discarded lockspace before the program can hear of that. So the program hears that they are
+ * lost when it makes that call. They stay in the table until the node has named them.
  */
-import type { LockCall } from '../messages.ts'
+import type { LockCall, PlainCall } from '../messages.ts'
 import { endsTree, isOfLock, unlockedBy } from './call-ends.ts'
 import type { Continuation } from './continuation.ts'
 import type { ContinuationServices } from './continuation-services.ts'
@@ -12,26 +15,43 @@ import type { AskedOfLock, CompletionEvent } from './session-words.ts'
 
 type Services = Pick<ContinuationServices, 'held' | 'pending' | 'put' | 'lose'>
 
+type Discard = Extract<PlainCall, { readonly kind: 'leave-space' }>
+
 interface TreeUnlock {
   readonly call: number
   readonly refusals: CompletionEvent[]
 }
+
+const LEFT = { reason: 'lockspace-left' } as const
 
 export class Completions {
   readonly #services: Services
   readonly #continuation: Continuation
   /** The last pending unlock of each subtree, by the lock at its top. */
   readonly #trees = new Map<number, TreeUnlock>()
+  /** The calls that discard the locks of a lockspace. Some of them may have ended. */
+  #discards: readonly Discard[] = []
 
   constructor(services: Services, continuation: Continuation) {
     this.#services = services
     this.#continuation = continuation
   }
 
-  onCall(call: LockCall): void {
-    if (!endsTree(call)) return
+  onCall(call: LockCall | PlainCall): void {
+    if (call.kind === 'leave-space' && call.force === 'discard') {
+      this.#discards = [...this.#pendingDiscards, call]
+      for (const lock of this.#services.held.keys()) this.#tellDiscarded(lock, call)
+    }
+    if (call.kind !== 'unlock' || !endsTree(call)) return
     const refusals = this.#trees.get(call.lock)?.refusals ?? []
     this.#trees.set(call.lock, { call: call.call, refusals })
+  }
+
+  #tellDiscarded(lock: number, { call, space }: Discard): void {
+    // The node does not discard a lock that the program has asked for after that call.
+    if (lock > call) return
+    const listener = this.#services.held.get(lock)
+    if (listener?.space === space) this.#services.put({ kind: 'lost', lock, end: LEFT, listener })
   }
 
   take(completion: CompletionEvent): void {
@@ -60,10 +80,21 @@ export class Completions {
     if (call.kind === 'unlock') this.#continuation.onUnlocked(call.lock)
     if (completion.outcome === 'granted' && !held.has(call.lock)) held.set(call.lock, listener)
     if (completion.outcome === 'lost' && call.kind !== 'cancel' && held.has(call.lock)) {
-      lose(call.lock, { reason: 'lockspace-left' })
+      lose(call.lock, LEFT)
     }
     put({ kind: 'completed', asked, completion })
     if (endsTree(call)) this.#endRefusals(call)
+    else if (this.#discards.length > 0) this.#checkDiscards(call.lock)
+  }
+
+  /** The grant of a lock may cross the call that discards it. */
+  #checkDiscards(lock: number): void {
+    this.#discards = this.#pendingDiscards
+    for (const discard of this.#discards) this.#tellDiscarded(lock, discard)
+  }
+
+  get #pendingDiscards(): readonly Discard[] {
+    return this.#discards.filter(({ call }) => this.#services.pending.has(call))
   }
 
   #onUnlocked(lock: number): void {

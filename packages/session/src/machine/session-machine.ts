@@ -222,7 +222,7 @@ class OwnedSession implements SessionMachine {
       return
     }
     this.#pending.set(call.call, asked)
-    if (isOfLock(asked)) this.#completions.onCall(asked.call)
+    this.#completions.onCall(call)
     if (this.#continuation.holdsBack(asked)) return
     this.#send(call)
     if (this.#outgoing.wantsPing) this.#ping(now)

@@ -32,6 +32,13 @@ const bugs: readonly Bug[] = [
     note: 'a lock counts as held until the unlock of its subtree has its answer, and another program has it by then',
   },
   {
+    name: 'discarded-lock-hears-late',
+    file: 'packages/session/src/machine/completions.ts',
+    find: 'listener?.space === space',
+    replace: 'false',
+    note: 'a lock counts as held after its program has discarded the lockspace, and another program has it by then',
+  },
+  {
     name: 'unlock-passes-request',
     file: 'packages/session/src/machine/early-calls.ts',
     find: 'this.fresh.add(asked.call.lock)',

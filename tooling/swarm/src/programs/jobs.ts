@@ -188,9 +188,11 @@ const spaceUser: Job = async (desk) => {
   spaceUsers.add(cluster)
   try {
     const space = await cluster.openLockspace('opened', { onRecovery: () => undefined })
-    await work(desk, space, `opened/${random.pick(NAMES)}`).finally(() =>
-      space.leave({ force: 'discard' }),
-    )
+    const key = `opened/${random.pick(NAMES)}`
+    // Some programs still hold their lock when they leave. The lock stays in the ledger until its signal aborts.
+    const hold = () => take(desk, space, key, { mode: 'EX' }).then(() => delay(drawHoldMs(random)))
+    const using = random.chance(1, 2) ? hold() : work(desk, space, key)
+    await using.finally(() => space.leave({ force: 'discard' }))
   } finally {
     spaceUsers.delete(cluster)
   }

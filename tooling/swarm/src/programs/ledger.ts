@@ -162,11 +162,8 @@ export class Ledger {
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
-    if (
-      LockLostError.is(error) &&
-      error.reason === 'lockspace-left' &&
-      error.resource.space !== 'opened'
-    ) {
+    if (LockLostError.is(error) && error.reason === 'lockspace-left') {
+      if (error.resource.space === 'opened') return
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
     const { mayLose, connectionMs } = this.#world.options

@@ -88,11 +88,9 @@ function numberLocks(all: readonly MasterCopy[], adoptions: Adoptions): readonly
   for (const [at, copy] of all.entries()) {
     const from = copy.survival?.adopted?.from
     const former = from && all.find((one) => isSameLock(one, from) && !isOrphan(one))
-    // An adopter names only its newest former lock. Only the token still shows an earlier one.
-    const adopter = adoptions.isAdopted(copy)
-      ? all.find((one) => isAdopterOf(one, copy))
-      : undefined
-    for (const same of [partnerOf(copy), former, adopter]) {
+    // The lock that joined a former lock and a backup may have gone. Only the token still shows that they belong together.
+    const others = adoptions.isAdopted(copy) ? all.filter((one) => isSameGrant(one, copy)) : []
+    for (const same of [partnerOf(copy), former, ...others]) {
       if (same === undefined) continue
       const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(same)]]
       numbers = numbers.map((number) => (number === other ? own : number))
@@ -101,9 +99,8 @@ function numberLocks(all: readonly MasterCopy[], adoptions: Adoptions): readonly
   return numbers
 }
 
-function isAdopterOf(copy: MasterCopy, former: MasterCopy): boolean {
-  const isSame = copy.token === former.token && copy.sessionLock === former.sessionLock
-  return isSame && copy !== former && copy.survival?.adopted !== undefined
+function isSameGrant(a: MasterCopy, b: MasterCopy): boolean {
+  return a.token === b.token && a.sessionLock === b.sessionLock
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {

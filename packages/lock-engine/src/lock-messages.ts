@@ -142,6 +142,8 @@ export type MasterMessage =
       readonly alternate?: boolean
       /** The former lock that this lock has adopted, and what it keeps of it. */
       readonly adopted?: Adopted
+      /** For the heir of an unused backup: the partner of that backup. The heir adopts that lock, too. */
+      readonly partner?: LockId
       /** For a lock that moves to another session, or a backup: how long the program has had the lock. */
       readonly heldMs?: Millis
       /** The takeover by which the sender is the master. */
@@ -281,6 +283,7 @@ const isMessage = isOpenUnion<LockMessage>({
       demoted: isFlag,
       alternate: isFlag,
       adopted: isAdopted,
+      partner: isLockId,
       heldMs: number,
     },
   ],

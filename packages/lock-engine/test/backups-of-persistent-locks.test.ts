@@ -1,6 +1,8 @@
 /** A persistent lock and its backup leave one orphan, and only when the program can use neither of them. */
 import { describe, expect, test } from 'vitest'
 import type { LockMode } from '../src/messages.ts'
+import { noteOf } from '../src/remastering/move.ts'
+import { keyOf } from '../src/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { type Play, TICKET, ticketed } from './harness/tickets.ts'
 import { lastOutcome, World } from './harness/world.ts'
@@ -253,7 +255,7 @@ test('the last node saves the orphan of a node that has left, although it has th
   expect(saved).toMatchObject([{ locks: [{ mode: 'EX', persistent: true }] }])
 })
 
-test('a lock moves twice before its first holder has let go, and a new master finds one lock', () => {
+test('a lock moves twice, and its master dies together with the node in between', () => {
   const { world, main, second } = grantBackup()
   const third = world.session(4)
   world.continue(second, main, TICKET)
@@ -261,7 +263,23 @@ test('a lock moves twice before its first holder has let go, and a new master fi
   world.continue(third, second, TICKET)
   world.cluster.settle(allBut('3>1', '3>2'))
   world.cluster.settle(allBut('3>1'))
-  expect(third.inherited.size).toBe(1)
+  for (const node of [2, 3]) world.halt(node, { mute: true })
+  world.changeView()
+  expect(look(world)).toEqual(third.inherited.size === 1 ? held : oneOrphan)
+})
+
+test('the heir of a backup learns the new name of the orphan from its master', () => {
+  const { world, main, second } = backUp(3)
+  world.close(main)
+  leaveInOrder(world, 1)
+  world.changeView({
+    leaving: [3],
+    notes: [noteOf({ key: keyOf({ space: 'test', name: 'a' }), from: 3, to: 2 })],
+  })
+  const third = world.session(4)
+  world.continue(third, second, TICKET)
+  world.cluster.settle(allBut('2>3'))
+  world.halt(2, { mute: true })
   world.changeView({ leaving: [3] })
   expect(look(world)).toEqual(held)
 })
@@ -280,4 +298,67 @@ test('a new master joins the parent of an orphan with its backup, too', () => {
   world.call(second, { kind: 'unlock', lock: parent.number, subtree: 'with' })
   world.settle()
   expect(world.ask(second)).toEqual([])
+})
+
+test('an heir of an unused backup waits until both former holders have let go', () => {
+  const { world, main, second } = backUp(3)
+  world.close(main)
+  const third = world.session(4)
+  world.continue(third, second, TICKET)
+  sendGrant(world, 4)
+  world.close(third)
+  world.cluster.settle(allBut('3>2'))
+  const early = world.adopt(world.session(4), 'a', 'EX')
+  world.cluster.settle(allBut('3>2'))
+  expect(lastOutcome(early)).toBe('not-found')
+  world.settle()
+  expect(look(world)).toEqual(oneOrphan)
+})
+
+test('a new master gives a forgotten backup to the last heir of its partner', () => {
+  const { world, main } = backUp(3)
+  const [heir, last] = [ticketed(world, 4), world.session(1)]
+  world.continue(heir, main, TICKET)
+  world.settle()
+  world.continue(last, heir, TICKET)
+  while (last.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+  world.changeView({ leaving: [3] })
+  expect(look(world)).toEqual(held)
+})
+
+describe.each(['EX', 'PR'] as const)('an orphan in %s is adopted while its node leaves', (mode) => {
+  test.each([
+    ['has not heard its grant', '3>2', false, held],
+    ['has not confirmed its grant', '2>3', false, held],
+    ['has unlocked', '2>3', true, { orphans: [], adoptions: ['not-found', 'not-found'] }],
+  ])('the master changes, and the adopter %s', (_, slow, unlocks, left) => {
+    const { world, main, second } = backUp(3, mode)
+    for (const session of [main, second]) world.close(session)
+    world.changeView({ leaving: [1] })
+    const adopter = world.adopt(world.session(2), 'a', mode)
+    sendGrant(world, 2)
+    world.cluster.settle(allBut(slow))
+    if (unlocks) world.unlock(adopter)
+    world.halt(1)
+    const view = world.propose()
+    world.installAll(view)
+    world.activateAll(view)
+    world.cluster.settle(allBut(slow))
+    world.changeView({ leaving: [3] })
+    expect(adopter.completions[0]?.outcome).toBe('granted')
+    expect(look(world, mode)).toEqual(left)
+  })
+})
+
+test('the unlock by the heir of a backup frees the orphan that names the backup', () => {
+  const { world, main, lock, second } = backUp(3, 'PR')
+  world.close(main)
+  leaveInOrder(world, 1)
+  const third = world.session(2)
+  world.continue(third, second, TICKET)
+  while (third.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+  world.call(third, { kind: 'unlock', lock: lock.number })
+  world.close(second)
+  world.changeView({ leaving: [3] })
+  expect(world.ask(third)).toEqual([])
 })

@@ -57,6 +57,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   if (granted.adopted !== undefined) {
     noteAdopted(lock, granted.adopted.from)
     lock.priority = granted.adopted.priority ?? priorityDefault
+    if (pending.former !== undefined) lock.partner = granted.partner ?? lock.partner
   }
   const useValue = has(pending.flags, flag.useValue)
   noteValue(lock, granted, useValue ? newBytes(pending, before, granted) : undefined)

@@ -243,8 +243,12 @@ export class HolderTable {
     const isInherited = isBeingInherited(lock)
     if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
     onGranted(this.#engine, lock, answer)
-    if (has(lock.traits, flag.backup)) return
-    if (isInherited || answer.adopted?.from !== undefined) this.#sayTook(lock)
+    if (has(lock.traits, flag.backup) || !(isInherited || answer.adopted?.from)) return
+    this.#sayTook(lock)
+    if (this.registry.sessions.get(lock.session)?.isContinued !== true) return
+    // The next heir gets the lock only after the former holder has let go (C2). The earlier cancel did not show that.
+    lock.asks += 1
+    this.confirm(lock)
   }
 
   /** The session has continued another one, so its backups are its ordinary locks from now on. */

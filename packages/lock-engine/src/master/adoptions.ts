@@ -15,10 +15,11 @@
  *       lock in its old mode. That mode must still conflict with no other lock.
  */
 import type { NodeId } from '@holdfast/primitives'
+import { flag, has } from '../flags.ts'
 import type { HolderMessage } from '../lock-messages.ts'
 import type { Services } from '../services.ts'
 import type { MasterCopy } from './resource.ts'
-import { isStranded, noteAdopted, noteSurvival } from './survival.ts'
+import { isOrphan, isStranded, noteAdopted, noteSurvival } from './survival.ts'
 
 /** A message of an adopter that waits for step 4. */
 export interface WaitingMessage {
@@ -30,6 +31,10 @@ interface Adoption {
   /** Absent when the adopter has ended, or has adopted another lock since. */
   readonly adopter: MasterCopy | undefined
   readonly messages: WaitingMessage[]
+  /** True before step 2, for a former lock that stays when its session ends. */
+  isDurable: boolean
+  /** The unused backup by which the adopter has got this lock. The messages wait for its end, too. */
+  readonly earlier?: MasterCopy | undefined
 }
 
 /** The adoptions between step 1 and step 4. */
@@ -47,12 +52,25 @@ export class Adoptions {
     return this.#adoptionByFormer.has(copy)
   }
 
+  /** The adopter of an orphan or a persistent lock, while its holder may not know of the grant. */
+  unsureAdopterOf(former: MasterCopy): MasterCopy | undefined {
+    const adoption = this.#adoptionByFormer.get(former)
+    return adoption?.isDurable === true ? adoption.adopter : undefined
+  }
+
   /** Step 1. No other session can adopt either lock from now on. */
   begin(former: MasterCopy, adopter: MasterCopy | undefined): void {
+    const isDurable = isOrphan(former) || has(former.traits, flag.persistent)
+    this.#link(former, { adopter, messages: [], isDurable })
+  }
+
+  #link(former: MasterCopy, adoption: Adoption): void {
+    const { adopter } = adoption
     noteSurvival(former, { orphan: false })
-    this.#adoptionByFormer.set(former, { adopter, messages: [] })
+    this.#adoptionByFormer.set(former, adoption)
     if (adopter === undefined) return
     this.#formerByAdopter.set(adopter, former)
+    noteAdopted(adopter, former)
     // If the adopter has become an orphan, its holder sends `orphan` again, and that message waits, too.
     noteSurvival(adopter, { orphan: false })
   }
@@ -65,6 +83,8 @@ export class Adoptions {
 
   /** Step 3. */
   askToLetGo(former: MasterCopy): void {
+    const adoption = this.#adoptionByFormer.get(former)
+    if (adoption !== undefined) adoption.isDurable = false
     if (isStranded(former)) return
     this.#engine.send(former.holder, { kind: 'adopted', lock: former.lock })
   }
@@ -73,12 +93,24 @@ export class Adoptions {
   end(former: MasterCopy): readonly WaitingMessage[] {
     const adoption = this.#adoptionByFormer.get(former)
     if (adoption === undefined) return []
-    const { adopter, messages } = adoption
+    const { adopter, messages, earlier } = adoption
+    if (earlier !== undefined && earlier !== former && this.isAdopted(earlier)) {
+      this.passOn(former, earlier)
+      return []
+    }
     this.#adoptionByFormer.delete(former)
     if (adopter === undefined) return []
     this.#formerByAdopter.delete(adopter)
     noteAdopted(adopter, undefined)
     return isStranded(adopter) ? [] : messages
+  }
+
+  /** Puts another copy in the place of a former lock. */
+  passOn(former: MasterCopy, next: MasterCopy): void {
+    const adoption = this.#adoptionByFormer.get(former)
+    if (adoption === undefined) return
+    this.#adoptionByFormer.delete(former)
+    this.#link(next, adoption)
   }
 
   /** Returns true, and keeps the message, when the message has to wait (A2). */
@@ -98,23 +130,20 @@ export class Adoptions {
   /** Puts another copy in the place of an adopter, and drops the waiting messages. Returns false for a copy that is no adopter. */
   replace(adopter: MasterCopy, next: MasterCopy): boolean {
     const former = this.#formerByAdopter.get(adopter)
-    if (former === undefined) return false
+    const adoption = former && this.#adoptionByFormer.get(former)
+    if (former === undefined || adoption === undefined) return false
     this.#formerByAdopter.delete(adopter)
-    noteAdopted(next, former)
-    this.begin(former, next)
+    this.#link(former, { ...adoption, adopter: next, messages: [] })
     return true
   }
 
   /** Steps 1 to 3 at once: a program goes on with its backup, so the backup adopts its partner. */
   adoptPartner(backup: MasterCopy, partner: MasterCopy): void {
-    noteAdopted(backup, partner)
-    // The backup may be the adopter of an earlier backup. Its messages wait for the partner from now on.
     const earlier = this.#formerByAdopter.get(backup)
-    const waiting = earlier && this.#adoptionByFormer.get(earlier)?.messages
+    const messages = [...this.waitingOf(backup)]
     if (earlier !== undefined) this.begin(earlier, undefined)
-    this.begin(partner, backup)
+    this.#link(partner, { adopter: backup, messages, isDurable: false, earlier })
     this.askToLetGo(partner)
-    for (const message of waiting ?? []) this.keepsWaiting(backup, message)
   }
 
   /** Forgets the adoptions of a copy whose tree this node drops. */

@@ -9,10 +9,12 @@ import { canWrite, type LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
+import { isBackupInUse } from './backups.ts'
 import { notifyHolders } from './blocking.ts'
 import { grantableMode } from './grant-test.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
+import { isStranded } from './survival.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
 export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
@@ -143,7 +145,11 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
   if (withValue) message.value = bytes
   if (pending?.demoted === true) message.demoted = true
   if (alternate) message.alternate = true
-  if (survival?.adopted !== undefined) message.adopted = survival.adopted
+  if (survival?.adopted === undefined) return message
+  message.adopted = survival.adopted
+  const { partner } = survival
+  if (partner !== undefined && isBackupInUse(copy) && !isStranded(partner))
+    message.partner = { holder: partner.holder, lock: partner.lock }
   return message
 }
 

@@ -42,7 +42,8 @@ export class LeftOrphans {
     for (const copy of this.#tables.masters.copies.ofHolder(from)) {
       if (this.#isLeftOrphan(copy)) {
         const { resource, granted } = copy
-        if (!isOrphan(copy) && canWriteValue(granted)) resource.value = invalidated(resource.value)
+        const isAtRest = isOrphan(copy) || this.#tables.masters.adoptions.isAdopted(copy)
+        if (!isAtRest && canWriteValue(granted)) resource.value = invalidated(resource.value)
         const into = taken.get(copy.session) ?? this.#newSession(copy)
         taken.set(copy.session, into)
         this.#replace(copy, this.#hold(copy, into))
@@ -51,12 +52,16 @@ export class LeftOrphans {
     }
   }
 
-  /** A lock lives on in its adopter, or in its backup when the program uses that. An unused backup leaves no orphan. */
+  /**
+   * A lock lives on in its adopter, or in its backup when the program uses that. An unused backup leaves no orphan.
+   * An adopter that has not heard its grant reports nothing to a new master, so its former lock has to stay (A1).
+   */
   #isLeftOrphan(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits } = copy
     const { adoptions } = this.#tables.masters
     if (!placed || granted === undefined || resource.tree.state !== 'open') return false
-    if (has(traits, flag.backup) || isBackupInUse(copy) || adoptions.isAdopted(copy)) return false
+    if (has(traits, flag.backup) || isBackupInUse(copy)) return false
+    if (adoptions.isAdopted(copy)) return adoptions.unsureAdopterOf(copy) !== undefined
     const waiting = adoptions.waitingOf(copy).map(({ message }) => message.kind)
     if (waiting.includes('unlock')) return false
     return isOrphan(copy) || waiting.includes('orphan') || has(traits, flag.persistent)
@@ -70,13 +75,13 @@ export class LeftOrphans {
   }
 
   #hold(copy: MasterCopy, { session, locks }: TakenSession): HeldLock {
-    const { holders, view } = this.#tables
+    const { holders, masters, view } = this.#tables
     const { sessionLock, owner, priority, granted, range, token, since, resource } = copy
     const { key, value } = resource
     const { takenOver } = resource.tree
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
-    const backup = partnerOf(copy)
+    const other = masters.adoptions.unsureAdopterOf(copy) ?? partnerOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
       session,
@@ -101,8 +106,8 @@ export class LeftOrphans {
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
-      // The holder of the backup does not know the new name of the orphan. So the orphan names its backup to a new master.
-      partner: backup && { holder: backup.holder, lock: backup.lock },
+      // A backup or an adopter does not know the new name of the orphan. So the orphan names that lock to a new master.
+      partner: other && { holder: other.holder, lock: other.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
     }
     holders.registry.addOrphan(lock)
@@ -122,7 +127,8 @@ export class LeftOrphans {
     copy.granted = former.granted
     copy.range = former.range
     copy.token = former.token
-    if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
+    if (masters.adoptions.isAdopted(former)) masters.adoptions.passOn(former, copy)
+    else if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
     else noteSurvival(copy, { orphan: true })
     pairAgain(former, copy)
     resource.remove(former)

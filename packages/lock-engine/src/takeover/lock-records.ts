@@ -135,11 +135,9 @@ function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight |
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
   const { granted, unlock, value } = lock
   if (unlock === undefined) return undefined
-  const isWriter = canWriteValue(granted)
-  const writes = isWriter && (unlock.invalidate || unlock.value !== undefined)
-  // A persistent lock may be a used backup. The new master must hear of its end, to free the orphan that names it.
-  const isAwaited = isWriter || has(lock.traits, flag.persistent)
-  if (!value.isUnconfirmed || writes) return isAwaited ? unlockInFlight(lock) : undefined
+  const writes = canWriteValue(granted) && (unlock.invalidate || unlock.value !== undefined)
+  // The new master must hear of the end of a reader, too, to free an orphan that names it.
+  if (!value.isUnconfirmed || writes) return unlockInFlight(lock)
   // If the message with the earlier write was lost, the master still has the lock in PW or EX.
   const { valid, block } = value
   return { invalidate: !valid, ...(valid && block && { value: block.bytes }) }

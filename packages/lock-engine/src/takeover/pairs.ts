@@ -4,11 +4,11 @@
  */
 import { flag, has } from '../flags.ts'
 import { type LockId, lockKey } from '../lock-id.ts'
-import { pairUp } from '../master/backups.ts'
+import { pairAgain, pairUp } from '../master/backups.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { noteAdopted, noteSurvival, partnerOf } from '../master/survival.ts'
+import { isOrphan, noteAdopted, noteSurvival, partnerOf } from '../master/survival.ts'
 import type { RebuiltResource } from './rebuild-state.ts'
 import type { UnlockInFlight } from './transfer.ts'
 
@@ -37,7 +37,6 @@ export function joinPairs(
     const from = adopter.survival?.adopted?.from
     // The adopted lock may have ended before its own former lock. Then the adopter waits for that one.
     const earlier = from && formerByEnded.get(lockKey(from))
-    if (earlier !== undefined) noteAdopted(adopter, earlier)
     const former = earlier ?? table.copies.on(resource, from)
     if (former !== undefined) adoptAgain(table, rebuilt, former, adopter)
     else if (adopter.survival !== undefined) noteSurvival(adopter, { adopted: undefined })
@@ -53,7 +52,9 @@ function formersOfEnded(
 ): ReadonlyMap<string, MasterCopy> {
   const formers = new Map<string, MasterCopy>()
   for (const lock of ended) {
-    const orphan = lock.unlock.isBackup === true ? undefined : leftOrphans.get(lockKey(lock))
+    // The lock may have been the heir of the backup that the orphan names.
+    const names = lock.unlock.isBackup === true ? [] : [lock, lock.adopted ?? lock]
+    const [orphan] = names.flatMap((name) => leftOrphans.get(lockKey(name)) ?? [])
     const former = orphan ?? copies.on(resource, lock.adopted)
     if (former !== undefined) formers.set(lockKey(lock), former)
   }
@@ -63,7 +64,7 @@ function formersOfEnded(
 /**
  * A backup names the holder that its partner had at first. A third session may have inherited the partner since.
  *
- * An orphan gets a new name when its node leaves. So that orphan names its backup, which may be in use by now. Returns
+ * An orphan gets a new name when its node leaves. So that orphan names its adopter, or its backup, which may be in use by now. Returns
  * such orphans by the keys of their backups.
  */
 function pairByNames(
@@ -83,15 +84,17 @@ function pairByNames(
     const isLeftOrphan = copy.session > firstTakenSession
     if (isLeftOrphan) leftOrphans.set(lockKey(named), copy)
     if (other === undefined) continue
-    if (isLeftOrphan) joinLeftOrphan(copy, other)
+    if (isLeftOrphan)
+      joinLeftOrphan(copy, other, copies.on(resource, other.survival?.adopted?.from))
     else pairUp(other, copy)
   }
   return leftOrphans
 }
 
-function joinLeftOrphan(orphan: MasterCopy, backup: MasterCopy): void {
-  if (has(backup.traits, flag.backup)) pairUp(orphan, backup)
-  else noteAdopted(backup, orphan)
+/** An adopter that has asked again may have got another orphan, its `former` lock. */
+function joinLeftOrphan(orphan: MasterCopy, named: MasterCopy, former?: MasterCopy): void {
+  if (has(named.traits, flag.backup)) pairUp(orphan, named)
+  else if (former === undefined || !isOrphan(former)) noteAdopted(named, orphan)
 }
 
 /**
@@ -120,6 +123,7 @@ function adoptAgain(
   adopter: MasterCopy | undefined,
 ): void {
   adoptions.begin(former, adopter)
+  if (adopter !== undefined && partnerOf(adopter) === undefined) pairAgain(former, adopter)
   adoptions.askToLetGo(former)
   const lock = locks.get(former)
   if (lock === undefined) return

@@ -87,6 +87,7 @@ const grants: Draws<Kind<'granted'>> = {
   demoted: rarely(flag),
   alternate: rarely(flag),
   adopted: rarely(only({ owner: 't1' })),
+  partner: rarely(only({ holder: 1, lock: 2 })),
   heldMs: rarely(uint),
   takenOver: uint,
 }

@@ -58,6 +58,9 @@ export function dispatch(tables: LockTables, { from, epoch, message }: Delivery)
     case 'took':
       masters.onHolder(from, message)
       break
+    case 'adopted':
+      holders.onAdopted(message.lock)
+      break
     case 'heard':
       masters.trees.onHeard(from, message)
       break

@@ -1,8 +1,8 @@
 import { invariant } from '@holdfast/primitives'
+import { flag, has } from './flags.ts'
 import type { HolderTable } from './holder/holder-table.ts'
 import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
-import type { Adoptions } from './master/adoptions.ts'
 import { haveSameOwner } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
@@ -61,9 +61,9 @@ function checkQueues(resource: Resource): void {
 }
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
-function checkGrants(resource: Resource, { adoptions, passes }: MasterTable): void {
+function checkGrants(resource: Resource, { passes }: MasterTable): void {
   const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
-  const locks = numberLocks(holders, adoptions)
+  const locks = numberLocks(holders)
   holders.forEach((one, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {
       const other = holders[next]
@@ -83,14 +83,12 @@ function checkGrants(resource: Resource, { adoptions, passes }: MasterTable): vo
  * Gives each copy the number of its lock. An adopter and its former lock are one lock until the former holder has let
  * go. So are a lock and its backup. Either of these may have an adopter.
  */
-function numberLocks(all: readonly MasterCopy[], adoptions: Adoptions): readonly number[] {
+function numberLocks(all: readonly MasterCopy[]): readonly number[] {
   let numbers = all.map((_, at) => at)
   for (const [at, copy] of all.entries()) {
     const from = copy.survival?.adopted?.from
     const former = from && all.find((one) => isSameLock(one, from) && !isOrphan(one))
-    // The lock that joined a former lock and a backup may have gone. Only the token still shows that they belong together.
-    const others = adoptions.isAdopted(copy) ? all.filter((one) => isSameGrant(one, copy)) : []
-    for (const same of [partnerOf(copy), former, ...others]) {
+    for (const same of [partnerOf(copy), former]) {
       if (same === undefined) continue
       const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(same)]]
       numbers = numbers.map((number) => (number === other ? own : number))
@@ -99,12 +97,14 @@ function numberLocks(all: readonly MasterCopy[], adoptions: Adoptions): readonly
   return numbers
 }
 
-function isSameGrant(a: MasterCopy, b: MasterCopy): boolean {
-  return a.token === b.token && a.sessionLock === b.sessionLock
+/** A backup of a broken session may have lost its partner, while the program's lock goes on under another name. */
+function isLeftOver(copy: MasterCopy): boolean {
+  return has(copy.traits, flag.backup) && partnerOf(copy)?.placed !== true
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {
   if (a.granted === undefined || b.granted === undefined || haveSameOwner(a, b)) return
+  if (a.sessionLock === b.sessionLock && (isLeftOver(a) || isLeftOver(b))) return
   const fits = isCompatible(a.granted, b.granted) || !overlaps(a.range, b.range)
   invariant(fits, `${a.granted} and ${b.granted} are never granted together`)
 }

@@ -45,3 +45,8 @@ export interface Mastery {
   readonly master: NodeId
   readonly takenOver: Epoch
 }
+
+/** True when the process that had this id in that epoch is a member of the view. */
+export function isMemberSince({ members }: EngineView, node: NodeId, epoch: Epoch): boolean {
+  return members.some(({ id, joined }) => id === node && joined <= epoch)
+}

@@ -5,7 +5,7 @@ import { noteOf } from '../src/remastering/move.ts'
 import { keyOf } from '../src/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { type Play, TICKET, ticketed } from './harness/tickets.ts'
-import { lastOutcome, World } from './harness/world.ts'
+import { lastOutcome, outcomes, type ViewOptions, World } from './harness/world.ts'
 
 /** Node `master` masters the resource, node 1 has the lock, and node 2 asks for its backup. */
 function askForBackup(master: number, mode: LockMode = 'EX'): Play {
@@ -35,11 +35,12 @@ function grantBackup(): Play {
 
 /** Delivers messages until a grant of node 3 is on its way to that node. */
 function sendGrant({ cluster }: World, to: number): void {
-  while (!cluster.underWay(3, to).some(isGrant)) expect(cluster.deliverOne()).toBe(true)
+  while (!cluster.underWay(3, to).map(kindOf).includes('granted'))
+    expect(cluster.deliverOne()).toBe(true)
 }
 
-function isGrant(message: unknown): boolean {
-  return (message as { readonly kind: string }).kind === 'granted'
+function kindOf(message: unknown): string {
+  return (message as { readonly kind: string } | undefined)?.kind ?? ''
 }
 
 /** Whether each listed lock is an orphan, and how two adoptions end. */
@@ -53,6 +54,10 @@ function look(world: World, mode: LockMode = 'EX'): unknown {
 
 const held = { orphans: [false], adoptions: ['not-found', 'not-found'] }
 const oneOrphan = { orphans: [true], adoptions: ['granted', 'not-found'] }
+
+function move(from: number, to: number): ViewOptions {
+  return { notes: [noteOf({ key: keyOf({ space: 'test', name: 'a' }), from, to })] }
+}
 
 function leaveInOrder(world: World, node: number): void {
   world.changeView({ leaving: [node] })
@@ -272,10 +277,7 @@ test('the heir of a backup learns the new name of the orphan from its master', (
   const { world, main, second } = backUp(3)
   world.close(main)
   leaveInOrder(world, 1)
-  world.changeView({
-    leaving: [3],
-    notes: [noteOf({ key: keyOf({ space: 'test', name: 'a' }), from: 3, to: 2 })],
-  })
+  world.changeView({ leaving: [3], ...move(3, 2) })
   const third = world.session(4)
   world.continue(third, second, TICKET)
   world.cluster.settle(allBut('2>3'))
@@ -331,7 +333,7 @@ describe.each(['EX', 'PR'] as const)('an orphan in %s is adopted while its node 
     ['has not heard its grant', '3>2', false, held],
     ['has not confirmed its grant', '2>3', false, held],
     ['has unlocked', '2>3', true, { orphans: [], adoptions: ['not-found', 'not-found'] }],
-  ])('the master changes, and the adopter %s', (_, slow, unlocks, left) => {
+  ] as const)('the master changes, and the adopter %s', (_, slow, unlocks, left) => {
     const { world, main, second } = backUp(3, mode)
     for (const session of [main, second]) world.close(session)
     world.changeView({ leaving: [1] })
@@ -362,3 +364,134 @@ test('the unlock by the heir of a backup frees the orphan that names the backup'
   world.changeView({ leaving: [3] })
   expect(world.ask(third)).toEqual([])
 })
+
+test('a late grant names an orphan whose number a restarted node has given to another lock', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  for (const node of [3, 2]) world.hold(world.session(node), 'a', 'NL')
+  world.close(world.hold(world.session(1), 'a', 'EX', { persistent: true }).session)
+  world.settle()
+  const adopter = world.adopt(world.session(2), 'a', 'EX')
+  sendGrant(world, 2)
+  world.halt(1)
+  world.boot(1)
+  world.changeView()
+  const waiter = world.request(world.session(1), 'a', 'EX')
+  world.settle()
+  world.changeView({ leaving: [3] })
+  world.unlock(adopter)
+  world.settle()
+  expect([adopter, waiter].map(lastOutcome)).toEqual(['unlocked', 'granted'])
+})
+
+test('the orphan can be adopted when the node of its backup dies before it repeats its unlock', () => {
+  const { world, main, lock, second } = backUp(3)
+  world.hold(world.session(2), 'a', 'NL')
+  world.call(second, { kind: 'unlock', lock: lock.number })
+  const view = world.propose(move(3, 4))
+  world.installAll(view)
+  world.activateAll(view)
+  world.cluster.settle(allBut('2>4'))
+  while (!world.node(4).open) world.cluster.deliver('2>4')
+  world.halt(2, { mute: true })
+  world.changeView()
+  world.close(main)
+  world.settle()
+  expect(look(world)).toEqual(oneOrphan)
+})
+
+test('an orphan lets go when a former master tells it late of the end of its adopter', () => {
+  const { world, main, lock, second } = backUp(3)
+  world.close(main)
+  leaveInOrder(world, 1)
+  world.continue(second, main, TICKET)
+  world.call(second, { kind: 'unlock', lock: lock.number })
+  for (const change of [move(3, 4), move(4, 2)]) {
+    const view = world.propose(change)
+    world.installAll(view)
+    world.activateAll(view)
+    world.cluster.settle(allBut('2>3', '4>3'))
+  }
+  world.settle()
+  expect(world.ask(second)).toEqual([])
+})
+
+test('a forgotten backup has one partner at a new master, although two locks name it', () => {
+  const { world, main, second } = backUp(3)
+  world.changeView({ leaving: [4] })
+  const heir = world.session(4)
+  world.continue(heir, main, TICKET)
+  while (heir.inherited.size === 0) expect(world.cluster.deliverOne()).toBe(true)
+  world.close(heir)
+  world.halt(4)
+  for (const change of [{}, move(3, 3)]) {
+    const view = world.propose(change)
+    world.installAll(view)
+    world.activateAll(view)
+  }
+  world.settle()
+  for (const session of [main, second]) world.close(session)
+  world.settle()
+  world.boot(4)
+  world.changeView()
+  expect(look(world)).toEqual(oneOrphan)
+})
+
+test('the unlock of an adopter ends with the former holder, although a try has run the due pass', () => {
+  const world = new World({ nodes: 5, checksEachStep: true })
+  world.hold(world.session(3), 'a', 'NL')
+  world.close(world.hold(world.session(1), 'a', 'EX', { persistent: true }).session)
+  world.settle()
+  world.request(world.session(4), 'a', 'EX', { noQueue: true })
+  const view = world.propose(move(3, 4))
+  world.installAll(view)
+  world.activateAll(view)
+  const adopter = world.adopt(world.session(2), 'a', 'EX')
+  const isSlow = (message: unknown): boolean => /master-is|adopted/.test(kindOf(message))
+  const settle = (): void =>
+    world.cluster.settle(
+      ({ id: from }, { id: to }) => to === 2 || !isSlow(world.cluster.underWay(from, to)[0]),
+    )
+  settle()
+  world.unlock(adopter)
+  settle()
+  world.kill(1)
+  expect(outcomes(adopter)).toEqual(['granted EX', 'unlocked'])
+})
+
+test('a backup whose unlock is in flight does not take the place of the next backup', () => {
+  const { world, main, lock, second } = backUp(3)
+  world.hold(world.session(2), 'a', 'NL')
+  world.call(second, { kind: 'unlock', lock: lock.number })
+  const next = world.session(4)
+  world.continue(next, main, TICKET, [lock.number])
+  world.cluster.deliver('2>3')
+  world.cluster.settle(allBut('3>2'))
+  world.changeView(move(3, 4))
+  world.close(main)
+  world.continue(next, main, TICKET)
+  world.settle()
+  expect(look(world)).toEqual({ ...held, orphans: [false, false] })
+})
+
+test.each([3, 4])(
+  'an adopter on node %i dies after its backup was used, before the orphan has gone',
+  (node) => {
+    const world = new World({ nodes: 4 })
+    world.hold(world.session(3), 'a', 'NL')
+    world.close(world.hold(world.session(1), 'a', 'EX', { persistent: true }).session)
+    world.settle()
+    const [main, second] = [ticketed(world, node), world.session(2)]
+    const { number } = world.adopt(main, 'a', 'EX')
+    for (const locks of [[number], undefined]) {
+      world.cluster.settle(allBut('3>1'))
+      world.continue(second, main, TICKET, locks)
+    }
+    world.cluster.settle(allBut('3>1'))
+    world.halt(node, { mute: true })
+    world.changeView()
+    world.boot(node)
+    world.changeView()
+    expect(second.inherited.size).toBe(1)
+    expect(look(world)).toMatchObject({ adoptions: held.adoptions })
+  },
+)

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { noteOf } from '../src/remastering/move.ts'
 import { keyOf } from '../src/resource-key.ts'
-import { type Play, TICKET, ticketed } from './harness/tickets.ts'
+import { type Play, read, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, type Session, World } from './harness/world.ts'
 
 const SECOND = 'the ticket of the second session'
@@ -193,3 +193,18 @@ test.each(['before', 'after'])(
     expect([second.answers.has(asked), outcome]).toEqual([true, 'unlocked'])
   },
 )
+
+test('a session with more backups than one portion can write by its last one at once', () => {
+  const world = new World({ nodes: 3, limits: { portion: 1 } })
+  const [main, second] = [ticketed(world, 1), world.session(2)]
+  world.hold(world.session(3), 'a', 'NL')
+  const locks = ['c', 'b', 'a'].map((name) => world.hold(main, name, 'EX').number)
+  for (const lock of locks) {
+    world.continue(second, main, TICKET, [lock])
+    world.settle()
+  }
+  world.kill(1)
+  expect(second.answers.has(world.continue(second, main, TICKET))).toBe(true)
+  world.call(second, { kind: 'unlock', lock: 3, value: bytesOf('new') })
+  expect(read(world, 3)).toEqual({ outcome: 'granted', valid: true, text: 'new' })
+})

@@ -109,7 +109,7 @@ export class HeirSessions {
 
   /** A backup that came after this would stay one for ever. The session inherits those locks instead. */
   #useBackups(session: number): void {
-    this.#engine.begin(this.#holders.useBackups(session))
+    this.#holders.useBackups(session)
     for (const one of this.#underWay.get(session) ?? []) one.isObsolete = one.backups
   }
 

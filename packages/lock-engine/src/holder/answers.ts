@@ -1,5 +1,6 @@
 /** Applies the answers of masters to the locks of this node. */
 
+import { defined } from '@holdfast/primitives'
 import { flag, has, traits } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'
 import type { Held, MasterMessage } from '../lock-messages.ts'
@@ -9,6 +10,8 @@ import { valueMove } from '../value-block.ts'
 import { type Details, endCancel, endCancelInVain, endPending, endUnlock } from './completions.ts'
 import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
 
+/** All messages of a master but `adopted`, which answers no attempt. */
+export type Answer = Exclude<MasterMessage, { readonly kind: 'adopted' }>
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
 type Denied = Extract<MasterMessage, { readonly kind: 'denied' }>
 type Queued = Extract<MasterMessage, { readonly kind: 'queued' }>
@@ -27,7 +30,7 @@ export function isAnswerToLookup({ kind }: MasterMessage): boolean {
 }
 
 /** True when a master answers the last attempt, and not one that was given up. */
-export function isAnswerToLast(lock: HeldLock, answer: MasterMessage): boolean {
+export function isAnswerToLast(lock: HeldLock, answer: Answer): boolean {
   switch (answer.kind) {
     case 'granted':
     case 'queued':
@@ -39,7 +42,6 @@ export function isAnswerToLast(lock: HeldLock, answer: MasterMessage): boolean {
     case 'cancel-done':
       return lock.cancel?.sent === true && lock.cancel.ask === answer.ask
     case 'blocking':
-    case 'adopted':
       return true
   }
 }
@@ -124,7 +126,7 @@ export function onDenied(
 ): void {
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
-  const details: Details = words === undefined ? {} : { reason: words }
+  const details = defined<Details>({ reason: words, token: held?.token })
   switch (why) {
     case 'busy':
       if (isFull === true) endPending(engine, lock, 'refused', masterIsFull)
@@ -162,7 +164,7 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
   const outcome = lock.cancel?.outcome ?? 'cancelled'
-  if (cancelled) endPending(engine, lock, outcome)
+  if (cancelled) endPending(engine, lock, outcome, defined<Details>({ token: held?.token }))
   endCancel(engine, lock, cancelled ? 'cancelled' : 'nothing-to-cancel')
 }
 

@@ -10,6 +10,7 @@ export interface Details {
   readonly reason?: string
   readonly code?: RefusalCode
   readonly value?: ValueBlock
+  readonly token?: bigint
   readonly demoted?: boolean
   readonly alternate?: boolean
   readonly also?: readonly number[]

@@ -14,12 +14,13 @@
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
 import { internalSession } from '../lock-id.ts'
-import type { FormerLock, MasterMessage } from '../lock-messages.ts'
+import type { FormerLock } from '../lock-messages.ts'
 import type { ValueBlock } from '../messages.ts'
 import type { ResourceKey } from '../resource-key.ts'
 import type { ClusterView, Services } from '../services.ts'
-import type { Mastery } from '../view.ts'
+import { isMemberSince, type Mastery } from '../view.ts'
 import {
+  type Answer,
   isAnswerToLast,
   isAnswerToLookup,
   onBlocking,
@@ -30,7 +31,16 @@ import {
   onUnlocked,
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
-import { type HeldLock, isConfirmed, type KnownTree, newUnlock, noteAdopted } from './lock.ts'
+import {
+  believe,
+  forgetLostHolders,
+  type HeldLock,
+  hasConfirmed,
+  isConfirmed,
+  type KnownTree,
+  newUnlock,
+  noteAdopted,
+} from './lock.ts'
 import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
@@ -186,7 +196,7 @@ export class HolderTable {
     }
   }
 
-  onMaster(from: NodeId, answer: MasterMessage, epoch: Epoch): void {
+  onMaster(from: NodeId, answer: Answer, epoch: Epoch): void {
     const lock = this.registry.locks.get(answer.lock)
     if (lock === undefined || lock.sentTo !== from || !isAnswerToLast(lock, answer)) return // H2
     const { tree } = lock
@@ -201,17 +211,20 @@ export class HolderTable {
       if (isMaster) believe(tree, { master: from, takenOver: answer.takenOver })
       lock.sentFor = answer.takenOver
     }
-    this.#answer(lock, answer)
+    this.#answer(lock, answer, epoch)
     if (lock.pending === undefined) this.#clocks.forget(lock)
     sendFollowUps(this.#engine, lock)
     if (mastery?.master !== tree.mastery?.master) this.#masterKnown(tree)
     this.removeIfOver(lock)
   }
 
-  #answer(lock: HeldLock, answer: MasterMessage): void {
+  #answer(lock: HeldLock, answer: Answer, epoch: Epoch): void {
     switch (answer.kind) {
       case 'granted':
         this.#onGranted(lock, answer)
+        // A late grant may name a former lock on a node that this view has lost.
+        if (answer.adopted !== undefined)
+          forgetLostHolders(lock, (node) => !isMemberSince(this.#engine.view, node, epoch))
         break
       case 'queued':
         onQueued(this.#engine, lock, answer)
@@ -232,13 +245,10 @@ export class HolderTable {
       case 'not-master':
         this.#onNotMaster(lock)
         break
-      case 'adopted':
-        this.#onAdopted(lock)
-        break
     }
   }
 
-  #onGranted(lock: HeldLock, answer: Extract<MasterMessage, { readonly kind: 'granted' }>): void {
+  #onGranted(lock: HeldLock, answer: Extract<Answer, { readonly kind: 'granted' }>): void {
     // The grant of a backup names no former lock, and a repeated grant may name none.
     const isInherited = isBeingInherited(lock)
     if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
@@ -251,17 +261,15 @@ export class HolderTable {
     this.confirm(lock)
   }
 
-  /** The session has continued another one, so its backups are its ordinary locks from now on. */
-  *useBackups(session: number): Generator<void, void> {
+  /** The session has continued another one, so its backups are its ordinary locks. Its next call may need any of them. */
+  useBackups(session: number): void {
     for (const lock of this.registry.sessions.get(session)?.locks.values() ?? []) {
-      if (has(lock.traits, flag.backup) && lock.unlock === undefined) {
-        lock.traits &= ~flag.backup
-        // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
-        const { pending } = lock
-        if (pending === undefined) this.#sayTook(lock)
-        else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
-      }
-      yield
+      if (!has(lock.traits, flag.backup) || lock.unlock !== undefined) continue
+      lock.traits &= ~flag.backup
+      // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
+      const { pending } = lock
+      if (pending === undefined) this.#sayTook(lock)
+      else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
     }
   }
 
@@ -276,8 +284,10 @@ export class HolderTable {
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }
 
-  /** Another lock has adopted this one. Frees it without marking the value not valid. */
-  #onAdopted(lock: HeldLock): void {
+  /** Frees a lock that has an adopter, and leaves the value valid. The word of a former master counts, too. */
+  onAdopted(number: number): void {
+    const lock = this.registry.locks.get(number)
+    if (lock === undefined) return
     // A faulty master could send this for a lock whose session is still there.
     const isContinued = this.registry.sessions.get(lock.session)?.isContinued === true
     if (lock.survival?.orphan === undefined && !isContinued) this.registry.adoptedEarly.add(lock)
@@ -379,15 +389,4 @@ export class HolderTable {
     if (tree.mastery === undefined) this.#lookUpFor(tree)
     else this.#masterKnown(tree)
   }
-}
-
-function believe(tree: KnownTree, told: Mastery): void {
-  const { mastery } = tree
-  if (mastery?.master === told.master && mastery.takenOver === told.takenOver) return
-  if (mastery === undefined || !hasConfirmed(tree)) tree.mastery = told // H5
-}
-
-function hasConfirmed({ locks }: KnownTree): boolean {
-  for (const lock of locks) if (isConfirmed(lock)) return true
-  return false
 }

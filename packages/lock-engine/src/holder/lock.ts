@@ -195,6 +195,13 @@ export function noteAdopted(lock: HeldLock, adopted: LockId | undefined): void {
   lock.survival = orphan === undefined && adopted === undefined ? undefined : { orphan, adopted }
 }
 
+/** Forgets a partner or a former lock on a lost node, because another process may get the id of that node. */
+export function forgetLostHolders(lock: HeldLock, isLost: (node: NodeId) => boolean): void {
+  if (lock.partner !== undefined && isLost(lock.partner.holder)) lock.partner = undefined
+  const adopted = lock.survival?.adopted
+  if (adopted !== undefined && isLost(adopted.holder)) noteAdopted(lock, undefined)
+}
+
 /** An unlock that is not sent yet. */
 export function newUnlock({ asks: ask }: HeldLock, given: Partial<Unlock> = {}): Unlock {
   const { call, groups = [], value, invalidate = false, ended = false } = given
@@ -206,4 +213,16 @@ export function forgetSending({ cancel, survival, unlock }: HeldLock): void {
   if (survival?.orphan === 'sent') survival.orphan = 'unsent'
   if (cancel !== undefined) cancel.sent = false
   if (unlock !== undefined) unlock.sent = false
+}
+
+/** Notes the master that an answer names, unless the tree has a confirmed lock (H5 in `holder-table.ts`). */
+export function believe(tree: KnownTree, told: Mastery): void {
+  const { mastery } = tree
+  if (mastery?.master === told.master && mastery.takenOver === told.takenOver) return
+  if (mastery === undefined || !hasConfirmed(tree)) tree.mastery = told
+}
+
+export function hasConfirmed({ locks }: KnownTree): boolean {
+  for (const lock of locks) if (isConfirmed(lock)) return true
+  return false
 }

@@ -23,6 +23,9 @@ export function isBackupInUse(copy: MasterCopy): boolean {
 }
 
 export function pairUp(lock: MasterCopy, backup: MasterCopy): void {
+  // At a new master, several locks may name the same partner.
+  unpair(lock)
+  unpair(backup)
   // The lock may have been a backup itself, whose holder has not heard that the other one has gone.
   lock.traits &= ~flag.backup
   noteSurvival(lock, { partner: backup })

@@ -311,8 +311,7 @@ export function orphan(master: MasterServices, copy: MasterCopy): void {
 
 /**
  * Gives an orphan a new holder. The orphan has the requested mode, and the same owner if the call or its
- * parent names one. The oldest such orphan is taken. Both copies stay until the former holder has let go:
- * see `adoptions.ts`.
+ * parent names one. The oldest such orphan is taken. Both copies stay until the former holder has let go: see `adoptions.ts`.
  */
 export function adopt(
   master: MasterServices,
@@ -323,8 +322,9 @@ export function adopt(
   // A lock and its parent have the same owner, or both have none.
   const whose = owner === undefined && parent === undefined ? anybody : owner
   const orphan = resource.orphans?.oldest(mode, whose)
-  if (orphan === undefined) {
-    const others = lockModes.some((other) => resource.orphans?.oldest(other, whose) !== undefined)
+  // An orphan may come back after the death of its adopter, while the adopter's backup has the lock.
+  if (orphan === undefined || resource.isBlocked(orphan, mode, orphan.range)) {
+    const others = !orphan && lockModes.some((other) => resource.orphans?.oldest(other, whose))
     deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })
     return undefined
   }

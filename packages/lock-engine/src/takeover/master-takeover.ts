@@ -5,10 +5,12 @@
 
 import type { NodeId } from '@holdfast/primitives'
 import type { Job } from '../long-work.ts'
+import { unpair } from '../master/backups.ts'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, Tree } from '../master/resource.ts'
+import { noteSurvival } from '../master/survival.ts'
 import { type ResourceKey, rootOf } from '../resource-key.ts'
 import type { MasterServices } from '../services.ts'
 import type { Mastery } from '../view.ts'
@@ -56,6 +58,7 @@ export class MasterTakeover {
     const stranded = yield* this.#remainingStranded()
     for (const copy of copies.takeHolders(change.lost)) {
       if (this.#lose(copy)) stranded.push(copy)
+      else unpair(copy)
       yield
     }
     copies.stranded = stranded
@@ -83,6 +86,9 @@ export class MasterTakeover {
       return strand(copy)
     }
     resource.end(copy)
+    // The lock may be an adopter, too. Its own former lock must go, and its waiting messages must not count.
+    noteSurvival(copy, { stranded: true })
+    adoptions.onTook(copy)
     for (const message of adoptions.end(copy)) released.push(message)
     passes.add(resource, [range])
     return false

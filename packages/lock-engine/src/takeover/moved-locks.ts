@@ -1,9 +1,9 @@
 import {
+  forgetLostHolders,
   forgetSending,
   type HeldLock,
   isConfirmed,
   type KnownTree,
-  noteAdopted,
 } from '../holder/lock.ts'
 import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
@@ -29,19 +29,12 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
   const moves = isCertain && next !== mastery
   tree.mastery = isCertain ? next : undefined
   for (const lock of tree.locks) {
-    forgetFormerHolder(lock, change)
+    forgetLostHolders(lock, (node) => change.lost.has(node))
     if (lock.sentTo === undefined) continue
     if (moves && next !== undefined) noteNewMaster(lock, next)
     else if (isCertain ? change.lost.has(lock.sentTo) : mustAskAgain(lock, change)) unsend(lock)
   }
   return moves
-}
-
-/** Forgets a partner or a former lock on a lost node, because another process may get the id of that node. */
-function forgetFormerHolder(lock: HeldLock, { lost }: ViewChange): void {
-  if (lock.partner !== undefined && lost.has(lock.partner.holder)) lock.partner = undefined
-  const adopted = lock.survival?.adopted
-  if (adopted !== undefined && lost.has(adopted.holder)) noteAdopted(lock, undefined)
 }
 
 /**

@@ -64,8 +64,8 @@ function formersOfEnded(
 /**
  * A backup names the holder that its partner had at first. A third session may have inherited the partner since.
  *
- * An orphan gets a new name when its node leaves. So that orphan names its adopter, or its backup, which may be in use by now. Returns
- * such orphans by the keys of their backups.
+ * An orphan gets a new name when its node leaves. So that orphan names its adopter, or its backup, which may be in use by
+ * now. Returns such orphans by the keys that they name.
  */
 function pairByNames(
   { copies }: MasterTable,
@@ -79,7 +79,10 @@ function pairByNames(
     else if (from !== undefined) adopters.set(lockKey(from), copy)
   }
   const leftOrphans = new Map<string, MasterCopy>()
-  for (const [copy, named] of naming) {
+  // The last pair stays. So ended backups go first, and then the older ones, whose partners have other names by now.
+  const rank = ([copy, named]: [MasterCopy, LockId]): number =>
+    copy.placed ? Number(!adopters.has(lockKey(named))) : -1
+  for (const [copy, named] of naming.sort((a, b) => rank(a) - rank(b))) {
     const other = adopters.get(lockKey(named)) ?? copies.on(resource, named)
     const isLeftOrphan = copy.session > firstTakenSession
     if (isLeftOrphan) leftOrphans.set(lockKey(named), copy)

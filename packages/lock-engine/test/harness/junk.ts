@@ -99,6 +99,7 @@ const granted = {
   demoted: rare(flag),
   alternate: rare(flag),
   adopted: rare(adopted),
+  partner: rare(lockName),
 }
 const value = recordOf({ bytes, sequence: uint, valid: flag })
 const unlock = recordOf({ value: maybe(bytes), invalidate: flag })

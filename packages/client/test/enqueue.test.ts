@@ -227,6 +227,13 @@ describe('later calls', () => {
     given.node.complete(call, { outcome: 'denied', mode: 'EX' })
     expect(await converting).toMatchObject({ of: 'convert', outcome: 'denied' })
     expect(handle).toMatchObject({ mode: 'EX', token: 7n, held: true })
+    void handle.convert('PR', { range: { start: 5, end: 6 } })
+    given.node.complete(await given.node.next('convert'), {
+      outcome: 'deadlock',
+      mode: 'EX',
+      token: 9n,
+    })
+    expect(handle.token).toBe(9n)
   })
 
   test('a conversion that failed after a demotion leaves NL and no token', async () => {

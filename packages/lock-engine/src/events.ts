@@ -73,7 +73,8 @@ export type EngineEvent =
       readonly mode?: LockMode
       /**
        * On grants in CW, PW and EX. Strictly rises per resource. A conversion down from PW or EX to
-       * another of these modes keeps the token that the lock has.
+       * another of these modes keeps the token that the lock has. A conversion that fails
+       * after a change of master may bring a new token, too.
        */
       readonly token?: bigint
       /** The part of the resource that the lock has after the call; absent: all of it. */

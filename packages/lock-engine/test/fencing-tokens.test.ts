@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/fencing-tokens.ts'
 import type { LockMode } from '../src/index.ts'
 import { keyOf } from '../src/resource-key.ts'
+import { allBut } from './harness/cluster.ts'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { holdersIn, queuesIn } from './harness/tables.ts'
 import { type Held, outcomes, type RequestOptions, World } from './harness/world.ts'
@@ -149,4 +150,23 @@ test('every view says how many may follow, from years before the last one', () =
   expect(facts).toEqual([])
   world.changeViewSlowly()
   expect(facts).toEqual([{ kind: 'tokens-end', viewsLeft: erasToWarnOf - 1 }])
+})
+
+test('a conversion that fails after its lost grant brings a token above those of the meantime', () => {
+  const world = new World({ nodes: 4, checksEachStep: true })
+  const low = { range: { start: 0n, end: 9n } }
+  const high = { range: { start: 10n, end: 19n } }
+  world.hold(world.session(1), name, 'NL')
+  const moving = world.hold(world.session(2), name, 'EX', low)
+  world.convert(moving, 'EX', { ...high, noQueue: true })
+  const meantime = request(world, 3, 'EX', low)
+  world.cluster.settle(allBut('1>2'))
+  world.unlock(meantime)
+  request(world, 4, 'EX', high)
+  world.cluster.settle(allBut('1>2'))
+  world.halt(1, { mute: true })
+  world.changeView()
+  expect(outcomes(meantime)).toEqual(['granted EX', 'unlocked'])
+  expect(moving.completions[1]).toMatchObject({ outcome: 'denied', ...low })
+  expect(moving.completions[1]?.token ?? 0n).toBeGreaterThan(tokenOf(meantime))
 })

@@ -43,7 +43,11 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     resource,
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
-  for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
+  for (const one of unresolved) {
+    if (movedOn.has(one.copy)) complete(master, one)
+    // The lock may have moved on all the same, and others may have had its old claim with higher tokens.
+    else renewToken(master, one.copy)
+  }
   // The holders may not know what their locks have, so the answers to these conversions have to tell them.
   for (const { copy, lock } of all) if (lock.conversion !== undefined) noteInDoubt(copy, lock.write)
 }
@@ -85,15 +89,18 @@ function complete(master: MasterServices, inFlight: InFlight): void {
   copy.granted = mode
   copy.range = range
   copy.done = conversion.ask
-  if (!canWrite(copy.granted)) copy.token = undefined
-  else if (!lacksToken(master, copy.granted, resource)) {
-    copy.token = nextToken(master, resource, copy.traits)
-  }
+  renewToken(master, copy)
   if (conversion.demote) noteDemoted(copy)
   resource.insert(copy)
   // A queued conversion goes back to its place.
   if (queue === 'converting') restoreOrder(resource)
   master.watch(copy)
+}
+
+function renewToken(master: MasterServices, copy: MasterCopy): void {
+  const { granted = 'NL', resource, traits } = copy
+  if (!canWrite(granted)) copy.token = undefined
+  else if (!lacksToken(master, granted, resource)) copy.token = nextToken(master, resource, traits)
 }
 
 /** Calls keep the order in which the former master queued them. Each record has the place of its call. */

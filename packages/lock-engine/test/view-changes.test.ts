@@ -80,8 +80,8 @@ const shapes: readonly Shape[] = [
     portion: 1,
     slowLinks: true,
     moving: true,
-    kinds: ['trees'],
-    lives: 20,
+    kinds: ['trees', 'ranges', 'owners', 'orphans', 'conversions'],
+    lives: 30,
   },
   { name: 'idle', nodes: 5, resources: 2, steps: 1500, idleMs: 5_000, lives: 40 },
   {

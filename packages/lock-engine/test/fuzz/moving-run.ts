@@ -3,24 +3,24 @@
  * rise, a valid value is the last one, and a lock is lost only with one of its sessions.
  */
 import type { LockMode } from '../../src/messages.ts'
-import { mayShare } from '../harness/specification.ts'
+import { modes, valueCell } from '../harness/specification.ts'
 import { ticketed } from '../harness/tickets.ts'
 import { type Session, textOf } from '../harness/world.ts'
-import type { Kind } from './calls.ts'
+import { type Kind, ranges } from './calls.ts'
+import { type Claim, common, conflicts, weaker } from './claims.ts'
 import { checkMasters } from './held.ts'
 import type { LifeOptions } from './life.ts'
 import { Program, type ProgramLock, type Town } from './program.ts'
+import { TokenStory } from './tokens.ts'
 import { Weather } from './weather.ts'
-
-const modes: readonly LockMode[] = ['NL', 'PR', 'EX']
 
 export class MovingRun implements Town {
   readonly weather: Weather
   readonly ended = new Set<Session>()
   readonly #programs: Program[] = []
   readonly #kinds: readonly Kind[]
-  /** By resource: the highest token, and the texts that a reader may get as valid. */
-  readonly #tokens = new Map<string, bigint>()
+  /** By resource: the tokens, and the texts that a reader may get as valid. */
+  readonly #tokens = new Map<string, TokenStory>()
   readonly #values = new Map<string, readonly string[]>()
 
   constructor(options: LifeOptions) {
@@ -51,9 +51,10 @@ export class MovingRun implements Town {
 
   onGrant(lock: ProgramLock, grant: Parameters<Town['onGrant']>[1]): void {
     const { path } = lock
-    const { mode = 'NL', token, value } = grant
+    const { mode = 'NL', range, token, value } = grant
+    const claim = { mode, range, owner: lock.request.owner }
     const trusted = this.#trusted().filter((one) => one.path === path)
-    const other = trusted.find((one) => one !== lock && !mayShare(one.mode ?? 'NL', mode))
+    const other = trusted.find((one) => one !== lock && conflicts(relied(one), claim))
     if (other !== undefined)
       throw new Error(
         `both are trusted: ${path} in ${mode}, and in ${other.mode} of s${other.at.number}`,
@@ -61,12 +62,10 @@ export class MovingRun implements Town {
     const texts = this.#values.get(path) ?? ['']
     // The value may have ended with the last lock.
     if (trusted.length === 0) this.#values.set(path, [...texts, ''])
-    if (token !== undefined && token !== lock.token) {
-      if (token <= (this.#tokens.get(path) ?? 0n)) throw new Error(`a token goes back: ${token}`)
-      this.#tokens.set(path, token)
-    }
+    if (token !== lock.token) this.#checkToken(path, token, claim)
+    const hasWriters = mode === 'NL' || mode === 'CR' || !hasAll(claim)
     const isRead =
-      grant.kind === 'completion' && mode !== 'NL' && lock.mode !== mode && lock.mode !== 'EX'
+      grant.kind === 'completion' && !hasWriters && valueCell(lock.mode ?? 'none', mode) === 'R'
     if (!isRead || value?.valid !== true) return
     const text = textOf(value.bytes) ?? ''
     this.weather.mark('valid values')
@@ -74,8 +73,22 @@ export class MovingRun implements Town {
       throw new Error(`an old value is valid: "${text}" on ${path} after ${texts[0]}`)
   }
 
-  onWrite({ path }: ProgramLock, text: string): void {
-    this.#values.set(path, [text])
+  #checkToken(path: string, token: bigint | undefined, claim: Claim): void {
+    if (token === undefined) return
+    const story = this.#tokens.get(path) ?? new TokenStory()
+    const fault = story.faultOf(token, claim, 0n)
+    if (fault !== undefined) throw new Error(fault)
+    story.add(token, claim)
+    this.#tokens.set(path, story)
+  }
+
+  onWrite(
+    { path, range, request: { owner } }: ProgramLock,
+    text: string,
+    isCertain: boolean,
+  ): void {
+    const isLast = isCertain && hasAll({ range, owner })
+    this.#values.set(path, [text, ...(isLast ? [] : (this.#values.get(path) ?? ['']))])
   }
 
   #look(): void {
@@ -90,42 +103,59 @@ export class MovingRun implements Town {
     const program = random.pick(this.#programs)
     program.react()
     if (!program.isAlive(program.main)) program.move()
-    if (program.formers.length > 0 || !program.isAlive(program.main)) return
+    if (!program.isAlive(program.main)) return
     if (!program.isAlive(program.second)) program.forgetSecond()
-    const locks = [...program.locks.values()]
-    if (locks.length === 0 || (locks.length < 3 && random.chance(1, 3))) this.#request(program)
-    else if (random.chance(1, 3)) program.backUp()
-    else this.#change(program, random.pick(locks), random.chance(1, 2))
+    const locks = [...program.locks.values()].filter(({ isFresh }) => isFresh !== true)
+    const { size } = program.locks
+    if (size === 0 || (size < 3 && random.chance(1, 3))) this.#request(program, locks)
+    else if (program.formers.length === 0 && random.chance(1, 3)) program.backUp()
+    else if (locks.length > 0) this.#change(program, random.pick(locks), random.chance(1, 2))
   }
 
-  #request(program: Program): void {
+  #does(kind: Kind, of = 2): boolean {
+    return this.#kinds.includes(kind) && this.weather.random.chance(1, of)
+  }
+
+  #modes(): readonly LockMode[] {
+    return this.#does('conversions') ? modes : ['NL', 'PR', 'EX']
+  }
+
+  #request(program: Program, locks: readonly ProgramLock[]): void {
     const { random, resources } = this.weather
-    const roots = [...program.locks.values()].filter(
-      ({ mode, parent }) => mode !== undefined && !parent,
-    )
-    const isBelow = this.#kinds.includes('trees') && roots.length > 0 && random.chance(1, 2)
-    const useValue = !this.#kinds.includes('plain') || random.chance(1, 4)
+    const roots = locks.filter(({ mode, parent }) => mode !== undefined && !parent)
+    const parent = roots.length > 0 && this.#does('trees') ? random.pick(roots) : undefined
+    const drawn = this.#does('owners') ? random.pick(['one', 'other']) : undefined
+    const owner = parent === undefined ? drawn : parent.request.owner
     const terms = {
-      mode: random.pick(modes),
-      noQueue: random.chance(1, 8),
-      useValue,
+      lock: program.nextNumber,
+      resource: { space: 'test', name: parent === undefined ? random.pick(resources) : 'a' },
+      mode: random.pick(this.#modes()),
+      useValue: !this.#kinds.includes('plain') || random.chance(1, 4),
       notify: false,
-      alone: true,
+      ...(owner === undefined ? { alone: true } : { owner }),
+      ...(parent && { parent: parent.number }),
+      ...(this.#does('orphans') && { persistent: true }),
     }
-    if (isBelow) program.request('a', terms, random.pick(roots))
-    else program.request(random.pick(resources), terms)
+    const range = this.#does('ranges') && { range: random.pick(ranges) }
+    // An adoption without an owner may take an orphan that has one.
+    const mayAdopt = owner !== undefined || !this.#kinds.includes('owners')
+    if (mayAdopt && this.#does('orphans', 3)) program.request({ kind: 'adopt', ...terms }, parent)
+    else
+      program.request({ kind: 'request', ...terms, ...range, noQueue: random.chance(1, 8) }, parent)
   }
 
   /** Takes the next step towards an unlock or a conversion. The backups go first, children before parents. */
   #change(program: Program, lock: ProgramLock, converts: boolean): void {
+    const { random } = this.weather
     const below = program.below(lock)
     const backed = [...below, lock].find(({ backup }) => backup !== undefined)
     if (backed !== undefined) program.dropBackup(backed)
     else if (lock.wanted !== undefined) {
       if (converts && lock.isCancelled !== true) program.cancel(lock)
-    } else if (converts)
-      program.convert(lock, this.weather.random.pick(modes.filter((mode) => mode !== lock.mode)))
-    else if (below.length === 0) program.unlock(lock)
+    } else if (converts) {
+      const mode = random.pick(this.#modes().filter((one) => one !== lock.mode))
+      program.convert(lock, mode, this.#does('ranges') ? random.pick(ranges) : undefined)
+    } else if (below.length === 0) program.unlock(lock)
   }
 
   /** A connection breaks, or a node ends a session. */
@@ -170,6 +200,7 @@ export class MovingRun implements Town {
     for (let round = 0; round < 60 && this.#unfinished().length > 0; round += 1) {
       for (const program of this.#programs) this.#finish(program, round > 5)
       this.#closeForgotten()
+      if (round > 5) this.#purge()
       weather.world.cluster.pass(100)
       this.#look()
       this.#checkMastered()
@@ -177,7 +208,18 @@ export class MovingRun implements Town {
     if (this.#unfinished().length > 0)
       throw new Error(`calls never end: ${this.#unfinished().join(', ')}`)
     for (const session of weather.world.sessions) this.#close(session)
+    weather.world.cluster.pass(100)
+    this.#purge()
     weather.checkEmpty()
+  }
+
+  #purge(): void {
+    if (!this.#kinds.includes('orphans')) return
+    const { world } = this.weather
+    const janitor = world.session(this.weather.ups()[0]?.id ?? 1)
+    world.call(janitor, { kind: 'purge' })
+    world.cluster.settle()
+    this.#close(janitor)
   }
 
   #finish(program: Program, unlocks: boolean): void {
@@ -213,4 +255,15 @@ export class MovingRun implements Town {
       }
     }
   }
+}
+
+/** While a lock converts, its program relies only on what the old claim and the new one have in common. */
+function relied({ mode = 'NL', range, wanted, request: { owner } }: ProgramLock): Claim {
+  const both = wanted === undefined ? range : common(range, wanted.range)
+  if (both === 'nothing') return { mode: 'NL', range, owner }
+  return { mode: weaker(mode, wanted?.mode ?? mode), range: both, owner }
+}
+
+function hasAll({ range, owner }: Omit<Claim, 'mode'>): boolean {
+  return range === undefined && owner === undefined
 }

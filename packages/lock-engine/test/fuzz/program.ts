@@ -1,15 +1,22 @@
 /**
  * A program that keeps its locks over several sessions, by the rules of the real client. It holds backups in a second
- * session, and continues its session in another one. It makes no call while its locks move.
+ * session, and continues its session in another one. During a move it makes no call on the locks that move.
  */
-import type { EngineEvent, LockMode } from '../../src/messages.ts'
+import type { EngineEvent, LockMode, LockRange } from '../../src/messages.ts'
+import { classOf, valueCell } from '../harness/specification.ts'
 import { TICKET, ticketed } from '../harness/tickets.ts'
 import { bytesOf, type Completion, type Session, type Words } from '../harness/world.ts'
+import { isInside, isSamePart } from './claims.ts'
 import { inWords } from './life.ts'
 import type { Weather } from './weather.ts'
 
 type Inherited = Extract<EngineEvent, { kind: 'inherited' }>
-type Request = Extract<Words, { kind: 'request' }>
+type Request = Extract<Words, { kind: 'request' | 'adopt' }>
+
+interface Wanted {
+  readonly mode: LockMode
+  readonly range?: LockRange | undefined
+}
 
 export interface ProgramLock {
   readonly number: number
@@ -19,11 +26,16 @@ export interface ProgramLock {
   /** The session that has the lock, as far as the program knows. */
   at: Session
   mode?: LockMode | undefined
+  range?: LockRange | undefined
   token?: bigint | undefined
-  /** The mode of the call that has not ended. */
-  wanted?: LockMode | undefined
+  /** The call that has not ended. */
+  wanted?: Wanted | undefined
+  /** The lock has come from a former session, and the move has not ended. */
+  isFresh?: boolean
   isCancelled?: boolean
   backup?: 'asked' | 'held' | 'dropping' | undefined
+  /** The locks of the last call for its backup. */
+  askedWith?: readonly ProgramLock[]
 }
 
 /** What the programs of one life share. */
@@ -33,7 +45,7 @@ export interface Town {
   readonly ended: ReadonlySet<Session>
   /** Call this before the program takes note of a grant. */
   onGrant(lock: ProgramLock, grant: Completion | Inherited): void
-  onWrite(lock: ProgramLock, text: string): void
+  onWrite(lock: ProgramLock, text: string, isCertain: boolean): void
 }
 
 interface Former {
@@ -118,18 +130,15 @@ export class Program {
 
   // --- locks ------------------------------------------------------------------------------------
 
-  request(
-    name: string,
-    terms: Omit<Request, 'kind' | 'lock' | 'resource'>,
-    parent?: ProgramLock,
-  ): void {
+  get nextNumber(): number {
+    return this.#numbers + 1
+  }
+
+  request(request: Request, parent?: ProgramLock): void {
     this.#numbers += 1
-    const number = this.#numbers
-    const resource = { space: 'test', name }
-    const below = parent && { parent: parent.number }
-    const request = { kind: 'request', lock: number, resource, ...terms, ...below } as const
-    const path = parent === undefined ? name : `${parent.path}/${name}`
-    const lock = { number, path, parent, request, at: this.main, wanted: terms.mode }
+    const { lock: number, resource } = request
+    const path = parent === undefined ? resource.name : `${parent.path}/${resource.name}`
+    const lock = { number, path, parent, request, at: this.main, wanted: request }
     this.locks.set(number, lock)
     this.#ask(lock, request)
   }
@@ -141,24 +150,33 @@ export class Program {
       lock.isCancelled = false
       if (event.outcome === 'granted') this.#take(lock, event)
       else if (lock.mode === undefined) this.locks.delete(lock.number)
+      else if (event.mode !== lock.mode || event.token !== undefined) this.#take(lock, event)
+      else lock.range = event.range
     })
   }
 
   #take(lock: ProgramLock, grant: Completion | Inherited): void {
     this.#town.onGrant(lock, grant)
-    Object.assign(lock, { at: this.main, mode: grant.mode, token: grant.token, wanted: undefined })
+    const { mode, range, token } = grant
+    Object.assign(lock, { at: this.main, mode, range, token, wanted: undefined })
   }
 
   below(lock: ProgramLock): readonly ProgramLock[] {
     return [...this.locks.values()].filter(({ parent }) => parent === lock)
   }
 
-  convert(lock: ProgramLock, mode: LockMode): void {
-    const value = this.#write(lock)
-    lock.wanted = mode
-    const isDown = lock.mode === 'EX' ? mode !== 'EX' : mode === 'NL'
-    if (isDown) lock.mode = mode
-    const terms = { mode, noQueue: false, queueFair: false, useValue: true, ...value }
+  convert(lock: ProgramLock, mode: LockMode, range = lock.range): void {
+    const isDown = classOf(lock.mode ?? 'NL', mode) === 'down' && isInside(range, lock.range)
+    const value = this.#write(lock, mode, isDown)
+    lock.wanted = { mode, range }
+    const terms = {
+      mode,
+      ...(range && { range }),
+      noQueue: false,
+      queueFair: false,
+      useValue: true,
+      ...value,
+    }
     this.#ask(lock, { kind: 'convert', lock: lock.number, ...terms })
   }
 
@@ -168,15 +186,15 @@ export class Program {
   }
 
   unlock(lock: ProgramLock): void {
-    const value = lock.request.useValue ? this.#write(lock) : undefined
+    const value = lock.request.useValue ? this.#write(lock, 'NL', true) : undefined
     this.locks.delete(lock.number)
     this.#call(this.main, { kind: 'unlock', lock: lock.number, ...value })
   }
 
-  #write(lock: ProgramLock): { readonly value: Uint8Array } | undefined {
-    if (lock.mode !== 'EX') return undefined
+  #write(lock: ProgramLock, to: LockMode, isCertain: boolean): { value: Uint8Array } | undefined {
+    if (valueCell(lock.mode ?? 'none', to) !== 'W') return undefined
     const text = `v${this.main.number}.${this.main.calls}`
-    this.#town.onWrite(lock, text)
+    this.#town.onWrite(lock, text, isCertain)
     return { value: bytesOf(text) }
   }
 
@@ -203,10 +221,11 @@ export class Program {
       if (mode !== undefined && (wanted ?? backup) === undefined && isAboveKept) locks.push(lock)
     }
     if (locks.length === 0) return
-    for (const lock of locks) lock.backup = 'asked'
+    for (const lock of locks) Object.assign(lock, { backup: 'asked', askedWith: locks })
     const words = { ...continuing(this.main), locks: locks.map(({ number }) => number) }
     this.#call(second, words, () => {
-      for (const lock of locks) if (lock.backup === 'asked') lock.backup = undefined
+      for (const lock of locks)
+        if (lock.backup === 'asked' && lock.askedWith === locks) lock.backup = undefined
     })
   }
 
@@ -248,15 +267,17 @@ export class Program {
     for (const lock of [...this.locks.values()]) {
       if (lock.backup === 'held') lock.at = heir
       lock.backup = undefined
-      if (lock.mode === undefined) this.#requestAgain(lock)
-      else if (isFreed && lock.at !== heir) this.locks.delete(lock.number)
+      lock.isFresh = lock.mode !== undefined
+      if (lock.isFresh && isFreed && lock.at !== heir) this.locks.delete(lock.number)
     }
+    for (const lock of [...this.locks.values()]) if (!lock.isFresh) this.#requestAgain(lock)
     this.#askFormers()
     this.react()
   }
 
   #requestAgain(lock: ProgramLock): void {
-    if (lock.isCancelled === true || lock.parent !== undefined) {
+    const { kind, persistent } = lock.request
+    if (lock.isCancelled || lock.parent !== undefined || kind === 'adopt' || persistent) {
       this.locks.delete(lock.number)
       return
     }
@@ -316,6 +337,7 @@ export class Program {
       ({ session, state }) => state === 'known' && isSound(session),
     )
     for (const lock of [...this.locks.values()]) {
+      lock.isFresh = false
       if (lock.at === this.main) continue
       if (isWhole && isSound(this.main))
         throw new Error(`a lock is lost in a move: ${lock.number} of s${lock.at.number}`)
@@ -337,7 +359,10 @@ function continuing({ process, number }: Session): Extract<Words, { kind: 'conti
 }
 
 /** The lock comes as it was, or as its last conversion has made it. */
-function checkSame({ mode, wanted, token }: ProgramLock, event: Inherited): void {
-  if (event.mode === wanted || (event.mode === mode && event.token === token)) return
+function checkSame({ mode, range, wanted, token }: ProgramLock, event: Inherited): void {
+  if (event.mode === wanted?.mode && isSamePart(event.range, wanted.range)) return
+  // A new master gives a new token to a lock whose conversion is in doubt.
+  const hasToken = wanted !== undefined || token === event.token
+  if (event.mode === mode && isSamePart(event.range, range) && hasToken) return
   throw new Error(`inherited as another lock: ${mode} with ${token} comes as ${inWords(event)}`)
 }

@@ -57,9 +57,11 @@ function mayChangeElectorate(world: World): boolean {
     ({ name, votes }) => votes > 0 && ran.has(name) && !genesis.has(name),
   )
   const hasChanged = changing.some((name) => (counts.faults[name] ?? 0) > 0)
-  // A node that leaves takes its vote with it, so the next view may have other voters.
-  const isLeft = world.newestView()?.members.some(({ leaving }) => leaving) === true
-  return hasLateVoter || hasChanged || isLeft || options.schedule !== undefined
+  // A node that leaves takes its vote with it, and gets it back some time after its return. The next view may have other voters.
+  const { members = [], voters = [] } = world.newestView() ?? {}
+  const isLeft = members.some(({ leaving }) => leaving)
+  const isBack = members.filter(({ node }) => genesis.has(node)).length > voters.length
+  return hasLateVoter || hasChanged || isLeft || isBack || options.schedule !== undefined
 }
 
 /**

@@ -105,6 +105,9 @@ async function openUntil(
   // A second attempt with `new` could meet the lockspace that the first one has created.
   const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
+  // The second session must know the attributes before it gets locks there. The program does not wait for that node.
+  const { second } = keeper
+  if (second !== undefined) keeper.openSpaces.reopenIn(second).catch(() => undefined)
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (keeper.current !== session) {
     await keeper
@@ -176,8 +179,11 @@ class SpaceKeeper implements ReopenableSpace {
     }
     this.#end()
     const { second, openSpaces } = this.keeper
-    if (second === undefined || !openSpaces.isIn(second, this)) return
-    await this.#leaveIn(second, { force: 'discard' }).catch(() => undefined)
+    if (second === undefined) return
+    await openSpaces
+      .openingIn(second, this)
+      ?.then(() => this.#leaveIn(second, { force: 'discard' }))
+      .catch(() => undefined)
   }
 
   assertOpen(): void {

@@ -7,9 +7,11 @@ export interface ReopenableSpace {
   reopenIn(session: Session): Promise<void>
 }
 
+type Openings = WeakMap<ReopenableSpace, Promise<void>>
+
 export class OpenSpaces {
   readonly #bySpace = new Map<string, ReopenableSpace>()
-  readonly #bySession = new WeakMap<Session, WeakSet<ReopenableSpace>>()
+  readonly #bySession = new WeakMap<Session, Openings>()
 
   has(space: string): boolean {
     return this.#bySpace.has(space)
@@ -18,27 +20,28 @@ export class OpenSpaces {
   /** Adds a lockspace that is open in this session. */
   add(space: string, lockspace: ReopenableSpace, session: Session): void {
     this.#bySpace.set(space, lockspace)
-    this.#in(session).add(lockspace)
+    this.#in(session).set(lockspace, Promise.resolve())
   }
 
   delete(space: string): void {
     this.#bySpace.delete(space)
   }
 
-  isIn(session: Session, lockspace: ReopenableSpace): boolean {
-    return this.#in(session).has(lockspace)
+  /** Resolves when the session has opened the lockspace. `undefined` when it was never asked to. */
+  openingIn(session: Session, lockspace: ReopenableSpace): Promise<void> | undefined {
+    return this.#in(session).get(lockspace)
   }
 
-  /** Opens the lockspaces that this session does not have yet. */
+  /** Opens the lockspaces that this session does not have yet. Resolves when it has all. */
   async reopenIn(session: Session): Promise<void> {
     const there = this.#in(session)
-    const others = [...this.#bySpace.values()].filter((lockspace) => !there.has(lockspace))
-    for (const lockspace of others) there.add(lockspace)
-    await Promise.all(others.map((lockspace) => lockspace.reopenIn(session)))
+    const all = [...this.#bySpace.values()]
+    for (const one of all) if (!there.has(one)) there.set(one, one.reopenIn(session))
+    await Promise.all(all.map((one) => there.get(one)))
   }
 
-  #in(session: Session): WeakSet<ReopenableSpace> {
-    const there = this.#bySession.get(session) ?? new WeakSet()
+  #in(session: Session): Openings {
+    const there = this.#bySession.get(session) ?? new WeakMap()
     this.#bySession.set(session, there)
     return there
   }

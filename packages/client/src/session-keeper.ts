@@ -133,6 +133,8 @@ export class SessionKeeper {
 
   async close(): Promise<void> {
     this.#opener.close()
+    // The first session then sends the unlocks that wait for the end of a backup. A persistent lock would stay otherwise.
+    this.#second.close()
     for (const session of this.#open) session.close()
     await this.#opening?.catch(() => undefined)
   }
@@ -157,7 +159,6 @@ export class SessionKeeper {
 
   async #openNext(): Promise<Session> {
     const promoted = this.#promoted?.ended === undefined ? this.#promoted : undefined
-    this.#promoted = undefined
     const session = promoted ?? (await this.#find())
     this.#newest = session
     if (this.#opener.isClosed) session.close()
@@ -174,6 +175,7 @@ export class SessionKeeper {
     if (!this.#formers.has(session)) await Promise.race([this.openSpaces.reopenIn(session), adrift])
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
+    if (this.#promoted === session) this.#promoted = undefined
     this.#second.follow(session)
     if (session !== promoted && !this.#formers.has(session)) this.#continueIn(session)
     if (!session.canGrant) this.#replace(session)
@@ -185,7 +187,11 @@ export class SessionKeeper {
     for (const former of this.#formers) {
       if (former.ended === undefined) await new Promise((resolve) => former.onEnd(resolve))
     }
-    return this.#current
+    // The second session has the locks a moment before it becomes the present one.
+    const isComing = this.#promoted !== undefined && this.#promoted.ended === undefined
+    if (this.#current !== undefined || !isComing) return this.#current
+    await this.next(undefined).catch(() => undefined)
+    return this.afterMoves()
   }
 
   /** The session that has the backups. */

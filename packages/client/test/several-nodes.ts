@@ -35,6 +35,8 @@ export class SeveralNodes {
   /** For how long a program may trust its locks after a ping. */
   authorityMs = 60_000
   outliveMs = 0
+  /** True when a session ends only with its call `close`, so that the node reads the calls before that. */
+  endsLate = false
   /** By how much the clock of the program is ahead, because the program stood still. */
   skipped = 0
   /** How many locks have come to another session. */
@@ -124,7 +126,7 @@ export class SeveralNodes {
         else this.#hear(line, call)
       },
       close: () => {
-        if (line !== undefined) this.end(line)
+        if (line !== undefined && !this.endsLate) this.end(line)
       },
     }
   }

@@ -12,7 +12,8 @@ import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'
 import type { LockCall } from '../messages.ts'
 import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
-import type { Asked, AskedOfLock, LockListener, Trusted } from './session-words.ts'
+import { isOfLock } from './call-ends.ts'
+import type { Asked, LockListener, Trusted } from './session-words.ts'
 import { YoungLocks } from './young-locks.ts'
 
 /** With more calls under way or more locks, a lock waits for a look, because an early backup would read them all. */
@@ -187,8 +188,11 @@ export class BackedLocks {
   }
 
   /** True when the call has to wait until a backup has gone. */
-  holdsBack({ call, listener }: AskedOfLock): boolean {
-    return !this.isEmpty && this.#backed.holdsBack(call, this.#above(listener))
+  holdsBack(asked: Asked): boolean {
+    if (this.isEmpty) return false
+    if (!isOfLock(asked)) return this.#backed.holdsBackPlain(asked.call)
+    const { call, listener } = asked
+    return this.#backed.holdsBack(call, this.#above(listener), listener?.resource?.name)
   }
 
   /** These locks have no backup now. */

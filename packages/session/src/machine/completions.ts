@@ -51,7 +51,8 @@ export class Completions {
     // The node does not discard a lock that the program has asked for after that call.
     if (lock > call) return
     const listener = this.#services.held.get(lock)
-    if (listener?.space === space) this.#services.put({ kind: 'lost', lock, end: LEFT, listener })
+    if (listener?.resource?.space === space)
+      this.#services.put({ kind: 'lost', lock, end: LEFT, listener })
   }
 
   take(completion: CompletionEvent): void {

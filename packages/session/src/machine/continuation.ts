@@ -179,8 +179,8 @@ export class Continuation implements FormerSession {
   holdsBack(asked: Asked): boolean {
     this.#moving.add(asked)
     if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true
-    if (!isOfLock(asked)) return false
-    return this.#backed?.holdsBack(asked) === true || this.#early.holdsBack(asked)
+    if (this.#backed?.holdsBack(asked) === true) return true
+    return isOfLock(asked) && this.#early.holdsBack(asked)
   }
 
   /** True when the program must not hear the completion, because the heir ends the call. */

@@ -20,8 +20,8 @@ export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked'
 
 /** Gets the news of a lock that are no answers to its calls, from its grant on. */
 export interface LockListener {
-  /** The lock's lockspace. With it, the listener hears of the loss as soon as the program discards that lockspace. */
-  readonly space?: string
+  /** With it, the listener hears of the loss as soon as the program discards the lockspace, and requests keep their order. */
+  readonly resource?: { readonly space: string; readonly name: string }
   /** The lock above this one. A session with backups needs it with each call. */
   readonly parentNumber?: number | undefined
   /** The mode and the range by the last completion. They show whether a conversion without an answer was done. */

@@ -34,7 +34,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'discarded-lock-hears-late',
     file: 'packages/session/src/machine/completions.ts',
-    find: 'listener?.space === space',
+    find: 'listener?.resource?.space === space',
     replace: 'false',
     note: 'a lock counts as held after its program has discarded the lockspace, and another program has it by then',
   },

@@ -15,6 +15,9 @@ import { tellCallback } from './tell-callback.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
+/** The node of one session may lag behind the other node by so many steps of recoveries. */
+const TOLD_MAX = 32
+
 /** How to open a lockspace, and what to hear of it. */
 export interface OpenLockspaceOptions {
   /**
@@ -126,6 +129,8 @@ class SpaceKeeper implements ReopenableSpace {
   #attributes: SpaceAttributes | undefined
   #fault: Error | undefined
   #isOver = false
+  /** The last news of recoveries. Both sessions of a program tell them. */
+  #told: readonly string[] = []
 
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
     this.keeper = keeper
@@ -157,6 +162,8 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   async reopenIn(session: Session): Promise<void> {
+    // The epochs may have begun anew since the last session.
+    if (session !== this.keeper.second) this.#told = []
     try {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isOver) await this.#leaveIn(session, {})
@@ -214,6 +221,9 @@ class SpaceKeeper implements ReopenableSpace {
   readonly #tell = ({ kind: _, space, ...news }: RecoveryEvent): void => {
     const callback = this.#onRecovery
     if (callback === undefined || space !== this.space || this.#isOver) return
+    const text = `${news.epoch} ${news.phase} ${news.lost.toSorted()}`
+    if (this.#told.includes(text)) return
+    this.#told = [text, ...this.#told.slice(0, TOLD_MAX)]
     tellCallback(() => callback(news), this.keeper.onCallbackError)
   }
 }

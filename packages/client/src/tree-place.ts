@@ -2,6 +2,9 @@
  * The place of a lock in its program's tree of locks. The node frees a subtree lock by lock, and answers only at the end.
  * So the locks below must count as unlocked from the call on, because other programs may get them before the answer.
  */
+import { callFault, type LockCall } from '@holdfast/session'
+import { queueMicrotask } from '@holdfast/transport/timers'
+
 export class TreePlace {
   /** The session's number of the lock above. */
   readonly parent: number | undefined
@@ -9,6 +12,8 @@ export class TreePlace {
   #below: Set<TreePlace> | undefined
   readonly #lock: PlacedLock
   #unlocksAbove = 0
+  /** For each pending unlock of this lock's subtree, the places that it frees. */
+  #unlocks: Set<Set<TreePlace>> | undefined
 
   constructor(lock: PlacedLock, above?: TreePlace) {
     this.#lock = lock
@@ -29,17 +34,48 @@ export class TreePlace {
     if (this.#above !== undefined) this.#above.#below?.delete(this)
   }
 
-  /** Tells all locks below this one that their unlock has begun. Call the result when the unlock has its answer. */
-  beginUnlock(): () => void {
+  /**
+   * Tells all locks below this one that their unlock has begun. Call this just before the session gets the unlock.
+   * Give the answer to the result, which passes it on to `settle`.
+   */
+  beginUnlock<Answer>(settle: (answer: Answer) => void): (answer: Answer) => void {
+    const going = new Set<TreePlace>()
+    this.#unlocks ??= new Set()
+    this.#unlocks.add(going)
+    for (const place of this.#addBelow(going)) place.#lock.abort()
+    // An abort listener may have asked for another lock below.
+    this.takeAlong()
+    return (answer) => {
+      this.#unlocks?.delete(going)
+      for (const place of going) place.#unlocksAbove -= 1
+      settle(answer)
+    }
+  }
+
+  /** The node is still to get the pending unlocks, so they also free the newer locks below. Runs no listener within the call. */
+  takeAlong(): void {
+    for (const going of this.#unlocks ?? []) {
+      for (const place of this.#addBelow(going)) queueMicrotask(() => place.#lock.abort())
+    }
+  }
+
+  /** Returns the places that the set did not have. */
+  #addBelow(going: Set<TreePlace>): readonly TreePlace[] {
     const all = [...(this.#below ?? [])]
     // The array grows during this loop.
     for (const place of all) for (const one of place.#below ?? []) all.push(one)
-    for (const place of all) place.#unlocksAbove += 1
-    for (const place of all) place.#lock.abort()
-    return () => {
-      for (const place of all) place.#unlocksAbove -= 1
+    const added = all.filter((place) => !going.has(place))
+    for (const place of added) {
+      going.add(place)
+      place.#unlocksAbove += 1
     }
+    return added
   }
+}
+
+/** True for an unlock that the session or the node will refuse. Such a call must not abort the signals of the locks below. */
+export function isInVain(call: Extract<LockCall, { readonly kind: 'unlock' }>): boolean {
+  return call.value !== undefined || call.invalidate === true || callFault(call) !== undefined
 }
 
 interface PlacedLock {

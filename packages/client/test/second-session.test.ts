@@ -177,3 +177,16 @@ test('a move goes on to the next node when one stops before it has answered the 
   nodes.line(1).client.onEvents([{ kind: 'closed', reason: 'node-stopped' }])
   expect(await inTime(lock.unlock())).toBe(undefined)
 })
+
+test('the program hears each step of a recovery once, although both sessions tell it', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await nodes.connect()
+  const phases: string[] = []
+  const space = await cluster.openLockspace('s', { onRecovery: ({ phase }) => phases.push(phase) })
+  await space.acquire('a')
+  await until(() => nodes.inherited === 1, 'the backup')
+  const news = { kind: 'recovery', space: 's', epoch: 2, members: [1, 2], lost: [3] } as const
+  const steps = (['stopped', 'lost', 'resumed'] as const).map((phase) => ({ ...news, phase }))
+  for (const { client } of nodes.open) client.onEvents(steps)
+  expect(phases).toEqual(['stopped', 'lost', 'resumed'])
+})

@@ -36,6 +36,14 @@ test('a cancel does not pass a request that waits behind a release', async () =>
   expect(kinds.slice(-3)).toEqual(['unlock', 'request', 'cancel'])
 })
 
+test('a discard does not pass a request that waits behind a release', async () => {
+  await using play = await backedUp()
+  play.lock.release()
+  const again = play.space.enqueue({ name: 'a', mode: 'EX', noQueue: true })
+  await Promise.all([play.space.leave({ force: 'discard' }), again.completion])
+  expect(play.nodes.lockCount).toBe(0)
+})
+
 test('a persistent lock leaves no orphan when the program releases it and closes the cluster', async () => {
   const { nodes, cluster, lock } = await backedUp({ persistent: true })
   // A real connection carries all calls that were made before its end.

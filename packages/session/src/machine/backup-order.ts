@@ -12,6 +12,7 @@
  * - B5: A list of locks and the leaving of a lockspace pass no call. Otherwise they would find locks that the program gave up.
  */
 import type { LockCall, PlainCall } from '../messages.ts'
+import { isForAnyNode } from './call-ends.ts'
 import type { SessionOutput } from './session-words.ts'
 
 export interface BackupOrderServices {
@@ -99,11 +100,22 @@ export class BackupOrder {
 
   /** B5. True when the call has to wait. A discard never waits, because it would take along the locks that pass it. */
   holdsBackPlain(call: PlainCall): boolean {
+    if (call.kind === 'leave-space' && call.force === 'discard') this.#sendJoined()
     const isList = call.kind === 'query' && call.what === 'locks'
     const isLeave = call.kind === 'leave-space' && call.force !== 'discard'
     if (this.#waiting.size === 0 || !(isList || isLeave)) return false
     this.#last.push(call)
     return true
+  }
+
+  /** Sends the requests that wait because of B4. Their locks would outlast a discard that passed them. */
+  #sendJoined(): void {
+    for (const waiting of this.#waiting.values()) {
+      for (const call of waiting.filter((one) => isForAnyNode(one))) {
+        waiting.splice(waiting.indexOf(call), 1)
+        this.#send(call)
+      }
+    }
   }
 
   /** Ends the backups of this lock and of all below it. */
@@ -153,10 +165,12 @@ export class BackupOrder {
     const blocked = waiting.findIndex((call) => this.#backed.has(call.lock))
     const ready = waiting.splice(0, blocked < 0 ? waiting.length : blocked)
     if (waiting.length === 0) this.#waiting.delete(top)
-    for (const call of ready) {
-      this.#services.send(call)
-      if (call.kind === 'request') this.#sendReady(call.lock) // B4
-    }
+    for (const call of ready) this.#send(call)
+  }
+
+  #send(call: LockCall): void {
+    this.#services.send(call)
+    if (call.kind === 'request') this.#sendReady(call.lock) // B4
   }
 
   #hasOlder({ call }: PlainCall): boolean {

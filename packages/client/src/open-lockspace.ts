@@ -15,6 +15,9 @@ import { tellCallback } from './tell-callback.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
+/** The node of one session may lag behind the other node by so many steps of recoveries. */
+const TOLD_MAX = 32
+
 /** How to open a lockspace, and what to hear of it. */
 export interface OpenLockspaceOptions {
   /**
@@ -105,6 +108,9 @@ async function openUntil(
   // A second attempt with `new` could meet the lockspace that the first one has created.
   const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
+  // The second session must know the attributes before it gets locks there. The program does not wait for that node.
+  const { second } = keeper
+  if (second !== undefined) keeper.openSpaces.reopenIn(second).catch(() => undefined)
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (keeper.current !== session) {
     await keeper
@@ -123,6 +129,8 @@ class SpaceKeeper implements ReopenableSpace {
   #attributes: SpaceAttributes | undefined
   #fault: Error | undefined
   #isOver = false
+  /** The last news of recoveries. Both sessions of a program tell them. */
+  #told: readonly string[] = []
 
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
     this.keeper = keeper
@@ -154,6 +162,8 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   async reopenIn(session: Session): Promise<void> {
+    // The epochs may have begun anew since the last session.
+    if (session !== this.keeper.second) this.#told = []
     try {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isOver) await this.#leaveIn(session, {})
@@ -176,8 +186,11 @@ class SpaceKeeper implements ReopenableSpace {
     }
     this.#end()
     const { second, openSpaces } = this.keeper
-    if (second === undefined || !openSpaces.isIn(second, this)) return
-    await this.#leaveIn(second, { force: 'discard' }).catch(() => undefined)
+    if (second === undefined) return
+    await openSpaces
+      .openingIn(second, this)
+      ?.then(() => this.#leaveIn(second, { force: 'discard' }))
+      .catch(() => undefined)
   }
 
   assertOpen(): void {
@@ -208,6 +221,9 @@ class SpaceKeeper implements ReopenableSpace {
   readonly #tell = ({ kind: _, space, ...news }: RecoveryEvent): void => {
     const callback = this.#onRecovery
     if (callback === undefined || space !== this.space || this.#isOver) return
+    const text = `${news.epoch} ${news.phase} ${news.lost.toSorted()}`
+    if (this.#told.includes(text)) return
+    this.#told = [text, ...this.#told.slice(0, TOLD_MAX)]
     tellCallback(() => callback(news), this.keeper.onCallbackError)
   }
 }

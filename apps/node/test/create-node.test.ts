@@ -99,6 +99,8 @@ describe.each(['in process', 'over a WebSocket'] as const)('a session %s', (way)
     const held = await first.lockspace('a').acquire('b')
     const signal = AbortSignal.timeout(20)
     await expect(second.lockspace('a').acquire('b', { signal })).rejects.toThrow(/timeout/)
+    // The rejection does not wait for the node. The node has the cancel when it answers the session's next call.
+    await second.status()
     await held.unlock()
     expect(await first.lockspace('a').tryAcquire('b')).toBeDefined()
   })

@@ -155,6 +155,7 @@ class VirtualClient implements Client {
   useAgain(lock: ClientLock): boolean {
     if (!lock.uses?.isReady || !this.#has(lock) || !this.#sessions.isHomeTrusted(lock)) return false
     lock.uses.next()
+    this.#book.usesAgain(lock)
     return true
   }
 

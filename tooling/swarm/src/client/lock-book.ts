@@ -177,7 +177,7 @@ export class LockBook {
     return waiting.length > 0
   }
 
-  /** Notes that a call has failed: the client uses all that the lock has. */
+  /** Notes that the client uses all that the lock has: after a failed call, or in a new use of a kept lock. */
   usesAgain(lock: ClientLock): void {
     lock.belief.mode = lock.granted
     lock.belief.range = lock.range

@@ -169,6 +169,9 @@ class SpaceKeeper implements ReopenableSpace {
       if (this.#isOver) await this.#leaveIn(session, {})
     } catch (error) {
       if (!CallRefusedError.is(error)) throw error
+      if (this.#isOver) return
+      // The first session still has the lockspace. A second session without it could not take over.
+      if (session === this.keeper.second) return session.close()
       this.#fault = error
       this.#end()
     }

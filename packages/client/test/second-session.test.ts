@@ -190,3 +190,23 @@ test('the program hears each step of a recovery once, although both sessions tel
   for (const { client } of nodes.open) client.onEvents(steps)
   expect(phases).toEqual(['stopped', 'lost', 'resumed'])
 })
+
+test.each(['before', 'after'])(
+  'the program keeps a lockspace that the second node refuses, %s the first backup',
+  async (when) => {
+    const nodes = new SeveralNodes(['n1', 'n2'])
+    await using cluster = await nodes.connect()
+    nodes.refuses = ({ node }, { kind }) => node === 'n2' && kind === 'open-space'
+    if (when === 'after') {
+      await cluster.lockspace('early').acquire('a')
+      await until(() => nodes.inherited === 1, 'the backup')
+    }
+    const space = await cluster.openLockspace('s')
+    await space.acquire('a')
+    await until(() => nodes.lines[1]?.calls.some(({ kind }) => kind === 'open-space') === true)
+    const { pongs } = nodes
+    await until(() => nodes.pongs > pongs + 2, 'the refusal')
+    expect(await space.acquire('b')).toMatchObject({ held: true })
+    expect(nodes.line(1).isOpen).toBe(false)
+  },
+)

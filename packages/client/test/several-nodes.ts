@@ -28,6 +28,8 @@ export class SeveralNodes {
   readonly leaving = new Set<string>()
   /** From such an event on, the events of its session wait for `goOn`. */
   stalls: (line: Line, event: SessionEvent) => boolean = () => false
+  /** Calls without a lock that the node refuses with `quota`. */
+  refuses: (line: Line, call: SessionCall) => boolean = () => false
   readonly stalled: [Line, SessionEvent][] = []
   /** Each port waits for this before it opens. */
   gate: Promise<unknown> = Promise.resolve()
@@ -161,7 +163,9 @@ export class SeveralNodes {
       }
       line.calls.push(call)
       if (call.kind === 'close') this.end(line)
-      else if (call.kind !== 'introduce') this.#carryOut(line, call)
+      else if ('call' in call && this.refuses(line, call)) {
+        this.tell(line, { kind: 'refused', call: call.call, code: 'quota', reason: 'no room' })
+      } else if (call.kind !== 'introduce') this.#carryOut(line, call)
     })
   }
 

@@ -57,17 +57,25 @@ function totalFaults(counts: WorkCounts): number {
 export function reportLines(
   counts: WorkCounts,
   seeds: number,
-  { realMs, cpuMs }: { readonly realMs: number; readonly cpuMs: number },
+  {
+    realMs,
+    cpuMs,
+    programs,
+  }: { readonly realMs: number; readonly cpuMs: number; readonly programs: boolean },
 ): readonly string[] {
   const perSecond = (1_000 * seeds) / realMs
   const kinds = faultNames.map((name) => `${name} ${counts.faults[name] ?? 0}`)
+  // Only the swarm's own clients count their calls by kind.
+  const kindsOfCalls = [
+    `            ${counts.rangeGrants} of ranges, ${counts.childGrants} below others, ${counts.ownerGrants} of owners, ${counts.adoptions} adoptions of ${counts.orphans} orphans`,
+    `calls       ${counts.refusals} refused, ${counts.victims} deadlock victims, ${counts.conversionDeadlocks} lost at once, ${counts.timeouts} timed out, ${counts.alternates} alternates, ${counts.demotions} demotions, ${counts.subtrees} subtrees`,
+  ]
   return [
     `${seeds} seeds in ${(realMs / 1_000).toFixed(1)} s: ${perSecond.toFixed(1)} seeds per second, ${(cpuMs / seeds).toFixed(0)} ms of processor each`,
     `simulated   ${(counts.simulatedMs / 3_600_000).toFixed(2)} hours, ${Math.round(counts.simulatedMs / realMs)} times real time`,
     `events      ${counts.events}`,
-    `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions, ${counts.refusals} calls refused`,
-    `            ${counts.rangeGrants} of ranges, ${counts.childGrants} below others, ${counts.ownerGrants} of owners, ${counts.adoptions} adoptions of ${counts.orphans} orphans`,
-    `calls       ${counts.victims} deadlock victims, ${counts.conversionDeadlocks} lost at once, ${counts.timeouts} timed out, ${counts.alternates} alternates, ${counts.demotions} demotions, ${counts.subtrees} subtrees`,
+    `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions`,
+    ...(programs ? [] : kindsOfCalls),
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
   ]

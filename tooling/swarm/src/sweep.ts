@@ -46,7 +46,8 @@ export async function sweep(options: Arguments): Promise<number> {
   if (options.json) {
     console.log(JSON.stringify({ played, realMs, cpuMs, counts, failures, idleness }))
   } else {
-    for (const line of reportLines(counts, played, { realMs, cpuMs })) console.log(line)
+    const run = { realMs, cpuMs, programs: options.programs }
+    for (const line of reportLines(counts, played, run)) console.log(line)
     for (const sentence of idleness) console.log(`too little work: ${sentence}`)
     console.log(failures.length === 0 ? 'no violation' : `${failures.length} seeds failed`)
   }

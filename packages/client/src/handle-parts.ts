@@ -1,4 +1,4 @@
-/** The types that `handle.ts` makes the client's record of one lock from. */
+/** The parts that `handle.ts` makes the client's record of one lock from. */
 import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
 import type { Conversions } from './conversions.ts'
 import type { LockLostError } from './errors.ts'
@@ -48,3 +48,8 @@ export interface KeptBy extends MovableLockListener {
  * when the program asks for it.
  */
 export type Phase = 'asked' | 'granted' | 'unlocked' | 'taken' | LockEnd | LockLostError
+
+/** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
+export function newerToken(own: bigint | undefined, told: bigint | undefined): bigint | undefined {
+  return own !== undefined && told !== undefined && own > told ? own : told
+}

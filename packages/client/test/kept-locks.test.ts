@@ -211,6 +211,19 @@ describe('a kept lock', () => {
     expect(await given.node.next('unlock')).toBeDefined()
   })
 
+  test.each([
+    ['granted', 'PW'],
+    ['denied', 'EX'],
+  ] as const)('keeps the token of its use when a conversion is %s', async (outcome, mode) => {
+    const given = await setting()
+    await kept(given)
+    const lock = await acquire(given)
+    const converting = lock.handle.convert('PW')
+    given.node.complete(await given.node.next('convert'), { outcome, mode, token: 100n })
+    await converting
+    expect(lock.token).toBe(101n)
+  })
+
   test('refuses options that would have to hold for all its uses', async () => {
     const given = await setting()
     const wrong: AcquireOptions[] = [{ owner: 'x' }, { useValue: true }, { mode: 'CW' }]

@@ -72,8 +72,8 @@ export type EngineEvent =
       /** The mode held after the call; absent when the lock is gone or was never granted. */
       readonly mode?: LockMode
       /**
-       * On grants in CW, PW and EX. Strictly rises per resource. A conversion down from PW or EX to
-       * another of these modes keeps the token that the lock has. A conversion that fails
+       * The token that the lock has in CW, PW or EX after the call. It strictly rises from grant to grant of a resource.
+       * A conversion down from PW or EX to another of these modes keeps the token. A conversion that fails
        * after a change of master may bring a new token, too.
        */
       readonly token?: bigint

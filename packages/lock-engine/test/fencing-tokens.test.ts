@@ -1,11 +1,12 @@
 /** Tokens near the end of a view, and near the end of all time. Only a peer's message brings a counter so far. */
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/fencing-tokens.ts'
 import type { LockMode } from '../src/index.ts'
 import { keyOf } from '../src/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { holdersIn, queuesIn } from './harness/tables.ts'
+import { TICKET } from './harness/tickets.ts'
 import { type Held, outcomes, type RequestOptions, World } from './harness/world.ts'
 
 const name = nameIndexedBy(1, 3, 1)
@@ -152,21 +153,71 @@ test('every view says how many may follow, from years before the last one', () =
   expect(facts).toEqual([{ kind: 'tokens-end', viewsLeft: erasToWarnOf - 1 }])
 })
 
-test('a conversion that fails after its lost grant brings a token above those of the meantime', () => {
-  const world = new World({ nodes: 4, checksEachStep: true })
+describe('a conversion that fails after its lost grant brings a token above those of the meantime', () => {
   const low = { range: { start: 0n, end: 9n } }
   const high = { range: { start: 10n, end: 19n } }
-  world.hold(world.session(1), name, 'NL')
-  const moving = world.hold(world.session(2), name, 'EX', low)
-  world.convert(moving, 'EX', { ...high, noQueue: true })
-  const meantime = request(world, 3, 'EX', low)
-  world.cluster.settle(allBut('1>2'))
-  world.unlock(meantime)
-  request(world, 4, 'EX', high)
-  world.cluster.settle(allBut('1>2'))
-  world.halt(1, { mute: true })
-  world.changeView()
-  expect(outcomes(meantime)).toEqual(['granted EX', 'unlocked'])
-  expect(moving.completions[1]).toMatchObject({ outcome: 'denied', ...low })
-  expect(moving.completions[1]?.token ?? 0n).toBeGreaterThan(tokenOf(meantime))
+
+  /** Node 1 grants the conversion and dies with that answer. Node 3 becomes the master. */
+  function loseGrant(noQueue: boolean): { world: World; moving: Held; floor: bigint } {
+    const world = new World({ nodes: 4, checksEachStep: true })
+    world.hold(world.session(1), name, 'NL')
+    const moving = world.hold(world.session(2), name, 'EX', low)
+    world.convert(moving, 'EX', { ...high, noQueue })
+    const meantime = request(world, 3, 'EX', low)
+    world.cluster.settle(allBut('1>2'))
+    world.unlock(meantime)
+    request(world, 4, 'EX', high)
+    world.cluster.settle(allBut('1>2'))
+    expect(outcomes(meantime)).toEqual(['granted EX', 'unlocked'])
+    world.halt(1, { mute: true })
+    const view = world.propose({ notes: [moveNote(name, 1, 3)] })
+    world.installAll(view)
+    world.activateAll(view)
+    return { world, moving, floor: tokenOf(meantime) }
+  }
+
+  const changes = {
+    stays: () => undefined,
+    dies: (world: World) => world.halt(3, { mute: true }),
+    'hands the tree over': () => ({ notes: [moveNote(name, 3, 4)] }),
+  }
+
+  describe.each(Object.entries(changes))('the new master %s', (_, change) => {
+    test('before the holder has heard the denial', () => {
+      const { world, moving, floor } = loseGrant(true)
+      world.cluster.settle(allBut('3>2'))
+      while (!world.node(3).open) world.cluster.deliverOne()
+      world.changeView(change(world) ?? {})
+      expect(moving.completions[1]).toMatchObject({ outcome: 'denied', ...low })
+      expect(moving.completions[1]?.token ?? 0n).toBeGreaterThan(floor)
+    })
+
+    test('while the conversion is queued', () => {
+      const { world, moving, floor } = loseGrant(false)
+      world.settle()
+      world.changeView(change(world) ?? {})
+      world.cancel(moving)
+      world.settle()
+      expect(moving.completions[1]).toMatchObject({ outcome: 'cancelled', ...low })
+      expect(moving.completions[1]?.token ?? 0n).toBeGreaterThan(floor)
+    })
+  })
+
+  test('also when an heir repeats the conversion', () => {
+    const { world, moving, floor } = loseGrant(false)
+    world.settle()
+    const [former, heir] = [moving.session, world.session(4)]
+    world.cluster.give(former.process, {
+      kind: 'session-ticket',
+      session: former.number,
+      ticket: TICKET,
+    })
+    world.continue(heir, former, TICKET)
+    world.settle()
+    const inherited = world.newLock(heir)
+    world.convert(inherited, 'EX', { ...high, noQueue: true })
+    world.settle()
+    expect(inherited.completions).toMatchObject([{ outcome: 'denied', ...low }])
+    expect(inherited.completions[0]?.token ?? 0n).toBeGreaterThan(floor)
+  })
 })

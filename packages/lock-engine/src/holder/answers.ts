@@ -1,6 +1,5 @@
 /** Applies the answers of masters to the locks of this node. */
 
-import { defined } from '@holdfast/primitives'
 import { flag, has, traits } from '../flags.ts'
 import { priorityDefault } from '../limits.ts'
 import type { Held, MasterMessage } from '../lock-messages.ts'
@@ -126,7 +125,7 @@ export function onDenied(
 ): void {
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
-  const details = defined<Details>({ reason: words, token: held?.token })
+  const details: Details = words === undefined ? {} : { reason: words }
   switch (why) {
     case 'busy':
       if (isFull === true) endPending(engine, lock, 'refused', masterIsFull)
@@ -164,7 +163,7 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
   takeHeld(lock, held)
   if (demoted === true) goDown(lock)
   const outcome = lock.cancel?.outcome ?? 'cancelled'
-  if (cancelled) endPending(engine, lock, outcome, defined<Details>({ token: held?.token }))
+  if (cancelled) endPending(engine, lock, outcome)
   endCancel(engine, lock, cancelled ? 'cancelled' : 'nothing-to-cancel')
 }
 

@@ -10,7 +10,6 @@ export interface Details {
   readonly reason?: string
   readonly code?: RefusalCode
   readonly value?: ValueBlock
-  readonly token?: bigint
   readonly demoted?: boolean
   readonly alternate?: boolean
   readonly also?: readonly number[]
@@ -35,8 +34,8 @@ export function complete(
   if (granted !== undefined && !isOver) {
     event.mode = granted
     if (range !== undefined) event.range = ownRange(range)
+    if (token !== undefined) event.token = token
   }
-  if (token !== undefined && outcome === 'granted') event.token = token
   engine.event(session, details === undefined ? event : { ...event, ...details })
 }
 

@@ -43,13 +43,13 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     resource,
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
-  for (const one of unresolved) {
-    if (movedOn.has(one.copy)) complete(master, one)
-    // The lock may have moved on all the same, and others may have had its old claim with higher tokens.
-    else renewToken(master, one.copy)
+  for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
+  for (const { copy, lock } of all) {
+    // Any earlier master may have carried the conversion out, and granted the old claim to others with higher tokens.
+    renewToken(master, copy)
+    // The holder may not know what its lock has, so the answer to the conversion has to tell it.
+    noteInDoubt(copy, lock.write)
   }
-  // The holders may not know what their locks have, so the answers to these conversions have to tell them.
-  for (const { copy, lock } of all) if (lock.conversion !== undefined) noteInDoubt(copy, lock.write)
 }
 
 /**
@@ -67,7 +67,7 @@ function resolveByHandover(
   if (writer === undefined || writer.done >= conversion.ask) {
     complete(master, inFlight)
     lock.write = 'done'
-  } else lock.conversion = undefined
+  } else lock.write = 'due'
   return true
 }
 
@@ -89,7 +89,6 @@ function complete(master: MasterServices, inFlight: InFlight): void {
   copy.granted = mode
   copy.range = range
   copy.done = conversion.ask
-  renewToken(master, copy)
   if (conversion.demote) noteDemoted(copy)
   resource.insert(copy)
   // A queued conversion goes back to its place.

@@ -27,7 +27,7 @@ interface Handover {
 /** The fields of a holder's record that the copy does not have. */
 export interface RebuiltLock {
   /** A conversion that the former master may have carried out. */
-  conversion: ConversionInFlight | undefined
+  readonly conversion: ConversionInFlight | undefined
   /** Whether that conversion must still write the value block. */
   write: DueWrite
   /** The value block as the holder last read or wrote it. */

@@ -63,6 +63,7 @@ export class MovingRun implements Town {
     // The value may have ended with the last lock.
     if (trusted.length === 0) this.#values.set(path, [...texts, ''])
     if (token !== lock.token) this.#checkToken(path, token, claim)
+    else this.#tokens.get(path)?.checkKept(token, claim)
     const hasWriters = mode === 'NL' || mode === 'CR' || !hasAll(claim)
     const isRead =
       grant.kind === 'completion' && !hasWriters && valueCell(lock.mode ?? 'none', mode) === 'R'

@@ -291,6 +291,9 @@ export class Promises {
     if (outcome === 'granted') this.#onGranted(known, completion, pending)
     else if (outcome === 'unlocked') endLock(known)
     else onFailure(known, completion, pending)
+    const { mode, range, owner, resource, isKept } = known
+    if (mode !== undefined && !isKept && this.isHeld(known))
+      this.#tokensOf(resource).checkKept(completion.token, { mode, range, owner })
     if (write !== undefined) write.ended ??= this.#tick()
     const isEarly = timeoutMs === undefined || clock < pending.clock + timeoutMs
     if (outcome === 'timed-out' && isEarly) {

@@ -21,6 +21,13 @@ export class TokenStory {
     return undefined
   }
 
+  /** A lock goes on with a token that it had before, or that a failed conversion brings. No lock that it excludes had a higher one. */
+  checkKept(token: bigint | undefined, claim: Claim): void {
+    if (token === undefined) return
+    const newer = this.#given.find((other) => other.token > token && conflicts(other.claim, claim))
+    if (newer !== undefined) throw new Error(`token ${token} stays after ${newer.token}`)
+  }
+
   add(token: bigint, claim: Claim): void {
     this.#given.push({ token, claim })
     if (token > this.top) this.top = token

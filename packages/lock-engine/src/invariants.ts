@@ -97,14 +97,22 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
   return numbers
 }
 
-/** A backup of a broken session may have lost its partner, while the program's lock goes on under another name. */
-function isLeftOver(copy: MasterCopy): boolean {
-  return has(copy.traits, flag.backup) && partnerOf(copy)?.placed !== true
+/**
+ * A backup of a broken session may have lost its partner, while the program's lock goes on under another name. That lock
+ * has the backup's token. Or it has gone down to a mode without a token, and this master has granted it nothing.
+ */
+function isLeftOver(backup: MasterCopy, lock: MasterCopy): boolean {
+  if (!has(backup.traits, flag.backup) || partnerOf(backup)?.placed === true) return false
+  const { sessionLock, token, done } = lock
+  return (
+    sessionLock === backup.sessionLock &&
+    (token === undefined ? done === 0 : token === backup.token)
+  )
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {
   if (a.granted === undefined || b.granted === undefined || haveSameOwner(a, b)) return
-  if (a.sessionLock === b.sessionLock && (isLeftOver(a) || isLeftOver(b))) return
+  if (isLeftOver(a, b) || isLeftOver(b, a)) return
   const fits = isCompatible(a.granted, b.granted) || !overlaps(a.range, b.range)
   invariant(fits, `${a.granted} and ${b.granted} are never granted together`)
 }

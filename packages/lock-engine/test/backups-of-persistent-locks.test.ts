@@ -5,7 +5,7 @@ import { noteOf } from '../src/remastering/move.ts'
 import { keyOf } from '../src/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { type Play, TICKET, ticketed } from './harness/tickets.ts'
-import { lastOutcome, outcomes, type ViewOptions, World } from './harness/world.ts'
+import { bytesOf, lastOutcome, outcomes, textOf, type ViewOptions, World } from './harness/world.ts'
 
 /** Node `master` masters the resource, node 1 has the lock, and node 2 asks for its backup. */
 function askForBackup(master: number, mode: LockMode = 'EX'): Play {
@@ -473,25 +473,67 @@ test('a backup whose unlock is in flight does not take the place of the next bac
   expect(look(world)).toEqual({ ...held, orphans: [false, false] })
 })
 
-test.each([3, 4])(
-  'an adopter on node %i dies after its backup was used, before the orphan has gone',
-  (node) => {
-    const world = new World({ nodes: 4 })
+describe('an adopter asks for a backup before the holder of the orphan has let go', () => {
+  const slow = allBut('3>1')
+
+  function adoptOn(node: number): Play {
+    const world = new World({ nodes: 5, onStep: ({ engine }) => engine.checkInvariants() })
     world.hold(world.session(3), 'a', 'NL')
-    world.close(world.hold(world.session(1), 'a', 'EX', { persistent: true }).session)
+    const orphan = world.hold(world.session(1), 'a', 'EX', { persistent: true })
+    world.convert(orphan, 'EX', { useValue: true, value: bytesOf('old') })
+    world.settle()
+    world.close(orphan.session)
     world.settle()
     const [main, second] = [ticketed(world, node), world.session(2)]
-    const { number } = world.adopt(main, 'a', 'EX')
-    for (const locks of [[number], undefined]) {
-      world.cluster.settle(allBut('3>1'))
-      world.continue(second, main, TICKET, locks)
-    }
-    world.cluster.settle(allBut('3>1'))
-    world.halt(node, { mute: true })
-    world.changeView()
-    world.boot(node)
-    world.changeView()
+    const lock = world.adopt(main, 'a', 'EX')
+    world.cluster.settle(slow)
+    world.continue(second, main, TICKET, [lock.number])
+    world.cluster.settle(slow)
+    return { world, main, lock, second }
+  }
+
+  test('the next call gets the backup', () => {
+    const { world, main, lock, second } = adoptOn(4)
+    world.settle()
+    world.continue(second, main, TICKET, [lock.number])
+    world.settle()
     expect(second.inherited.size).toBe(1)
-    expect(look(world)).toMatchObject({ adoptions: held.adoptions })
-  },
-)
+  })
+
+  test.each([3, 4])(
+    'the lock is there once when the master dies with the adopter on node %i',
+    (node) => {
+      const { world, main, second } = adoptOn(node)
+      world.continue(second, main, TICKET)
+      world.cluster.settle(slow)
+      for (const id of [node, 3]) world.halt(id, { mute: true })
+      world.changeView()
+      world.boot(4)
+      world.changeView()
+      expect(look(world)).toEqual(second.inherited.size === 1 ? held : oneOrphan)
+    },
+  )
+
+  test('the value of the orphan is not valid after a later write', () => {
+    const { world, main, lock, second } = adoptOn(4)
+    world.continue(second, main, TICKET)
+    world.cluster.settle(slow)
+    world.halt(4, { mute: true })
+    const view = world.propose()
+    world.installAll(view)
+    world.activateAll(view)
+    const write = world.call(second, { kind: 'unlock', lock: lock.number, value: bytesOf('new') })
+    world.cluster.settle(slow)
+    const isWritten = second.completions.get(write)?.outcome === 'unlocked'
+    world.halt(3, { mute: true })
+    world.changeView()
+    const reader = world.request(world.session(5), 'a', 'NL', { useValue: true })
+    world.settle()
+    const { valid, bytes } = reader.completions[0]?.value ?? {}
+    expect({ isWritten, valid, text: textOf(bytes) }).not.toEqual({
+      isWritten: true,
+      valid: true,
+      text: 'old',
+    })
+  })
+})

@@ -13,6 +13,7 @@
  *   A2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
  *       nothing that the adopter gives up. If the new holder and the master die, the former holder reports the
  *       lock in its old mode. That mode must still conflict with no other lock.
+ *   A3  Until step 4 the adopter gets no backup. The backup would not know the former lock, so it could not wait for it.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'

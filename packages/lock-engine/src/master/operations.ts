@@ -322,7 +322,7 @@ export function adopt(
   // A lock and its parent have the same owner, or both have none.
   const whose = owner === undefined && parent === undefined ? anybody : owner
   const orphan = resource.orphans?.oldest(mode, whose)
-  // An orphan may come back after the death of its adopter, while the adopter's backup has the lock.
+  // A used backup may have become an orphan, while a later session has inherited its partner.
   if (orphan === undefined || resource.isBlocked(orphan, mode, orphan.range)) {
     const others = !orphan && lockModes.some((other) => resource.orphans?.oldest(other, whose))
     deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })

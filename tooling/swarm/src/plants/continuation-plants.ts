@@ -87,7 +87,7 @@ export const continuationPlants: readonly Bug[] = [
   {
     name: 'backup-of-an-old-mode',
     file: 'packages/lock-engine/src/master/master-table.ts',
-    find: ' && held.ask >= (former.ask ?? 0)',
+    find: 'held.ask >= former.ask && ',
     replace: '',
     note: 'a backup gets the mode that its lock had before a down-conversion',
     schedule: 'late-conversions',

@@ -110,6 +110,8 @@ export interface AskFact {
 export interface KeptFact {
   readonly at: Instant
   readonly belief: Belief
+  /** The fencing token in the completion of a failed call. */
+  readonly token?: bigint | undefined
 }
 
 /** The session of a lock has ended, and the lock became an orphan. */

@@ -291,15 +291,25 @@ export class Promises {
     if (outcome === 'granted') this.#onGranted(known, completion, pending)
     else if (outcome === 'unlocked') endLock(known)
     else onFailure(known, completion, pending)
-    const { mode, range, owner, resource, isKept } = known
-    if (mode !== undefined && !isKept && this.isHeld(known))
-      this.#tokensOf(resource).checkKept(completion.token, { mode, range, owner })
+    this.#checkTokenAfter(known, completion)
     if (write !== undefined) write.ended ??= this.#tick()
     const isEarly = timeoutMs === undefined || clock < pending.clock + timeoutMs
     if (outcome === 'timed-out' && isEarly) {
       throw new Error(`timed out at ${clock} after ${pending.clock}: early, or not asked for`)
     }
     if (outcome === 'cancelled') this.#noteCancelled(known)
+  }
+
+  /** A failed conversion keeps the token of its lock, or brings a new one. */
+  #checkTokenAfter(known: KnownLock, { token }: Completion): void {
+    const { mode, range, owner, resource, isKept } = known
+    if (mode === undefined) return
+    if ((token !== undefined) !== mayWrite(mode)) throw new Error(`a token with ${mode}: ${token}`)
+    const claim = { mode, range, owner }
+    if (token !== undefined && token !== known.token)
+      this.#checkToken(known, claim, { token, floor: 0n })
+    else if (!isKept && this.isHeld(known)) this.#tokensOf(resource).checkKept(token, claim)
+    known.token = token
   }
 
   #noteCancelled(known: KnownLock): void {

@@ -1,11 +1,13 @@
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact } from '../facts.ts'
+import type { Belief, GrantFact, KeptFact } from '../facts.ts'
 import { Records } from '../records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { carriesToken, weakerOf } from './lock-modes.ts'
 
 const NAME = 'tokens-rise'
+
+type Grant = Pick<GrantFact, 'at' | 'belief' | 'before' | 'token' | 'lastToken'>
 
 /** A grant with a fencing token. */
 interface Carrier {
@@ -41,7 +43,7 @@ export function createTokensRise(): Checker {
   }))
   const lastOf = new WeakMap<Belief, bigint>()
 
-  const onGrant = ({ at, belief, before, token, lastToken = token }: GrantFact): void => {
+  const onGrant = ({ at, belief, before, token, lastToken = token }: Grant): void => {
     const { mode, resource, range, owner } = belief
     if (mode === undefined || belief.trust.until <= at) return
     judgePresence(mode, resource, token)
@@ -58,7 +60,11 @@ export function createTokensRise(): Checker {
     if (fault === undefined) return
     throw new Violation(NAME, `${mode} on ${resource} for ${belief.client} has token ${fault}`)
   }
-  return { name: NAME, onGrant }
+  // A failed conversion keeps the token of its lock, or brings a new one.
+  const onKept = ({ at, belief, token }: KeptFact): void => {
+    if (token !== undefined) onGrant({ at, belief, before: belief.mode, token })
+  }
+  return { name: NAME, onGrant, onKept }
 }
 
 function judgePresence(mode: LockMode, resource: string, token: bigint | undefined): void {

@@ -178,10 +178,10 @@ export class LockBook {
   }
 
   /** Notes that the client uses all that the lock has: after a failed call, or in a new use of a kept lock. */
-  usesAgain(lock: ClientLock): void {
+  usesAgain(lock: ClientLock, token?: bigint): void {
     lock.belief.mode = lock.granted
     lock.belief.range = lock.range
-    this.#setup.tell.onKept({ at: this.#setup.now(), belief: lock.belief })
+    this.#setup.tell.onKept({ at: this.#setup.now(), belief: lock.belief, token })
   }
 
   #wrote(
@@ -233,7 +233,7 @@ export class LockBook {
     else if (mode !== undefined && lock.granted !== undefined) {
       lock.granted = mode
       if (event.mode !== undefined) lock.range = event.range
-      if (!lock.unlocking) this.usesAgain(lock)
+      if (!lock.unlocking) this.usesAgain(lock, event.token)
     }
   }
 

@@ -235,6 +235,15 @@ describe('tokens-rise', () => {
     expect(() => checker.onGrant?.(grant(own, 'EX', { token: 7n }))).toThrow(/given out before/)
   })
 
+  test('the new token of a failed conversion counts as a grant, and a weaker mode may keep it', () => {
+    const checker = createTokensRise()
+    const own = belief('a')
+    checker.onGrant?.(grant(own, 'EX', { token: 7n }))
+    for (const token of [7n, 9n]) checker.onKept?.({ at: 0, belief: own, token })
+    checker.onGrant?.(grant(own, 'PW', { token: 9n }))
+    expect(() => checker.onKept?.({ at: 0, belief: own, token: 8n })).toThrow(/8 after 9/)
+  })
+
   test('what a client hears after its deadline counts for nothing', () => {
     const checker = createTokensRise()
     checker.onGrant?.(grant(belief('a'), 'EX', { token: 9n }))

@@ -174,7 +174,8 @@ describe('a peer that got in is cut off', () => {
   const opened = async () => {
     const raw = await openRaw()
     raw.socket.write(webSocketFrame(BINARY, helloFrame(identity('n2'))))
-    await raw.until('n1')
+    // The name as MessagePack writes it. The random headers before it may contain the two letters, too.
+    await raw.until('\xa2n1')
     const channel = accepted[0] as Channel
     const frames: number[] = []
     const end = new Promise<string>((resolve) => {

@@ -1,4 +1,4 @@
-/** The parts that `handle.ts` makes the client's record of one lock from. */
+/** The types and helpers of `handle.ts`, which has the client's record of one lock. */
 import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
 import type { Conversions } from './conversions.ts'
 import type { LockLostError } from './errors.ts'

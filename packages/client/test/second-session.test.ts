@@ -210,3 +210,21 @@ test.each(['before', 'after'])(
     expect(nodes.line(1).isOpen).toBe(false)
   },
 )
+
+test('the second session stays when its node refuses a lockspace that the program has left', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await nodes.connect()
+  await cluster.lockspace('early').acquire('a')
+  await until(() => nodes.inherited === 1, 'the backup')
+  nodes.refuses = ({ node }, { kind }) => node === 'n2' && kind === 'open-space'
+  nodes.stalls = (_, { kind }) => kind === 'refused'
+  const space = await cluster.openLockspace('s')
+  const leaving = space.leave()
+  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'leave-space'))
+  // The first node answers in order, so the program has left the lockspace after this grant.
+  await cluster.lockspace('early').acquire('b')
+  await pause(0)
+  nodes.goOn()
+  await leaving
+  expect(nodes.line(1).isOpen).toBe(true)
+})

@@ -284,7 +284,7 @@ export class HolderTable {
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
   }
 
-  /** Frees a lock that has an adopter, and leaves the value valid. The word of a former master counts, too. */
+  /** Frees a lock that has an adopter, and leaves the value valid. A former master may send this message, too. */
   onAdopted(number: number): void {
     const lock = this.registry.locks.get(number)
     if (lock === undefined) return

@@ -79,7 +79,7 @@ function pairByNames(
     else if (from !== undefined) adopters.set(lockKey(from), copy)
   }
   const leftOrphans = new Map<string, MasterCopy>()
-  // The last pair stays. So ended backups go first, and then the older ones, whose partners have other names by now.
+  // A later pair replaces an earlier one. So the master first pairs ended backups, then those whose partners have moved.
   const rank = ([copy, named]: [MasterCopy, LockId]): number =>
     copy.placed ? Number(!adopters.has(lockKey(named))) : -1
   for (const [copy, named] of naming.sort((a, b) => rank(a) - rank(b))) {

@@ -14,7 +14,7 @@ async function runWithBackup(): Promise<Running> {
     const work = ['sh', '-c', 'echo begun; read line']
     const run = cluster.holdfast(['run', '--verbose', 'job', ...work], { HOLDFAST_ADDRESS: first })
     await run.said('begun')
-    if (run.stderr().includes('a second node has its backup')) return run
+    if (run.stderr().includes('it has a backup')) return run
     run.child.stdin?.end('\n')
     await run.ended
   }

@@ -1,4 +1,4 @@
-/** A cluster of one node restarts in order, under a command that runs and one that waits. */
+/** A cluster of one node restarts, under a command that runs and one that waits. */
 import { expect, test } from 'vitest'
 import { startPlayCluster } from './play-cluster.ts'
 
@@ -27,4 +27,18 @@ test('the running command keeps its lock and its token, and the waiting one runs
   const [first, second] = await Promise.all([running.ended, waiting.ended])
   expect([first.code, first.stderr, second.code, second.stdout]).toEqual([0, '', 0, 'next\n'])
   expect(before[0]).toBe(`granted ${first.stdout.trim()}`)
+})
+
+test('the running command keeps its lock over a crash of the node, and the waiting one runs after it', async () => {
+  const running = cluster.holdfast(['run', 'job', 'sh', '-c', 'echo begun; read line'])
+  await new Promise((resolve) => running.child.stdout?.once('data', resolve))
+  const waiting = cluster.holdfast(['run', 'job', 'echo', 'next'])
+  await expect.poll(queues).toHaveLength(2)
+
+  await cluster.restartNode('n1', 'SIGKILL')
+  await expect.poll(queues).toEqual([expect.stringMatching(/^granted/), 'waiting '])
+
+  running.child.stdin?.end('go on\n')
+  const [first, second] = await Promise.all([running.ended, waiting.ended])
+  expect([first.code, first.stderr, second.code, second.stdout]).toEqual([0, '', 0, 'next\n'])
 })

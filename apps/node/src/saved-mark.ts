@@ -1,10 +1,10 @@
 /**
  * Warns the next node on the same loopback port that programs still hold locks from the node before it.
  *
- * A node that is alone saves its locks in its data folder when it stops in order. The programs keep these locks during
+ * A node that is alone saves its locks in its data folder when it stops in order, or when a program asks for that. The programs keep these locks during
  * the restart. The next node may start with another data folder, and would then grant the same locks a second time.
  *
- * So the stopping node also writes a *mark*: a small file for its port, outside the data folder, beside the loopback token.
+ * So the node also writes a *mark*: a small file for its port, outside the data folder, beside the loopback token.
  * The next node may find a fresh mark without the saved locks that belong to it. That node grants nothing until the programs'
  * trust in those locks has expired (`machine/restart/restoring.ts`).
  */
@@ -16,10 +16,15 @@ import { loopbackMarkAgeMs, loopbackPort, markLoopbackPort } from '@holdfast/tra
 /** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
 const SLACK_MS: Millis = 5_000
 
-/** Sets or removes the mark. Rejects when no folder takes it. */
+let lastMark: Promise<unknown> = Promise.resolve()
+
+/** Sets or removes the mark, after the earlier calls have done so. Rejects when no folder takes the mark. */
 export async function markSaved(address: string, hasSaved: boolean): Promise<void> {
   const port = loopbackPort(address)
-  if (port !== undefined) await markLoopbackPort(port, hasSaved)
+  if (port === undefined) return
+  const marking = lastMark.then(() => markLoopbackPort(port, hasSaved))
+  lastMark = marking.catch(() => undefined)
+  await marking
 }
 
 /** The time of day at which the last node on this port saved locks. `undefined` when no program can trust them any more. */

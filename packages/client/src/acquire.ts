@@ -257,8 +257,13 @@ class Asking {
       void busyError(lock.home, outcome, { ...lock.subject, range: wish.options.range }).then(
         reject,
       )
-    } else reject(outcomeError(lock.subject, completion, ended))
+    } else reject(outcomeError(lock.subject, completion, ended ?? crashOf(lock.home)))
   }
+}
+
+/** A crashed node may have saved some locks of a session, and not the parent of a request. The session then goes on. */
+function crashOf({ asFormer }: Session): SessionEnd | undefined {
+  return asFormer.isSaved ? { reason: 'connection-lost' } : undefined
 }
 
 /**

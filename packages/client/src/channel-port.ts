@@ -26,7 +26,7 @@ export function createChannelPort(
     if (closed) return
     closed = true
     channel.close(reason)
-    events?.onClose(reason)
+    events?.onClose(reason, true)
   }
   const calls = new CallQueue(channel, frameBytesMax, fail)
 

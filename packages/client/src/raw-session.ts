@@ -23,7 +23,7 @@ import { type HandedOn, type SessionClock, SessionDriver } from './session/sessi
 import { systemClock } from './session/system-clock.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
-export type RawCall = Exclude<SessionCall, OwnCall>
+export type RawCall = Exclude<SessionCall, OwnCall | { kind: 'save' }>
 
 /** A call before its number is known. */
 export type NumberlessCall = RawCall extends infer Call
@@ -35,7 +35,9 @@ export type NumberlessCall = RawCall extends infer Call
 /** The events that a tool gets. `onEnd` reports the end of the session. No other session continues it. */
 export type RawEvent = Exclude<
   SessionEvent,
-  { kind: 'opened' | 'pong' | 'closed' | 'inherited' | 'continued' | 'moving' | 'revoking' }
+  {
+    kind: 'opened' | 'pong' | 'closed' | 'inherited' | 'continued' | 'moving' | 'revoking' | 'saved'
+  }
 >
 
 /** How a tool opens a session, and where it hears of events. */
@@ -121,7 +123,8 @@ class ToolSession extends SessionDriver implements RawSession {
         this.#onEvent(output.completion)
         break
       case 'answered':
-        if (output.answer !== undefined) this.#onEvent(output.answer)
+        if (output.answer !== undefined && output.answer.kind !== 'saved')
+          this.#onEvent(output.answer)
         break
       case 'blocking':
         this.#onEvent({ kind: 'blocking', lock: output.lock, mode: output.mode })

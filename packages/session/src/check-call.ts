@@ -137,6 +137,7 @@ const calls: Shapes<SessionCall> = {
   revoke: [{ call: isCount, target: isTarget }, { why: isWhy }],
   'give-up': [{ call: isCount, locks: isListOf(isCount, REVOKED_MAX) }, {}],
   ping: [{ call: isCount, sent: isCount }, {}],
+  save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],
   ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],
   continue: [

@@ -206,7 +206,7 @@ const isNodeList = isListOf(isUint(), 1_024)
 const isLease: Check<number> = (value) => isMillis(value) && (value as number) >= 1
 
 const check = isUnion<SessionEvent>({
-  opened: [{ session: isName, leaseMs: isLease, node: isName }, {}],
+  opened: [{ session: isName, leaseMs: isLease, node: isName }, { saves: isFlag }],
   completion: [
     { call: isUint(), lock: isUint(), outcome: isOutcome },
     {
@@ -231,6 +231,7 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
+  saved: [{ call: isUint(), keptMs: isMillis }, {}],
   moving: [{}, {}],
   revoking: [{ locks: isListOf(isUint(), REVOKED_MAX), detail: isReason }, {}],
   space: [

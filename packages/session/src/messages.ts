@@ -107,6 +107,11 @@ export type SessionCall =
       readonly ticket?: string
       readonly outliveMs: Millis
     }
+  /**
+   * Asks a node that is alone to write the session's locks to its disk, so that they survive its crash. Only for a session
+   * with a ticket whose `opened` has `saves`. The answer is `saved` or `refused`.
+   */
+  | { readonly kind: 'save'; readonly call: number }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
   | { readonly kind: 'ping'; readonly call: number; readonly sent: number }
   /** Ends the session and frees its locks. After `closed`, it confirms that the program has heard of the end. */
@@ -138,6 +143,8 @@ export type SessionEvent =
       readonly session: string
       readonly leaseMs: Millis
       readonly node: NodeName
+      /** The node has a disk and was started without peers, so the session may send `save`. */
+      readonly saves?: boolean
     }
   | Exclude<EngineEvent, EngineReport>
   | ({
@@ -152,6 +159,11 @@ export type SessionEvent =
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
   /** The locks move to the session that continues this one. They now outlive the connection. Only pings get an answer. */
   | { readonly kind: 'moving' }
+  /**
+   * The disk has the session's locks. If the node dies within half of `keptMs`, its next start keeps them for `keptMs`.
+   * They then get new tokens, and their values are not valid.
+   */
+  | { readonly kind: 'saved'; readonly call: number; readonly keptMs: Millis }
   /** The newest view has the ordered change. */
   | { readonly kind: 'ordered'; readonly call: number }
   | {

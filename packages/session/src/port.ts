@@ -61,6 +61,6 @@ export interface SessionPort {
 export interface SessionPortEvents {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
-  /** The port has ended. Called at most once, and never after `close`. */
-  onClose(reason: string): void
+  /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */
+  onClose(reason: string, isOwn?: boolean): void
 }

@@ -264,7 +264,7 @@ export class World {
     const { opened, terms } = this.options.workload
     if (opened !== undefined || terms.persistent > 0) return undefined
     // The connections of such a client are cut at random, and in a calm world nothing fails.
-    const long = this.options.calm ? 0 : 10_000
+    const long = this.options.calm || this.options.isOneMachine ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])
   }
 
@@ -296,7 +296,8 @@ export class World {
       if (connection.incarnation !== node.incarnation) continue
       this.#connections.delete(key)
       // When only the process dies, its host resets the connections. When the host dies, nothing is sent.
-      connection.lose(this.#chance.chance(2, 3) ? this.#chance.below(20) : undefined)
+      const isReset = this.options.isOneMachine ?? this.#chance.chance(2, 3)
+      connection.lose(isReset ? this.#chance.below(20) : undefined)
     }
     if (why === 'stop') {
       this.simulation.after(drawExponential(this.#chance, 300), () => this.#restart(node))

@@ -95,7 +95,7 @@ async function keepOn(ms: number, end: AbortSignal): Promise<void> {
 
 function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
   const shown = token === undefined ? '' : ` with token ${token}`
-  const backup = hasBackup ? '; a second node has its backup' : ''
+  const backup = hasBackup ? '; it has a backup' : ''
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 

@@ -1,3 +1,4 @@
+import type { Membership } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 
 /** Every client allows each clock to differ from real time by this much: see `trust.ts` of the session. */
@@ -10,6 +11,11 @@ const CLIENT_RHO = 0.01
  */
 export function lengthForClients(length: Millis, rho: number): Millis {
   return length * Math.min(1, slowest(rho) / slowest(CLIENT_RHO))
+}
+
+/** How much the rate of any clock may differ from real time. The former timing counts until no node uses it. */
+export function rhoOf({ timing, view }: Membership): number {
+  return Math.max(timing.rho, view?.former?.rho ?? 0)
 }
 
 /** The part of a length that the slowest clock counts while the fastest one counts all of it. */

@@ -32,7 +32,7 @@ export type NodeInput =
    */
   | { readonly kind: 'peer-down'; readonly node: NodeName; readonly reason: string }
   /** The record with this number is on the disk. */
-  | { readonly kind: 'stored'; readonly write: number }
+  | { readonly kind: 'stored'; readonly write: number; readonly timeOfDay?: number }
   | { readonly kind: 'store-failed'; readonly write: number; readonly reason: string }
   /** The process was suspended, and its monotonic clock did not count that time. */
   | { readonly kind: 'clock-jumped' }
@@ -65,5 +65,7 @@ export type NodeInput =
       readonly isEmbedded?: boolean
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
+  /** The node has ended the connection of a session, and the program may live on. */
+  | { readonly kind: 'session-abandoned'; readonly session: SessionNumber }
   /** The connection of a session has ended, so its program is gone. */
   | { readonly kind: 'session-gone'; readonly session: SessionNumber }

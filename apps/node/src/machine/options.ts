@@ -55,6 +55,12 @@ export function engineLimitsOf(options: NodeMachineOptions): Partial<EngineLimit
   return { ...(locksMax === undefined ? {} : { locksMax }), ...options.engineLimits }
 }
 
+/** How long the next start of the node keeps saved locks. 0 for a node that saves none. */
+export function keptMsOf(options: NodeMachineOptions): Millis {
+  const { seeds, inMemory = false } = options.membership
+  return inMemory || seeds.length > 0 ? 0 : limitsOf(options).restartMs
+}
+
 export function limitsOf(options: NodeMachineOptions): NodeLimits {
   return { ...defaults, ...options.limits }
 }

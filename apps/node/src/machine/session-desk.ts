@@ -44,7 +44,10 @@ export interface SessionDeskContext {
   leavesIn(now: Instant): Millis | undefined
   /** True when the node leaves, and means to save its sessions for its next start. */
   willSave(): boolean
-  /** True while the disk writes the locks for the next start. */
+  /** True for a node that may save locks for its next start. */
+  readonly saves: boolean
+  save(session: SessionNumber, call: Extract<SessionCall, { readonly kind: 'save' }>): void
+  /** True while the disk writes the locks of a leaving node. */
   isSaving(): boolean
   /** True after that write. The next start would undo each later change of a lock. */
   hasSaved(): boolean
@@ -105,7 +108,8 @@ export class SessionDesk {
     this.#sessions.open({ session, program, isEmbedded }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
     const leaseMs = limits.sessionLeaseMs
-    outbox.tell(session, { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self })
+    const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
+    outbox.tell(session, this.#context.saves && !isEmbedded ? { ...opened, saves: true } : opened)
     const forMs = this.#leavesIn(now)
     if (forMs !== undefined) outbox.tell(session, { kind: 'leaving', forMs })
   }
@@ -162,12 +166,10 @@ export class SessionDesk {
       case 'close':
         this.#close(session, now)
         break
-      case 'ticket': {
-        const { ticket, outliveMs } = call
-        this.#sessions.outlive(session, outliveMs)
-        this.#context.engine.handle({ kind: 'session-ticket', session, ticket }, now)
+      case 'ticket':
+        this.#sessions.outlive(session, call.outliveMs)
+        this.#context.engine.handle({ kind: 'session-ticket', session, ticket: call.ticket }, now)
         break
-      }
       case 'introduce':
         this.#introduce(session, call)
         break
@@ -177,6 +179,9 @@ export class SessionDesk {
       case 'order':
       case 'revoke':
         this.#context.order(session, call, now)
+        break
+      case 'save':
+        this.#context.save(session, call)
         break
       case 'give-up':
         this.#held.put({ session, call })
@@ -194,7 +199,7 @@ export class SessionDesk {
     const trustedMs = Math.min(mayActMs, outliveMs, limits.sessionLeaseMs)
     if (!isOpen && !this.#endings.prolong(session, trustedMs, now)) return
     if (isOpen && trustedMs > 0) this.#promises.make(session, now + trustedMs)
-    const authorityMs = lengthForClients(trustedMs, this.#context.rho())
+    const authorityMs = this.forClients(trustedMs)
     outbox.tell(session, { kind: 'pong', call, sent, authorityMs })
   }
 
@@ -251,13 +256,13 @@ export class SessionDesk {
    * for the promises to other holders, so that it stops soon.
    */
   closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
-    const { engine, outbox, rho } = this.#context
+    const { engine, outbox } = this.#context
     const end = (session: SessionNumber, until: Instant, more = {}): void => {
       if (!this.#sessions.end(session)) return
       outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
       this.#free(session, until, true)
     }
-    const keptMs = lengthForClients(forMs, rho())
+    const keptMs = this.forClients(forMs)
     // The next start covers only `forMs` of the last pong's promise.
     for (const one of saved) end(one, (this.#promises.until(one) ?? now) - forMs, { keptMs })
     for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
@@ -267,6 +272,15 @@ export class SessionDesk {
   /** Keeps the locks of a session that an earlier start has saved, so that its program can continue it. */
   keep(session: SessionNumber, until: Instant): void {
     this.#free(session, until, true)
+  }
+
+  forClients(length: Millis): Millis {
+    return lengthForClients(length, this.#context.rho())
+  }
+
+  /** Keeps the locks of a session for longer than its pongs have promised. */
+  promise(session: SessionNumber, until: Instant): void {
+    if (this.#sessions.has(session)) this.#promises.make(session, until)
   }
 
   /** Notes the program of a session that was on an earlier start, or on a node that has left. */

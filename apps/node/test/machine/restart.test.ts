@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K7 are those of `restart/saved-record.ts`. */
+/** A node that is alone saves locks for its next start. The names K1 to K7 and A1 to A4 are those of `restart/`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -321,4 +321,54 @@ test('no request loses a deadlock to a saved request that its program has not ma
   const call = cluster.request('n1', heir, 2, 'job')
   cluster.run(3_000)
   expect(cluster.completion('n1', heir, call)).toBeUndefined()
+})
+
+/** Returns the kind of the node's answer. */
+function save(cluster: MachineCluster, session: number): string | undefined {
+  const call = cluster.call('n1', session, { kind: 'save' })
+  cluster.runUntil(() => cluster.answer('n1', session, call) !== undefined)
+  return cluster.answer('n1', session, call)?.kind
+}
+
+const hasSaved = ({ records }: MachineCluster): boolean => 'saved' in Object(records.get('n1'))
+
+test('A3: after a crash the next start keeps a saved lock for its program, and does not believe the value', () => {
+  const { cluster, holder } = held()
+  expect(save(cluster, holder)).toBe('saved')
+  cluster.crash('n1')
+  startAgain(cluster)
+  const heir = cluster.session('n1')
+  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
+  cluster.run(10)
+  const inherited = { kind: 'inherited', lock: 1, mode: 'PR', value: { bytes, valid: false } }
+  expect(cluster.heard('n1', heir)[1]).toMatchObject(inherited)
+})
+
+test('A1: the record forgets the locks when they are free, or when the promise has expired', () => {
+  const [freed, kept] = [held(), held()]
+  for (const { cluster, holder } of [freed, kept]) save(cluster, holder)
+  freed.cluster.call('n1', freed.holder, { kind: 'unlock', lock: 1 })
+  expect(freed.cluster.runUntil(() => !hasSaved(freed.cluster))).toBeLessThan(10)
+  expect(kept.cluster.runUntil(() => !hasSaved(kept.cluster))).toBeCloseTo(5_000, -2)
+})
+
+test('A4: a node that ends a connection keeps the saved locks for as long as the next start would', () => {
+  const { cluster, holder } = held()
+  cluster.ping('n1', holder)
+  save(cluster, holder)
+  cluster.give('n1', { kind: 'session-abandoned', session: holder })
+  cluster.run(9_900)
+  expect([cluster.machine('n1').engine.holds(holder), hasSaved(cluster)]).toEqual([true, true])
+})
+
+test('the node refuses to save a persistent lock, too many locks, and any lock while another node knocks', () => {
+  const [persistent, many, knocked] = [held(), held(), held()]
+  const other = { space: 'test', name: 'other' }
+  persistent.cluster.take('n1', persistent.holder, 2, { resource: other, persistent: true })
+  for (let lock = 2; lock <= 1_001; lock += 1) many.cluster.take('n1', many.holder, lock, `${lock}`)
+  const from = { node: 'n2', incarnation: '0000000000000000' }
+  knocked.cluster.give('n1', { kind: 'packet', from, packet: { datagrams: [] } })
+  for (const { cluster, holder } of [persistent, many, knocked]) {
+    expect([save(cluster, holder), hasSaved(cluster)]).toEqual(['refused', false])
+  }
 })

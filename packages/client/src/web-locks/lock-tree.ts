@@ -33,7 +33,7 @@ import { resourceOf } from './resource-name.ts'
 const rootName = 'all'
 /** How long later calls wait for a theft, in ms. The program that has the lock may hang. */
 const THEFT_MS = 250
-/** A query fails when the cluster changes meanwhile. It is repeated so often, after such a pause in ms. */
+/** A query fails, or misses locks, when the cluster changes meanwhile. The client repeats it so often, after such a pause in ms. */
 const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
 /** The pause between two searches for a node, in ms. */
@@ -207,7 +207,8 @@ export class LockTree {
   async #readPatiently(root: Lock): Promise<TreeReport> {
     for (let tries = 1; ; tries += 1) {
       try {
-        return await this.#read(root)
+        const { isPartial, ...report } = await this.#read(root)
+        if (!isPartial || tries === QUERY_TRIES_MAX) return report
       } catch (error) {
         const isMoved = SessionClosedError.is(error) && error.reason !== 'asked'
         if (!(isMoved || CallRefusedError.is(error)) || tries === QUERY_TRIES_MAX) throw error
@@ -216,13 +217,18 @@ export class LockTree {
     }
   }
 
-  async #read({ handle }: Lock): Promise<TreeReport> {
+  async #read({ handle }: Lock): Promise<TreeReport & { readonly isPartial: boolean }> {
     const resource = { space: this.#space, name: rootName }
     const reports: LockReport[] = []
-    for await (const report of this.#cluster.locks({ filter: { resource, below: true } })) {
+    let isPartial = false
+    const onPartial = (): void => {
+      isPartial = true
+    }
+    const filter = { resource, below: true }
+    for await (const report of this.#cluster.locks({ filter, onPartial })) {
       if (report.resource.path !== undefined) reports.push(report)
     }
-    return { reports, session: handle.session }
+    return { reports, session: handle.session, isPartial }
   }
 }
 

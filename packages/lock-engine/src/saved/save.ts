@@ -42,8 +42,9 @@ interface Chosen {
 export function saveSessions(
   tables: Tables,
   sessions: Iterable<number>,
+  withOrphans: boolean,
 ): ReadonlyMap<number, SavedSession> {
-  const chosen = choose(tables, sessions)
+  const chosen = choose(tables, sessions, withOrphans)
   const values = valuesOf([...chosen.values()].flatMap(({ locks }) => [...locks.values()]))
   const saved = new Map<number, SavedSession>()
   for (const [session, { ticket, locks }] of chosen) {
@@ -60,7 +61,11 @@ export function saveSessions(
 }
 
 /** The sessions with the fewest locks get the room first. The orphans get what is left. */
-function choose(tables: Tables, sessions: Iterable<number>): ReadonlyMap<number, Chosen> {
+function choose(
+  tables: Tables,
+  sessions: Iterable<number>,
+  withOrphans: boolean,
+): ReadonlyMap<number, Chosen> {
   const { registry } = tables.holders
   const chosen = new Map<number, Chosen>()
   let room = savedBytesMax
@@ -78,7 +83,7 @@ function choose(tables: Tables, sessions: Iterable<number>): ReadonlyMap<number,
   for (const session of [...sessions].sort((a, b) => sizeOf(a) - sizeOf(b))) {
     if (sizeOf(session) * savedFieldBytes < room) take(session, whole(tables, session))
   }
-  for (const [session, orphans] of orphansOf(tables, chosen)) {
+  for (const [session, orphans] of withOrphans ? orphansOf(tables, chosen) : []) {
     take(session, { locks: withCopies(tables, orphans) })
   }
   return chosen

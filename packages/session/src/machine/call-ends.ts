@@ -50,6 +50,7 @@ const answerKinds: AnswerKinds = {
   'leave-space': 'space',
   order: 'ordered',
   revoke: 'revoked',
+  save: 'saved',
 }
 
 /**

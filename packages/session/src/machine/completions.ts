@@ -78,8 +78,9 @@ export class Completions {
     const { call, listener } = asked
     pending.delete(completion.call)
     for (const lock of unlockedBy(call, completion)) this.#onUnlocked(lock)
-    if (call.kind === 'unlock') this.#continuation.onUnlocked(call.lock)
+    if (call.kind === 'unlock') this.#continuation.backups.onUnlocked(call.lock)
     if (completion.outcome === 'granted' && !held.has(call.lock)) held.set(call.lock, listener)
+    if (held.has(call.lock)) this.#continuation.saved.onChanged(call.lock)
     if (completion.outcome === 'lost' && call.kind !== 'cancel' && held.has(call.lock)) {
       lose(call.lock, LEFT)
     }

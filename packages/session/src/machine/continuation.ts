@@ -14,9 +14,9 @@
  */
 import type { Instant, NumberMap } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
-import type { LockCall, LockMode } from '../messages.ts'
+import type { LockCall } from '../messages.ts'
 import { BackedLocks } from './backed-locks.ts'
-import { type BackupState, Backups } from './backups.ts'
+import { Backups } from './backups.ts'
 import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
 import { EarlyCalls } from './early-calls.ts'
@@ -25,6 +25,7 @@ import { resumed } from './lost-answers.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import { addLocksBelow } from './revocation.ts'
+import { SavedLocks } from './saved-locks.ts'
 import type {
   Asked,
   CompletionEvent,
@@ -42,6 +43,7 @@ import type { YoungLocks } from './young-locks.ts'
 export class Continuation implements FormerSession {
   isAdrift = false
   isSaved = false
+  readonly saved: SavedLocks
   readonly repeated: Set<number> = new Set()
   /** True when the node has begun to move the locks. */
   #isMoving = false
@@ -50,7 +52,7 @@ export class Continuation implements FormerSession {
   readonly #services: ContinuationServices
   readonly #survival: SurvivalOptions | undefined
   readonly #backed: BackedLocks | undefined
-  readonly #backups: Backups
+  readonly backups: Backups
   readonly #moving: MovingLocks
   readonly #unwanted: UnwantedLocks
   readonly #formers = new FormerSessions((call) => {
@@ -71,19 +73,20 @@ export class Continuation implements FormerSession {
     this.#services = services
     this.#survival = survival
     if (backups !== undefined) this.#backed = new BackedLocks(services, backups)
-    this.#backups = new Backups(services)
+    this.backups = new Backups(services)
+    this.saved = new SavedLocks(services)
     this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
 
   handle(input: SessionInput, now: Instant): void {
-    if (input.kind === 'disconnected') this.onDisconnected(input.reason, now)
+    if (input.kind === 'disconnected') this.onDisconnected(input, now)
     else if (input.kind === 'continue') this.#continue(input.former, now)
     else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen, now)
     else if (input.kind === 'tick') this.#backed?.backUpYoung(this.#backable === undefined, now)
     else if (input.kind === 'back-up-now') this.#backable?.hurry(input.lock)
-    else if (input.kind === 'back-up') this.#backups.ask(input.former, input.locks)
-    else if (input.kind === 'drop-backups') this.#backups.drop(input.locks, input)
+    else if (input.kind === 'back-up') this.backups.ask(input.former, input.locks)
+    else if (input.kind === 'drop-backups') this.backups.drop(input.locks, input)
     else if (input.kind === 'no-backups') this.#backed?.onNone(input.locks)
     else if (input.kind === 'abandoned') this.#onAbandoned(input.reason)
   }
@@ -135,7 +138,8 @@ export class Continuation implements FormerSession {
   /** The session does not have this lock any more. */
   left(lock: number): void {
     this.#backed?.left(lock)
-    this.#backups.left(lock)
+    this.backups.left(lock)
+    this.saved.left(lock)
   }
 
   /** The session has ended. */
@@ -145,17 +149,8 @@ export class Continuation implements FormerSession {
     for (const former of this.#formers.all) this.#services.put({ kind: 'continued', former }) // S1
   }
 
-  onBlocking(lock: number, mode: LockMode): void {
-    this.#backups.onBlocking(lock, mode)
-  }
-
-  /** An unlock has ended. */
-  onUnlocked(lock: number): void {
-    this.#backups.onUnlocked(lock)
-  }
-
   get hadBackups(): boolean {
-    return this.#backups.wereAsked
+    return this.backups.wereAsked
   }
 
   get credentials(): Credentials | undefined {
@@ -163,13 +158,12 @@ export class Continuation implements FormerSession {
     return { session: this.#session, ticket: this.#survival.ticket }
   }
 
-  onOpened(session: string): void {
+  onOpened({ session, saves }: Event<'opened'>): void {
     this.#session = session
-    if (this.#survival !== undefined) this.#send({ kind: 'ticket', ...this.#survival })
-  }
-
-  #send(call: { readonly kind: 'ticket' } & SurvivalOptions): void {
-    this.#services.put({ kind: 'send', call: { ...call, call: this.#services.nextNumber() } })
+    if (this.#survival === undefined) return
+    this.saved.isOffered = saves === true && this.#survival.outliveMs === 0
+    const call = { kind: 'ticket', call: this.#services.nextNumber(), ...this.#survival } as const
+    this.#services.put({ kind: 'send', call })
   }
 
   /**
@@ -209,11 +203,15 @@ export class Continuation implements FormerSession {
     else this.#services.end(toEnd(event))
   }
 
-  onDisconnected(reason: string, now: Instant): void {
+  onDisconnected({ reason, isOwn }: { reason: string; isOwn?: boolean }, now: Instant): void {
     const { held, pending } = this.#services
+    const end = { reason: 'connection-lost', detail: reason } as const
+    const isMoving = this.isAdrift || this.#isMoving || this.#formers.isWaiting
+    const isSaved = isOwn !== true && !isMoving && this.saved.outlast(end, now)
     const mayHaveLocks = held.size + pending.size > 0 || this.#formers.isWaiting
-    if (this.outlives && mayHaveLocks) this.#drift(reason)
-    else this.#endOrUseBackups({ reason: 'connection-lost', detail: reason }, now)
+    this.isSaved ||= isSaved
+    if (isSaved || (this.outlives && mayHaveLocks)) this.#drift(reason)
+    else this.#endOrUseBackups(end, now)
   }
 
   #endOrUseBackups(end: SessionEnd, now: Instant): void {
@@ -246,7 +244,7 @@ export class Continuation implements FormerSession {
 
   take(lock: number): MovedLock | undefined {
     const isOlder = this.#isAnswered && this.repeated.has(lock) && this.#services.held.has(lock)
-    return isOlder || this.#backups.has(lock) ? undefined : this.#moving.take(lock)
+    return isOlder || this.backups.has(lock) ? undefined : this.#moving.take(lock)
   }
 
   noteAnswered(): void {
@@ -305,6 +303,7 @@ export class Continuation implements FormerSession {
       return
     }
     former.release(this.#services.trust)
+    this.saved.isWanted ||= former.saved.isWanted
     this.#takeBackedUp(former, now)
     // These requests go first. They tell the node that the former session does not need these locks any
     // more. It may have been granted some of them without an answer that arrived.
@@ -322,7 +321,7 @@ export class Continuation implements FormerSession {
   }
 
   #takeBackedUp(former: FormerSession, now: Instant): void {
-    const backups = this.#backups.use(former)
+    const backups = this.backups.use(former)
     // The former node still offers these locks, and those below them. An unlock must not pass an offer.
     for (const { lock } of backups) this.#early.fresh.add(lock)
     for (const { lock, listener, blocked } of backups) {
@@ -353,7 +352,7 @@ export class Continuation implements FormerSession {
 
   onInherited(event: Event<'inherited'>, now: Instant): void {
     const { lock } = event
-    if (this.#backups.onInherited(lock)) return
+    if (this.backups.onInherited(lock)) return
     this.#early.fresh.add(lock)
     const moved = this.#formers.take(lock)
     if (moved === undefined) {
@@ -365,15 +364,12 @@ export class Continuation implements FormerSession {
     }
     const { listener, calls } = moved
     this.#services.held.set(lock, listener)
+    this.saved.onChanged(lock)
     this.#services.put({ kind: 'moved', lock, listener })
     for (const next of resumed(calls, event)) {
       if (next.kind === 'completed') this.#services.put(next)
       else this.#services.call(next, now)
     }
-  }
-
-  backupOf(lock: number): BackupState {
-    return this.#backups.stateOf(lock)
   }
 
   /** See `RevocationServices`. */
@@ -384,7 +380,7 @@ export class Continuation implements FormerSession {
 
   /** `isKnown`: the node of the former session has answered for all its locks. */
   #onContinued(call: number, isKnown: boolean, now: Instant): void {
-    if (this.#backups.onAnswer(call)) return
+    if (this.backups.onAnswer(call)) return
     const answered = this.#formers.answer(call, isKnown)
     if (this.#formers.isWaiting) return
     for (const { former } of answered) this.#takeAll(former.takeBelow(this.#services.held), now)

@@ -22,7 +22,9 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
   hold(lock: number, listener: LockListener): void
   /** Removes a lock that the node freed without a call of the session. */
   letGo(lock: number): void
-  /** For a second session: whether it has a backup of the lock, or waits for one. */
+  /** True when the call `save` can protect the locks of this session from the crash of its node. */
+  readonly canSave: boolean
+  /** Whether a second session has a backup of the lock, or waits for one. Also `held` for a lock that the node has saved. */
   backupOf(lock: number): BackupState
   /** This session, in the form that its heir uses. */
   readonly former: FormerSession

@@ -28,7 +28,7 @@ export interface RevocationServices extends Locks {
 }
 
 export function giveUp(session: RevocationServices, { locks, detail }: Event<'revoking'>): void {
-  const { held, pending, put } = session
+  const { put } = session
   const end = { reason: 'revoked', detail } as const
   // The backup may still come, although the node frees it. After a move the session would take it for the lock itself.
   if (locks.some(session.awaitsBackup)) {
@@ -41,14 +41,23 @@ export function giveUp(session: RevocationServices, { locks, detail }: Event<'re
     if (!calls.some(({ call }) => isNewLock(call))) put({ kind: 'lost', lock, end, listener })
     for (const asked of calls) put(endedLost(asked, detail))
   }
-  for (const lock of gone) if (held.has(lock)) session.lose(lock, end)
+  loseLocks(session, gone, end)
+  const named = [...gone].slice(0, REVOKED_MAX)
+  put({ kind: 'send', call: { kind: 'give-up', call: session.nextNumber(), locks: named } })
+}
+
+/** Tells the program that these locks are lost, and ends their calls. */
+export function loseLocks(
+  { held, pending, put, lose }: Locks & Pick<RevocationServices, 'put' | 'lose'>,
+  gone: ReadonlySet<number>,
+  end: SessionEnd,
+): void {
+  for (const lock of gone) if (held.has(lock)) lose(lock, end)
   for (const asked of pending.values()) {
     if (!isOfLock(asked) || !gone.has(asked.call.lock)) continue
     pending.delete(asked.call.call)
-    put(endedLost(asked, detail))
+    put(endedLost(asked, end.reason === 'revoked' ? end.detail : undefined))
   }
-  const named = [...gone].slice(0, REVOKED_MAX)
-  put({ kind: 'send', call: { kind: 'give-up', call: session.nextNumber(), locks: named } })
 }
 
 /** Adds each lock that a session holds or asks for below one of `gone`. */

@@ -44,6 +44,7 @@ type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continue
 
 /** How many regular pings may have no answer before the client takes the node for cut off. */
 const UNANSWERED_MAX = 3
+const CUT_OFF = { reason: 'the node answers no more', isOwn: true }
 
 /** Creates a session that waits for the event `opened` of its node. */
 export function createSessionMachine(
@@ -163,12 +164,17 @@ class OwnedSession implements SessionMachine {
     return this.#hasAuthority && !isOver
   }
 
+  get canSave(): boolean {
+    return this.#continuation.saved.isOffered
+  }
+
   get isCrowded(): boolean {
     return this.#outgoing.isCrowded && this.#ended === undefined
   }
 
   backupOf(lock: number): BackupState {
-    return this.#continuation.backupOf(lock)
+    const { saved, backups } = this.#continuation
+    return saved.has(lock) ? 'held' : backups.stateOf(lock)
   }
 
   hold(lock: number, listener: LockListener): void {
@@ -205,7 +211,7 @@ class OwnedSession implements SessionMachine {
       if (!isUntold && !this.#continuation.useBackups(end, now)) this.#stop(end)
     } else if (now >= this.#pingAt && this.#continuation.pings) {
       this.#unanswered += 1
-      if (this.#isCutOff(now)) this.#continuation.onDisconnected('the node answers no more', now)
+      if (this.#isCutOff(now)) this.#continuation.onDisconnected(CUT_OFF, now)
       else this.#ping(now)
     }
   }
@@ -223,6 +229,7 @@ class OwnedSession implements SessionMachine {
     }
     this.#pending.set(call.call, asked)
     this.#completions.onCall(call)
+    if (call.kind === 'save') this.#continuation.saved.onAsked(call.call, now)
     if (this.#continuation.holdsBack(asked)) return
     this.#send(call)
     if (this.#outgoing.wantsPing) this.#ping(now)
@@ -257,6 +264,7 @@ class OwnedSession implements SessionMachine {
       case 'purged':
       case 'ordered':
       case 'revoked':
+      case 'saved':
       case 'space':
       case 'refused':
         this.#onAnswer(event, now)
@@ -283,7 +291,7 @@ class OwnedSession implements SessionMachine {
     this.#opened = event
     this.#trust.begin(event.leaseMs, now)
     this.#openedAt = now
-    this.#continuation.onOpened(event.session)
+    this.#continuation.onOpened(event)
     this.#ping(now)
   }
 
@@ -319,6 +327,7 @@ class OwnedSession implements SessionMachine {
       return
     }
     this.#continuation.onTrusted(now)
+    if (this.canGrant) this.#continuation.saved.renew(this.#limits.pingMsMax, now)
     const waiting = this.#parked
     this.#parked = []
     for (const waited of waiting) this.#pass(waited, now)
@@ -350,7 +359,7 @@ class OwnedSession implements SessionMachine {
     if (event.kind === 'lost') this.#lose(lock, { reason: 'lockspace-left' })
     else {
       const { mode } = event
-      this.#continuation.onBlocking(lock, mode)
+      this.#continuation.backups.onBlocking(lock, mode)
       this.#outputs.push({ kind: 'blocking', lock, mode, listener: this.#held.get(lock) })
     }
   }
@@ -370,6 +379,7 @@ class OwnedSession implements SessionMachine {
     }
     if (asked === undefined || isOfLock(asked) || !answersTo(asked.call, answer)) return
     this.#pending.delete(answer.call)
+    this.#continuation.saved.onAnswer(answer)
     this.#outputs.push({ kind: 'answered', asked, answer })
   }
 

@@ -16,7 +16,9 @@ export type Opened = Event<'opened'>
 /** The event that tells of a change of the cluster. */
 export type RecoveryEvent = Event<'recovery'>
 /** The events that can answer a call that names no lock. */
-export type Answer = Event<'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'refused'>
+export type Answer = Event<
+  'report' | 'purged' | 'space' | 'ordered' | 'revoked' | 'saved' | 'refused'
+>
 
 /** Gets the news of a lock that are no answers to its calls, from its grant on. */
 export interface LockListener {
@@ -71,8 +73,10 @@ export interface Credentials {
 export interface FormerSession {
   /** True when the session only waits for the next one. */
   readonly isAdrift: boolean
-  /** True when the node has stopped, and its next start keeps the locks. */
+  /** True when the node has stopped or died, and its next start keeps the locks. */
   readonly isSaved: boolean
+  /** `isWanted`: the program wants a node that is alone to save its locks. */
+  readonly saved: { readonly isWanted: boolean }
   /** True when the session has asked for backups of the locks of another one. */
   readonly hadBackups: boolean
   /** The locks whose first request an older session may still have. */
@@ -127,7 +131,8 @@ export type SessionInput =
   | AskedOfLock
   | AskedOfNode
   | { readonly kind: 'event'; readonly event: SessionEvent }
-  | { readonly kind: 'disconnected'; readonly reason: string }
+  /** `isOwn`: the program's side has ended the connection, so the node may live on. */
+  | { readonly kind: 'disconnected'; readonly reason: string; readonly isOwn?: boolean }
   /** The machine was suspended, and its monotonic clock did not count that time. */
   | { readonly kind: 'clock-jumped' }
   | { readonly kind: 'close' }
@@ -211,6 +216,7 @@ export interface AnswerKinds {
   readonly 'leave-space': 'space'
   readonly order: 'ordered'
   readonly revoke: 'revoked'
+  readonly save: 'saved'
 }
 
 /** The events that can answer a call of this kind. */

@@ -18,6 +18,10 @@ interface Session {
   readonly locks: Records<number, Told>
   /** The sessions whose locks this one has asked for, by the calls that have no answer yet. */
   readonly formers: Map<number, { readonly former: Session; readonly askedAt: Instant }>
+  /** When each `save` came. */
+  readonly saves: Map<number, Instant>
+  /** After a crash, only the locks that have not changed since this instant have their last mode. */
+  savedAt?: Instant
 }
 
 /**
@@ -30,6 +34,7 @@ export function createMovedLocks(): Checker {
   const sessions = new Records<string, Session>(() => ({
     locks: new Records(() => ({ mode: undefined, at: 0, calls: 0 })),
     formers: new Map(),
+    saves: new Map(),
   }))
   const byTicket = new Map<string, Session>()
   const sessionOf = ({ process, session }: CallFact | EventFact): Session =>
@@ -41,6 +46,10 @@ export function createMovedLocks(): Checker {
       const { call, at } = fact
       const session = sessionOf(fact)
       if (call.kind === 'ticket' && call.ticket !== undefined) byTicket.set(call.ticket, session)
+      if (call.kind === 'save') {
+        session.saves.set(call.call, at)
+        session.savedAt ??= 0
+      }
       if ('lock' in call) session.locks.of(call.lock).calls += 1
       const former = call.kind === 'continue' ? byTicket.get(call.ticket) : undefined
       if (former !== undefined) session.formers.set(call.call, { former, askedAt: at })
@@ -49,6 +58,7 @@ export function createMovedLocks(): Checker {
       const { event, at } = fact
       const session = sessionOf(fact)
       if (event.kind === 'continued') session.formers.delete(event.call)
+      if (event.kind === 'saved') session.savedAt = session.saves.get(event.call) ?? 0
       if (event.kind !== 'completion' && event.kind !== 'inherited') return
       const told = session.locks.of(event.lock)
       told.mode = event.mode
@@ -64,7 +74,8 @@ function certainModes({ formers }: Session, lock: number): readonly LockMode[] {
   const modes: LockMode[] = []
   for (const { former, askedAt } of formers.values()) {
     const told = former.locks.get(lock)
-    if (told?.mode === undefined || told.calls > 0 || told.at >= askedAt) return []
+    const sureBefore = Math.min(askedAt, former.savedAt ?? askedAt)
+    if (told?.mode === undefined || told.calls > 0 || told.at >= sureBefore) return []
     modes.push(told.mode)
   }
   return modes

@@ -256,6 +256,7 @@ class VirtualClient implements Client {
         break
       case 'completed':
         this.#onCompleted(output.completion, session)
+        if (output.completion.call % 3 === 0) session.save()
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)

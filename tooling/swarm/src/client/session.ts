@@ -142,6 +142,12 @@ export class VirtualSession {
     this.put({ kind: 'back-up', former: first.#machine.former, locks })
   }
 
+  /** Asks the node to save the locks, as `lock.backUp()` does where there is no second node. */
+  save(): void {
+    if (!this.#machine.canSave) return
+    this.put({ kind: 'call', call: { kind: 'save', call: this.nextNumber() } })
+  }
+
   hasBackup(lock: number): boolean {
     return this.#machine.backupOf(lock) === 'held'
   }

@@ -127,8 +127,9 @@ export class Sessions {
 
   #cut(session: VirtualSession): void {
     const { random, now, at, process, outliveMs, tunnelMs } = this.#setup
+    const isOwn = outliveMs === 0
     const hear = (): void =>
-      process.whenRunning(() => session.put({ kind: 'disconnected', reason: 'cut' }))
+      process.whenRunning(() => session.put({ kind: 'disconnected', reason: 'cut', isOwn }))
     const hasTunnel = tunnelMs !== undefined && outliveMs !== 0
     const lateMs = hasTunnel ? tunnelMs : 50
     session.connection?.cut(random.chance(1, 2) ? random.below(lateMs) : undefined)
@@ -140,7 +141,7 @@ export class Sessions {
     if (isOfBackups(output)) this.#second.hearOfBackups(session, output)
     else if (this.#second.is(session)) this.#second.hear(output)
     else if (session === this.#next) this.#hearOfNext(output, session)
-    else if (isRevoked(output) && !session.hasEnded) this.#revoke(output.lock)
+    else if (isLostAlone(output) && !session.hasEnded) this.#loseAlone(output.lock)
     else if (output.kind === 'moved') this.#move(output.lock, session)
     else if (output.kind === 'continued') {
       for (const former of this.#formers) former.put({ kind: 'tick' })
@@ -211,8 +212,8 @@ export class Sessions {
     if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
   }
 
-  /** An operator has taken a lock, which may have been on its way from a former session. */
-  #revoke(number: number): void {
+  /** The lock may have been on its way from a former session. */
+  #loseAlone(number: number): void {
     for (const former of this.#formers) former.gaveAway(number)
     this.lose(number)
   }
@@ -309,9 +310,10 @@ export class Sessions {
   }
 }
 
-function isRevoked(output: SessionOutput): output is SessionOutput & {
+/** True for a loss that the session survives: an operator has taken the lock, or a crashed node had not saved it. */
+function isLostAlone(output: SessionOutput): output is SessionOutput & {
   readonly kind: 'lost'
-  readonly end: { readonly reason: 'revoked' }
+  readonly end: { readonly reason: 'revoked' | 'connection-lost' }
 } {
-  return output.kind === 'lost' && output.end.reason === 'revoked'
+  return output.kind === 'lost' && ['revoked', 'connection-lost'].includes(output.end.reason)
 }

@@ -2,6 +2,8 @@ import type { Bug } from './plant.ts'
 
 const restart = 'apps/node/src/machine/restart/restoring.ts'
 const node = 'apps/node/src/machine/node-machine.ts'
+const ahead = 'apps/node/src/machine/restart/saving-ahead.ts'
+const saved = 'packages/session/src/machine/saved-locks.ts'
 const schedule = 'restarts-alone'
 
 /** Bugs of a node that saves locks for its next start. */
@@ -9,12 +11,12 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'calls-before-restore',
     file: node,
-    find: 'this.#locks.takesCalls && !this.#restoring.holdsCalls',
+    find: 'this.#locks.takesCalls && !this.#restart.restoring.holdsCalls',
     replace: 'this.#locks.takesCalls',
     also: [
       {
         file: node,
-        find: 'if (!this.#restoring.holdsCalls) return this.#desk.giveNext(now)',
+        find: 'if (!this.#restart.restoring.holdsCalls) return this.#desk.giveNext(now)',
         replace: 'if (this.#desk.giveNext(now)) return true',
       },
     ],
@@ -32,7 +34,7 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'grants-while-saving',
     file: node,
-    find: "this.#acting && this.#saving.phase !== 'writing'",
+    find: "this.#acting && this.#restart.saving.phase !== 'writing'",
     replace: 'this.#acting',
     note: 'the locks change while the disk writes them',
     schedule,
@@ -60,5 +62,45 @@ export const restartPlants: readonly Bug[] = [
     replace: '',
     note: 'the locks of a restored folder come back with their old values',
     schedule: 'restored-alone',
+  },
+  {
+    name: 'changed-lock-counts-as-saved',
+    file: saved,
+    find: 'return isOlder && this.#services.held.has(lock)',
+    replace: 'return this.#services.held.has(lock)',
+    note: 'a program keeps a lock over a crash, although the record is older than that lock',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'saved-promise-never-ends',
+    file: saved,
+    find: ' || now >= this.#promise.until',
+    replace: '',
+    note: 'a program believes in its saved locks after the node has stopped to renew them',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'own-cut-counts-as-crash',
+    file: 'packages/session/src/machine/continuation.ts',
+    find: 'isOwn !== true && ',
+    replace: '',
+    note: 'a program ends its connection, and trusts its saved locks while the node frees them',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'write-leaves-out-promised',
+    file: ahead,
+    find: 'const promised = this.promised.filter(',
+    replace: 'const promised = [].filter(',
+    note: 'the save of one program removes the locks of another one from the record',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'running-save-not-stale',
+    file: ahead,
+    find: 'at, isStale: true }',
+    replace: 'at }',
+    note: 'after a crash the locks come back with values that are out of date',
+    schedule: 'crashes-alone',
   },
 ]

@@ -103,7 +103,8 @@ function createPrograms(
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
-    const neighbours = random.chance(1, 4) ? random.pick([[random.pick(members)], members]) : []
+    const isNear = world.options.isOneMachine ?? random.chance(1, 4)
+    const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
     const setup: ProgramSetup = {
       name,
       jobs: menu,

@@ -14,6 +14,7 @@ const SCRIPTS = [
   'broken-moves',
   'upgraded-alone',
   'operator-revokes',
+  'killed-alone',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

@@ -1,4 +1,4 @@
-/** A node without peers restarts in order, and saves the locks of its clients for its next start. */
+/** A node without peers restarts, and saves the locks of its clients for its next start. */
 import type { Millis } from '@holdfast/primitives'
 import type { SwarmOptions } from '../options.ts'
 import type { WorldNode } from '../world-node.ts'
@@ -81,6 +81,46 @@ export const restoredAlone: Schedule = inRounds({
       () => hasSaved(node),
       () => restore(node.disk.record),
     )
+  },
+})
+
+/** The node crashes, and is back at once. Programs must keep each lock for which `backUp` has said so. */
+export const killedAlone: Schedule = inRounds({
+  name: 'killed-alone',
+  prepare: (options) => ({
+    ...alone(options, [], 10_000),
+    mayLose: 'locks without a backup',
+    isOneMachine: true,
+    connectionMs: 3_600_000,
+  }),
+  promises: 3 * KEPT,
+  round: (stage, node) =>
+    stage.after(stage.random.below(stage.promiseMs), () => stage.restart(node)),
+})
+
+/** The node crashes while its disk is slow, while it leaves, or while another node knocks. */
+export const crashesAlone: Schedule = inRounds({
+  name: 'crashes-alone',
+  prepare(options) {
+    const world = alone(options)
+    return { ...world, isOneMachine: true, faultMs: 3 * world.faultMs }
+  },
+  promises: 3 * KEPT,
+  round(stage, node) {
+    const { promiseMs, random, world } = stage
+    const latency = { kind: 'constant', ms: promiseMs * random.pick([0.001, 0.05]) } as const
+    const crashesInMs = random.below(KEPT * promiseMs)
+    const from = { node: 'stranger', incarnation: '0000000000000000' }
+    node.disk.setBehaviour({ latency, failurePerMille: 0 })
+    stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
+    stage.abandon(node)
+    if (random.chance(1, 3)) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
+    if (random.chance(1, 5))
+      stage.after(random.below(crashesInMs + 1), () => node.give({ kind: 'leave' }))
+    stage.after(crashesInMs, () => {
+      node.crash()
+      stage.after(promiseMs * random.pick([0.1, 0.1, 1, KEPT]), () => startAgain(stage, node))
+    })
   },
 })
 

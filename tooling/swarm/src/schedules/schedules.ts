@@ -38,7 +38,14 @@ import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
 import { rangesLoseMasters } from './ranges-lose-masters.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
-import { joinedWhileAlone, restartsAlone, restoredAlone, upgradedAlone } from './restarts-alone.ts'
+import {
+  crashesAlone,
+  joinedWhileAlone,
+  killedAlone,
+  restartsAlone,
+  restoredAlone,
+  upgradedAlone,
+} from './restarts-alone.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
 import { shortMemory } from './short-memory.ts'
@@ -109,6 +116,8 @@ export const schedules: readonly Schedule[] = [
   restoredAlone,
   shortMemory,
   estatesLag,
+  crashesAlone,
+  killedAlone,
 ]
 
 export function findSchedule(name: string): Schedule {

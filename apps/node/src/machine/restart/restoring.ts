@@ -18,6 +18,8 @@ export interface RestartParts {
   readonly engine: LockEngine
   readonly record: SavedRecord
   readonly desk: SessionDesk
+  /** How long the next start keeps the locks. 0 when this start saves none. */
+  readonly keptMs: Millis
 }
 
 /** Each step gets the time. The result is false when a lock cannot be restored. */
@@ -54,6 +56,11 @@ export class Restoring {
   /** True while the calls of sessions must wait (K3). */
   get holdsCalls(): boolean {
     return this.#steps !== undefined
+  }
+
+  /** True when the record has no locks of the last start. */
+  get isOver(): boolean {
+    return this.#saved === undefined
   }
 
   /** The restored sessions whose programs have not come back. */

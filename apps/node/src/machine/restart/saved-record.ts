@@ -7,6 +7,8 @@
  *     `restoring.ts`  the next start has recovered ──► it grants the saved locks again, to sessions that have ended
  *                     the programs continue these sessions, or `keptMs` ends ──► the record forgets the locks
  *
+ * `saving-ahead.ts` writes the locks of some programs while the node runs. The next start then restores them after a crash, too.
+ *
  * Invariants:
  * - K1: The node promises `keptMs` only when the record on the disk has each lock that the session has heard of.
  * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
@@ -38,7 +40,7 @@ export interface Saved {
   readonly sessions: readonly SavedProgram[]
   /** The time of day of the save, in ms since 1970. */
   readonly at?: number
-  /** True in the records of later starts. */
+  /** True in the records of later starts, and while the locks can still change. */
   readonly isStale?: boolean
 }
 
@@ -56,6 +58,7 @@ export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 /** The membership numbers its writes from 1. */
 export const WRITE_TO_SAVE = 0
 const WRITE_TO_FORGET = -1
+export const WRITE_AHEAD = -2
 
 /** The record of a node: that of the membership, and the saved locks. */
 export class SavedRecord {
@@ -91,9 +94,9 @@ export class SavedRecord {
     this.#saved = { ...saved, isStale: true }
   }
 
-  save(saved: Saved): void {
+  save(saved: Saved, write: number = WRITE_TO_SAVE): void {
     this.#saved = saved
-    this.store(WRITE_TO_SAVE)
+    this.store(write)
   }
 
   forget(): void {
@@ -107,7 +110,7 @@ export class SavedRecord {
     this.#membership = membership
     if (membership === undefined) return
     const record = saved === undefined ? membership : { ...(membership as object), saved }
-    const mark = write > WRITE_TO_SAVE ? {} : { hasSaved: write === WRITE_TO_SAVE }
+    const mark = write > WRITE_TO_SAVE ? {} : { hasSaved: write !== WRITE_TO_FORGET }
     this.#outbox.put({ kind: 'store', write, record, ...mark })
   }
 

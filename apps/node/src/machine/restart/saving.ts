@@ -1,13 +1,14 @@
 /** The start that stops saves the locks of its programs. `saved-record.ts` has the whole picture. */
 import { defined, type Instant, type Millis } from '@holdfast/primitives'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
-import { limitsOf, type NodeMachineOptions } from '../options.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import type { Saved, SavedProgram } from './saved-record.ts'
+import type { SavingAhead } from './saving-ahead.ts'
 
 export class Saving {
   readonly #node: RestartParts
   readonly #restoring: Restoring
+  readonly #ahead: SavingAhead
   /** How long the next start keeps the locks. 0 when this start saves none. */
   #keptMs: Millis
   /** An instant of this start's clock plus this offset is the time of day. */
@@ -16,11 +17,11 @@ export class Saving {
   /** `writing`: the lock layer must stand still (K1). `over`: the engine frees the locks, so no session may be trusted. */
   phase: 'before' | 'writing' | 'over' = 'before'
 
-  constructor(node: RestartParts, restoring: Restoring, options: NodeMachineOptions) {
+  constructor(node: RestartParts, restoring: Restoring, ahead: SavingAhead) {
     this.#node = node
     this.#restoring = restoring
-    const { seeds, inMemory = false } = options.membership
-    this.#keptMs = inMemory || seeds.length > 0 ? 0 : limitsOf(options).restartMs
+    this.#ahead = ahead
+    this.#keptMs = node.keptMs
   }
 
   /** False while the engine lacks locks of the last start (K7). */
@@ -38,15 +39,18 @@ export class Saving {
     const { engine, desk, record } = this.#node
     const { awaited, keptUntil = now } = this.#restoring
     const connected = [...desk.known()].filter(({ isEmbedded }) => !isEmbedded)
-    const saved = engine.save([...awaited, ...connected.map(({ session }) => session)])
+    const promised = [...awaited, ...this.#ahead.promised]
+    const all = new Set([...promised, ...connected.map(({ session }) => session)])
+    const saved = engine.save(all, { withOrphans: true })
     const isWhole = (session: SessionNumber): boolean => saved.get(session)?.ticket !== undefined
-    if (saved.size === 0 || !awaited.every(isWhole)) {
+    if (saved.size === 0 || !promised.every(isWhole)) {
       desk.closeAlone([], 0, now) // K7
       return
     }
     this.#sessions = [...saved.keys()].filter(isWhole)
     this.phase = 'writing'
     this.#restoring.end()
+    this.#ahead.end()
     const sessions = [...saved].map(([session, locks]) =>
       defined<SavedProgram>({ ...locks, program: desk.programOf(session) }),
     )

@@ -1,0 +1,172 @@
+/**
+ * Saves the locks of a program while the node runs, so that they survive its crash. `saved-record.ts` has the whole picture,
+ * and `saved-locks.ts` of the session package has the program's side.
+ *
+ *     save ──► the record gets the locks of each session with a promise ──► the record is on the disk ──► saved
+ *     no promise is left ──► the record forgets the locks
+ *
+ * Invariants:
+ * - A1: `saved` promises that the record has the session's locks for half of `keptMs`. The program renews that promise.
+ * - A2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
+ * - A3: The locks change after the write, so the record calls them stale (K5). Stale locks do not stay persistent (K6).
+ * - A4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
+ */
+import type { SavedSession } from '@holdfast/lock-engine'
+import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import { refusalOf, type SessionCall } from '@holdfast/session'
+import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { RestartParts, Restoring } from './restoring.ts'
+import { type Saved, type SavedProgram, WRITE_AHEAD } from './saved-record.ts'
+
+/** The most locks in the record. The node reads them all in one turn. */
+const LOCKS_MAX = 1_000
+/** The pause between two writes grows with the locks, so that the writes leave time for other work. */
+const PAUSE_MS_PER_LOCK: Millis = 0.2
+
+interface Ask {
+  readonly session: SessionNumber
+  readonly call: Extract<SessionCall, { readonly kind: 'save' }>
+}
+
+export interface SavingAheadParts extends RestartParts {
+  /** True when the node grants locks alone, and does not leave. */
+  staysAlone(): boolean
+}
+
+export class SavingAhead {
+  readonly #node: SavingAheadParts
+  readonly #restoring: Restoring
+  /** Until when the record must have the locks of each session (A1). */
+  readonly #promises = new Map<SessionNumber, Instant>()
+  #asks: Ask[] = []
+  /** The calls that the running write answers. */
+  #writing: readonly Ask[] | undefined
+  #writeAt: Instant = Number.NEGATIVE_INFINITY
+  #peerHeardAt: Instant = Number.NEGATIVE_INFINITY
+  /** An instant of this start's clock plus this offset is the time of day. */
+  #dayOffset: number | undefined
+
+  constructor(node: SavingAheadParts, restoring: Restoring) {
+    this.#node = node
+    this.#restoring = restoring
+  }
+
+  /** The sessions that each record must have. */
+  get promised(): readonly SessionNumber[] {
+    return [...this.#promises.keys()].filter((session) => this.#node.engine.holds(session))
+  }
+
+  ask(session: SessionNumber, call: Ask['call']): void {
+    this.#asks.push({ session, call })
+  }
+
+  /** Another node may want to join. It can do so when all promises have expired (K4). */
+  onPacket(now: Instant): void {
+    this.#peerHeardAt = now
+  }
+
+  /** The node has ended the connection of a session (A4). */
+  onAbandoned(session: SessionNumber, now: Instant): void {
+    if (!this.#promises.has(session)) return
+    const until = now + this.#node.keptMs
+    this.#promises.set(session, until)
+    this.#node.desk.promise(session, until)
+  }
+
+  /** The orderly stop has saved all these sessions anew, so this start must not write again. */
+  end(): void {
+    this.#promises.clear()
+  }
+
+  /** Call this after each input. */
+  watch(now: Instant): void {
+    if (this.#promises.size > 0) this.#expire(now)
+    if (this.#asks.length === 0 || this.#writing !== undefined || now < this.#writeAt) return
+    const asks = this.#asks
+    this.#asks = []
+    const saved = this.#mayWrite(now) ? this.#write(asks, now) : new Set()
+    if (saved.size > 0) this.#writing = asks.filter(({ session }) => saved.has(session))
+    for (const ask of asks) if (!saved.has(ask.session)) this.#refuse(ask, now)
+  }
+
+  #mayWrite(now: Instant): boolean {
+    const { staysAlone, keptMs } = this.#node
+    const isQuiet = now >= this.#peerHeardAt + keptMs
+    return keptMs > 0 && isQuiet && staysAlone() && this.#restoring.isOver // K7
+  }
+
+  deadline(): Instant | undefined {
+    if (this.#asks.length > 0 && this.#writing === undefined) return this.#writeAt
+    return this.#promises.values().next().value
+  }
+
+  /** Reads only the oldest promises, because any one of them keeps the record. */
+  #expire(now: Instant): void {
+    for (const [session, until] of this.#promises) {
+      if (now < until && this.#node.engine.holds(session)) return
+      this.#promises.delete(session)
+    }
+    this.#node.record.forget()
+  }
+
+  /** Begins a write. Returns the sessions that get a new promise. */
+  #write(asks: readonly Ask[], now: Instant): ReadonlySet<SessionNumber> {
+    const { engine, desk, record, keptMs } = this.#node
+    const promised = this.promised.filter((session) => now < (this.#promises.get(session) ?? now))
+    const asking = new Set(asks.map(({ session }) => session))
+    const chosen = this.#choose(new Set([...promised, ...asking]), now)
+    const saved = engine.save(chosen, { withOrphans: false })
+    const renewed = new Set([...asking].filter((session) => isRestorable(saved.get(session))))
+    if (renewed.size === 0 || !promised.every((session) => saved.has(session))) return new Set() // A2
+    for (const session of renewed) {
+      const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // A1
+      this.#promises.delete(session)
+      this.#promises.set(session, until)
+    }
+    const sessions = [...saved].map(([session, own]) =>
+      defined<SavedProgram>({ ...own, program: desk.programOf(session) }),
+    )
+    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
+    record.save(defined<Saved>({ keptMs, sessions, at, isStale: true }), WRITE_AHEAD) // A3
+    return renewed
+  }
+
+  /** Takes the sessions in their order, while there is room for their locks. Sets the pause before the next write. */
+  #choose(sessions: Iterable<SessionNumber>, now: Instant): readonly SessionNumber[] {
+    const chosen: SessionNumber[] = []
+    let [locks, read] = [0, 0]
+    for (const session of sessions) {
+      const { held, waiting } = this.#node.engine.countsOf(session)
+      read += held + waiting
+      if (held === 0 || locks + held + waiting > LOCKS_MAX) continue
+      chosen.push(session)
+      locks += held + waiting
+    }
+    this.#writeAt = now + Math.min(read, LOCKS_MAX) * PAUSE_MS_PER_LOCK
+    return chosen
+  }
+
+  /** Call this when any write of the record has ended. */
+  onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): void {
+    const { desk, keptMs } = this.#node
+    if (input.kind === 'stored' && input.timeOfDay !== undefined) {
+      this.#dayOffset = input.timeOfDay - now
+    }
+    if (input.write !== WRITE_AHEAD) return
+    const saved = { kind: 'saved', keptMs: desk.forClients(keptMs) } as const
+    for (const ask of this.#writing ?? []) {
+      if (input.kind === 'stored') desk.tell(ask.session, { ...saved, call: ask.call.call }, now)
+      else this.#refuse(ask, now)
+    }
+    this.#writing = undefined
+  }
+
+  #refuse({ session, call }: Ask, now: Instant): void {
+    const reason = `node ${this.#node.self} cannot save the locks of this session now`
+    this.#node.desk.tell(session, refusalOf(call, reason), now)
+  }
+}
+
+function isRestorable(saved: SavedSession | undefined): boolean {
+  return saved?.locks.every(({ persistent }) => persistent !== true) === true // A3
+}

@@ -1,0 +1,78 @@
+/** Locks survive the crash of a node that is alone. The names V1 to V3 are those of `saved-locks.ts`. */
+import { expect, test } from 'vitest'
+import { CLIENT_LIMITS } from '../src/limits.ts'
+import { type Bench, bench, kinds } from './session-bench.ts'
+
+const keptMs = 10_000
+
+function opened(outliveMs = 0): Bench {
+  const session = bench(CLIENT_LIMITS, { survival: { ticket: 'a-ticket-of-this-test', outliveMs } })
+  session.event({ kind: 'opened', session: 's', leaseMs: keptMs, node: 'n1', saves: true }, 0)
+  session.pong(0, 7_000)
+  return session
+}
+
+function take(session: Bench): number {
+  const request = session.request(3)
+  session.grant(request, 3)
+  return request.lock
+}
+
+/** Asks for a save. The returned function gives the node's answer. */
+function save(session: Bench): () => unknown {
+  const call = session.machine.nextNumber()
+  session.put({ kind: 'save', call })
+  return () => session.event({ kind: 'saved', call, keptMs }, 3)
+}
+
+test('V1: a crash costs the locks that were granted or converted after the save began', () => {
+  const session = opened()
+  const [kept, converted] = [take(session), take(session)]
+  const answer = save(session)
+  const late = take(session)
+  answer()
+  const terms = { mode: 'PR', noQueue: false, queueFair: false, useValue: false } as const
+  const call = session.machine.nextNumber()
+  session.through({ kind: 'convert', call, lock: converted, ...terms }, { outcome: 'granted' })
+
+  const lost = session.disconnect(100).flatMap((one) => (one.kind === 'lost' ? [one.lock] : []))
+  expect(lost).toEqual([converted, late])
+  expect(session.machine.backupOf(kept)).toBe('held')
+  expect([session.trusts(9_700), session.trusts(9_800)]).toEqual([true, false])
+})
+
+test.each([
+  ['V2: in time', 4_900, false, 'adrift'],
+  ['V2: when the node may have forgotten the locks', 4_910, false, 'ended'],
+  ['V3: by the program itself', 100, true, 'ended'],
+])('the connection ends, %s', (_, now, isOwn, outcome) => {
+  const session = opened()
+  take(session)
+  save(session)()
+  session.machine.handle({ kind: 'disconnected', reason: 'cut', isOwn }, now)
+  expect(kinds(session.machine.drain()).at(-1)).toBe(outcome)
+})
+
+test('V3: a save gives no trust to a session whose connection may break while its node lives', () => {
+  const session = opened(3_000)
+  take(session)
+  save(session)()
+  session.disconnect(100)
+  expect([session.machine.canSave, session.trusts(7_000)]).toEqual([false, false])
+})
+
+test('the session renews the save by itself, and so does its heir', () => {
+  const [former, heir] = [opened(), opened()]
+  const lock = take(former)
+  const renews = (session: Bench, now: number): boolean => {
+    session.tick(now)
+    return kinds(session.pong(now)).includes('send save')
+  }
+  expect(renews(former, 400)).toBe(false)
+  save(former)()
+  expect([renews(former, 800), renews(former, 1_600)]).toEqual([false, true])
+  former.disconnect(1_700)
+  heir.continue(former, 1_800)
+  heir.event({ kind: 'inherited', lock, mode: 'EX' }, 1_800)
+  expect(renews(heir, 2_000)).toBe(true)
+})

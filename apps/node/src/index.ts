@@ -9,5 +9,11 @@ export { NodeError } from './errors.ts'
 export type { NodeEvent } from './events.ts'
 export type { GatewayLimits } from './gateway/gateway.ts'
 export type { NodeLimits } from './machine/index.ts'
-export type { NodeOptions, NodePeer, NodeTls } from './options.ts'
+export type {
+  NodeCredentials,
+  NodeEntryOptions,
+  NodeOptions,
+  NodePeer,
+  NodeTls,
+} from './options.ts'
 export type { StartEnd } from './start.ts'

@@ -16,18 +16,8 @@ export interface NodePeer {
   readonly votes?: number
 }
 
-/** How `createNode` starts a node. Only `name` is required. */
-export interface NodeOptions {
-  /** The name of this node: 1 to 64 characters of `a-z A-Z 0-9 . _ -`, unique in the cluster. */
-  readonly name: NodeName
-  /** The name of the cluster. Two clusters never mix, even if they share addresses. Default `holdfast`. */
-  readonly cluster?: string
-  /** The host and port to listen on. Port 0 means any free port. Default 127.0.0.1 and port 7400. */
-  readonly listen?: { readonly host?: string; readonly port?: number }
-  /** The address that others dial, if it is not the one that the node listens on. */
-  readonly advertise?: string
-  /** The other nodes. Default: none, for a cluster of one. */
-  readonly peers?: readonly NodePeer[]
+/** The options that count when a node founds a cluster, or joins one. */
+export interface NodeEntryOptions {
   /** The votes of this node. A member with 0 votes has no part in decisions. Default 1. */
   readonly votes?: number
   /**
@@ -63,8 +53,15 @@ export interface NodeOptions {
    * Only a new cluster uses this option: later `holdfast voters` changes it. Default 5.
    */
   readonly votersMax?: number
-  /** The data folder, for this node alone. Default: none, and then a restart counts as a lost disk. */
-  readonly dataDir?: string
+  /**
+   * The timing of a new cluster, the same on all its first nodes. An existing cluster has a timing already: a
+   * node that was given another one stops. Default `default`.
+   */
+  readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
+}
+
+/** The options that count when a client or another node connects. */
+export interface NodeCredentials {
   /**
    * The token that clients need. Default: a random one. The node keeps it in `dataDir` if there is one, and
    * leaves it where programs of the same user on this machine find it.
@@ -78,11 +75,22 @@ export interface NodeOptions {
   readonly sparePeerToken?: string
   /** The certificates, in PEM form. Required to listen on any other address than loopback. */
   readonly tls?: NodeTls
-  /**
-   * The timing of a new cluster, the same on all its first nodes. An existing cluster has a timing already: a
-   * node that was given another one stops. Default `default`.
-   */
-  readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
+}
+
+/** How `createNode` starts a node. Only `name` is required. */
+export interface NodeOptions extends NodeEntryOptions, NodeCredentials {
+  /** The name of this node: 1 to 64 characters of `a-z A-Z 0-9 . _ -`, unique in the cluster. */
+  readonly name: NodeName
+  /** The name of the cluster. Two clusters never mix, even if they share addresses. Default `holdfast`. */
+  readonly cluster?: string
+  /** The host and port to listen on. Port 0 means any free port. Default 127.0.0.1 and port 7400. */
+  readonly listen?: { readonly host?: string; readonly port?: number }
+  /** The address that others dial, if it is not the one that the node listens on. */
+  readonly advertise?: string
+  /** The other nodes. Default: none, for a cluster of one. */
+  readonly peers?: readonly NodePeer[]
+  /** The data folder, for this node alone. Default: none, and then a restart counts as a lost disk. */
+  readonly dataDir?: string
   /** What the node keeps at most. Each limit has its default. */
   readonly limits?: Partial<NodeLimits & GatewayLimits>
   /** Limits of the sessions that `connect()` opens. */

@@ -50,7 +50,8 @@ test('a lone lock keeps its age in the next start of its node', () => {
   world.hold(session, 'a', 'EX')
   world.cluster.pass(60_000)
   world.hold(session, 'b', 'EX')
-  const { locks = [] } = session.process.engine.save([session.number]).get(session.number) ?? {}
+  const { locks = [] } =
+    session.process.engine.save([session.number], { withOrphans: true }).get(session.number) ?? {}
   const next = new World({ nodes: 1 }).session(1)
   const { engine } = next.process
   for (const lock of locks) engine.restore(next.number, lock, 0)

@@ -256,7 +256,7 @@ test('the last node saves the orphan of a node that has left, although it has th
   const { world, main, second } = backUp(2)
   world.close(main)
   for (const node of [1, 3, 4]) leaveInOrder(world, node)
-  const saved = [...world.node(2).engine.save([second.number]).values()]
+  const saved = [...world.node(2).engine.save([second.number], { withOrphans: true }).values()]
   expect(saved).toMatchObject([{ locks: [{ mode: 'EX', persistent: true }] }])
 })
 

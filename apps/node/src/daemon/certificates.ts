@@ -4,10 +4,10 @@ import type { Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeTls } from '../options.ts'
 import type { Log } from './log.ts'
-import type { NodeSettings } from './setting.ts'
+import type { TlsSettings } from './node-settings.ts'
 
 /** Without TLS the signal keeps its usual meaning: the terminal is gone, and the process ends. */
-export function renewOnSignal(node: Node, settings: NodeSettings, log: Log): void {
+export function renewOnSignal(node: Node, settings: TlsSettings, log: Log): void {
   if (settings.tlsCert === undefined) return
   const renew = async (): Promise<void> => {
     try {
@@ -23,11 +23,7 @@ export function renewOnSignal(node: Node, settings: NodeSettings, log: Log): voi
   process.on('SIGHUP', () => void renew())
 }
 
-export async function tlsOf({
-  tlsCert,
-  tlsKey,
-  tlsCa,
-}: NodeSettings): Promise<NodeTls | undefined> {
+export async function tlsOf({ tlsCert, tlsKey, tlsCa }: TlsSettings): Promise<NodeTls | undefined> {
   if (tlsCert === undefined || tlsKey === undefined) return undefined
   const cert = await readPem('tlsCert', tlsCert)
   const key = await readPem('tlsKey', tlsKey)

@@ -1,6 +1,7 @@
 import { nearestName } from '@holdfast/primitives'
 import { isLoopback } from '@holdfast/transport-ws'
-import { flagOf, type NodeSettings, type Setting, settings, variableOf } from './setting.ts'
+import type { NodeSettings } from './node-settings.ts'
+import { flagOf, type Setting, settings, variableOf } from './setting.ts'
 
 /** The sources of settings, the strongest first: flags, environment, file, defaults. */
 export interface ConfigurationSources {
@@ -103,7 +104,7 @@ function readFile(
     faults.push(`the file ${file.name} must hold one JSON object`)
     return {}
   }
-  const keys = settings.map(({ key }) => key)
+  const keys: readonly string[] = settings.map(({ key }) => key)
   for (const key of Object.keys(content)) {
     if (keys.includes(key)) continue
     faults.push(`${key}: unknown in the file ${file.name}${hint(key, keys)}`)

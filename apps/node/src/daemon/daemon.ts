@@ -5,8 +5,8 @@ import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import { renewOnSignal, tlsOf } from './certificates.ts'
 import { createLog, type Log } from './log.ts'
+import type { NodeSettings } from './node-settings.ts'
 import { rehearse } from './rehearsal.ts'
-import type { NodeSettings } from './setting.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
 export interface DaemonOptions {

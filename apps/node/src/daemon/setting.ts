@@ -1,10 +1,11 @@
 import { readAddresses } from '@holdfast/client'
 import { z } from 'zod'
-import { type Level, levels } from './log-words.ts'
+import { levels } from './log-words.ts'
+import type { NodeSettings, PeerSetting } from './node-settings.ts'
 
 /** A setting of the node. Its flag and its variable have the same name as its key. */
 export interface Setting {
-  readonly key: string
+  readonly key: keyof NodeSettings
   /** The allowed values, in words that follow "must be". */
   readonly expects: string
   /** The description for `--help`. */
@@ -14,48 +15,6 @@ export interface Setting {
   readonly read: (text: string) => unknown
   /** True for a flag without a value. */
   readonly isSwitch?: true
-}
-
-/** Another node, with its address and its votes. */
-export interface PeerSetting {
-  readonly node: string
-  readonly address: string
-  readonly votes: number
-}
-
-/** The settings of a node, from all sources. The table below is their schema. */
-export interface NodeSettings {
-  readonly name: string
-  readonly cluster: string
-  readonly host: string
-  readonly port: number
-  readonly advertise?: string
-  readonly peers: readonly PeerSetting[]
-  readonly votes: number
-  readonly weight: number
-  readonly witness: boolean
-  readonly tieBreaker?: string
-  readonly votersMax?: number
-  readonly permanent: boolean
-  readonly join: boolean
-  readonly quickStart: boolean
-  readonly dataDir?: string
-  readonly timing?: 'default' | 'fast' | 'wan'
-  readonly clientToken?: string
-  readonly peerToken?: string
-  readonly spareClientToken?: string
-  readonly sparePeerToken?: string
-  readonly tlsCert?: string
-  readonly tlsKey?: string
-  readonly tlsCa?: string
-  readonly sessionLeaseMs: number
-  readonly leaveMs: number
-  readonly restartMs: number
-  readonly locksMax?: number
-  readonly httpHost: string
-  readonly httpPort?: number
-  readonly log: 'text' | 'json'
-  readonly logLevel: Level
 }
 
 const switchWords = new Map([

@@ -15,7 +15,7 @@ export interface NodeLimits {
    */
   readonly drainMs?: Millis
   /**
-   * How long programs keep their locks while a node restarts in order, in ms. Only for a node with a disk and
+   * How long programs keep their locks while a node restarts, in ms. Only for a node with a disk and
    * without peers. Default and maximum 10,000. With 0 the programs lose their locks when the node stops.
    */
   readonly restartMs: Millis

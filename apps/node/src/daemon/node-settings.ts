@@ -1,0 +1,73 @@
+/** The settings of a node, grouped by when the node needs them. `setting.ts` has the schema and the help text of each. */
+import type { Level } from './log-words.ts'
+
+/** Another node, with its address and its votes. */
+export interface PeerSetting {
+  readonly node: string
+  readonly address: string
+  readonly votes: number
+}
+
+/** For the start: who the node is, where it listens, and which nodes it dials. */
+interface StartSettings {
+  readonly name: string
+  readonly cluster: string
+  readonly host: string
+  readonly port: number
+  readonly advertise?: string
+  readonly httpHost: string
+  readonly httpPort?: number
+  readonly dataDir?: string
+  readonly peers: readonly PeerSetting[]
+}
+
+/** For a node that founds a cluster or joins one. */
+interface EntrySettings {
+  readonly join: boolean
+  readonly quickStart: boolean
+  readonly votes: number
+  readonly weight: number
+  readonly witness: boolean
+  readonly tieBreaker?: string
+  readonly votersMax?: number
+  readonly timing?: 'default' | 'fast' | 'wan'
+}
+
+/** For each new connection. */
+interface TokenSettings {
+  readonly clientToken?: string
+  readonly peerToken?: string
+  readonly spareClientToken?: string
+  readonly sparePeerToken?: string
+}
+
+/** The node reads these files at its start, and again at each SIGHUP. */
+export interface TlsSettings {
+  readonly tlsCert?: string
+  readonly tlsKey?: string
+  readonly tlsCa?: string
+}
+
+/** For as long as the node runs. */
+interface RunSettings {
+  readonly sessionLeaseMs: number
+  readonly restartMs: number
+  readonly locksMax?: number
+  readonly log: 'text' | 'json'
+  readonly logLevel: Level
+}
+
+/** For the orderly stop. */
+interface StopSettings {
+  readonly leaveMs: number
+  readonly permanent: boolean
+}
+
+/** The settings of a node, from all sources. Each key is also the name of a flag, so the groups do not nest. */
+export interface NodeSettings
+  extends StartSettings,
+    EntrySettings,
+    TokenSettings,
+    TlsSettings,
+    RunSettings,
+    StopSettings {}

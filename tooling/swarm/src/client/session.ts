@@ -81,6 +81,10 @@ export class VirtualSession {
     return this.#isAdrift && !this.hasEnded
   }
 
+  get isSaved(): boolean {
+    return this.#machine.former.isSaved
+  }
+
   get isTrusted(): boolean {
     this.#catchUp()
     return this.#setup.process.now() < this.#machine.trustedUntil

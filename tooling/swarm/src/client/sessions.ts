@@ -98,7 +98,8 @@ export class Sessions {
     })
     this.#opened += 1
     session.connection = connect(`${name}.${this.#opened}`, {
-      onEvent(event) {
+      onEvent: (event) => {
+        if (event.kind === 'continued' && !event.isKnown && event.call > 0) this.#assertNotSaved()
         if (session.threadTakes(event)) return
         process.whenRunning(() => session.put({ kind: 'event', event }))
       },
@@ -111,6 +112,18 @@ export class Sessions {
     session.awaitOpening()
     if (outliveMs !== undefined && (outliveMs > 0 || backups)) this.#cutLater(session)
     return session
+  }
+
+  /** The next start of a node does not know the former session. Then the client must not trust a saved lock any more. */
+  #assertNotSaved(): void {
+    const [former, other] = this.#formers
+    if (former?.isSaved !== true || other !== undefined || former.heirs > 1 || !former.isTrusted)
+      return
+    for (const { home, granted, unlocking, lock } of this.#setup.book.locks.values()) {
+      if (home !== former.trust || granted === undefined || unlocking) continue
+      const text = `${this.#setup.name} trusts lock ${lock}, which its node has not kept`
+      throw new Violation('client-session', text)
+    }
   }
 
   /** Cuts the connection after a random time. The node may hear of it, or not. */

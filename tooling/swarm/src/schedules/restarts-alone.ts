@@ -109,12 +109,14 @@ export const crashesAlone: Schedule = inRounds({
   round(stage, node) {
     const { promiseMs, random, world } = stage
     const latency = { kind: 'constant', ms: promiseMs * random.pick([0.001, 0.05]) } as const
-    const crashesInMs = random.below(KEPT * promiseMs)
+    const { restartMs } = world.options.nodeLimits
+    const isKnocked = random.chance(1, 3)
+    const crashesInMs = isKnocked ? restartMs * random.pick([0.4, 0.55]) : random.below(restartMs)
     const from = { node: 'stranger', incarnation: '0000000000000000' }
     node.disk.setBehaviour({ latency, failurePerMille: 0 })
     stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
     stage.abandon(node)
-    if (random.chance(1, 3)) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
+    if (isKnocked) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
     if (random.chance(1, 5))
       stage.after(random.below(crashesInMs + 1), () => node.give({ kind: 'leave' }))
     stage.after(crashesInMs, () => {

@@ -8,9 +8,13 @@ import { tell } from './table.ts'
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { anew: { type: 'boolean', default: false } },
+  strict: false,
 })
 const [name = 'membership', ...sources] = positionals
+if (Object.keys(values).some((option) => option !== 'anew')) {
+  process.stderr.write('usage: pnpm mutate [PACKAGE] [SOURCE ...] [--anew]\n')
+  process.exit(values['help'] === true ? 0 : 64)
+}
 const mutate = (sources.length > 0 ? sources : ['**/*.ts']).map(
   (path) => `packages/${name}/src/${path}`,
 )
@@ -33,7 +37,7 @@ await new Stryker({
   // An interrupted run goes on where it was, and a later one tries only what may have changed.
   incremental: true,
   incrementalFile: `${memory}.json`,
-  force: values.anew,
+  force: values['anew'] === true,
   // Most endless loops end by the number of their turns. This is for the others. On a busy machine all tests
   // together may take minutes, and a change that has all this time counts as found.
   timeoutMS: 300_000,

@@ -1,9 +1,11 @@
 /**
- * The places in queues that one former session keeps for the session that continues it.
+ * The heir's node gets each waiting request of the heir back to its old place in the queue. Each continuation has
+ * its own `AwaitedPlaces`.
  *
- * The heir makes each waiting request again, under the same number. The master queues it at the tail. Then the heir's
- * node repeats the request with the name of the placeholder, and the master moves it up (`../master/places.ts`). So a
- * program never names a place itself, and the request may come before or after the news of its placeholder.
+ * The heir makes each waiting request again, under the same number, and the master queues it at the tail. The former session's
+ * node names the placeholder in `session-wait`, which may come before or after that request. With both in hand, the heir's
+ * node repeats the request and names the placeholder. The master then moves the request up (`../master/places.ts`). So a
+ * program never names a place itself.
  */
 import { flag, has } from '../flags.ts'
 import type { HolderTable } from '../holder/holder-table.ts'

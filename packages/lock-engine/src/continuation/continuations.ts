@@ -1,6 +1,6 @@
 /**
- * A session can continue another one, on any node, and inherit its locks. The session itself never moves;
- * only its locks do:
+ * Routes the calls and messages of continuations to this node's heirs and former sessions. An heir continues a former
+ * session on any node, and inherits its locks. The session itself never moves; only its locks do:
  *
  *   program ── continue ─────► heir ────── session-ask ──► former session      heir-sessions.ts
  *                               │  ◄── session-lock, ... ──────┘               former-sessions.ts
@@ -29,8 +29,8 @@ export class Continuations {
     this.#formers = new FormerSessions(engine, holders, {
       ...orders,
       tell: (what, session) => {
-        // A session that is continued inherits no more locks: its heir asks for them. If it said that it had
-        // them, their former node would free them.
+        // A session that is continued stops being an heir, because its own heir asks for the outstanding locks.
+        // Otherwise this node could send `session-taken` too early, and the older session's node would free these locks.
         this.#heirs.sessionEnded(session)
         orders.tell(what, session)
       },

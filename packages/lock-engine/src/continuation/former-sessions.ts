@@ -5,7 +5,7 @@
  *   session-ask ──► the session ends, and each of its calls is cancelled, except the requests that wait
  *                     ├─ the master has answered, so the state of the lock is certain ──► session-lock
  *                     └─ the master has queued the request, which is a placeholder now ──► session-wait
- *   session-taken ──► the other locks are freed
+ *   session-taken ──► the session may close, which frees its placeholders and each lock that no heir has adopted
  *
  * Invariants:
  *   C1  A session gets a lock only if it shows the right ticket. The former session is granted nothing more.
@@ -185,8 +185,8 @@ export class FormerSessions {
   }
 
   /**
-   * Call this before the locks that are left are freed. Another session that asked for them gets them from the one
-   * that took them.
+   * Call this before the node frees the remaining locks of the session. An heir that still waits hears that no more locks come
+   * from here.
    */
   sessionEnded(session: number): void {
     for (const lock of this.#placeholders.get(session) ?? []) this.#holders.dropPlaceholder(lock) // C4

@@ -1,6 +1,6 @@
 /**
- * The *heirs* of this node: sessions that continue another one. They ask for its locks, and adopt each lock by its
- * exact name.
+ * The *heirs* of this node: sessions that continue a former session. An heir asks for the former session's locks. The heir
+ * then adopts each offered lock, and names it to the master by its holder and its number.
  *
  *   continue ──► session-ask to the node of the former session
  *   session-lock ──► an adoption at the master ──► inherited
@@ -42,7 +42,10 @@ interface Continuation {
   /** The node of the former session; `undefined` when it is lost. */
   node: NodeId | undefined
   readonly former: number
-  /** Locks for which the master has not answered yet, by the session's number: adoptions, and backups in their way. */
+  /**
+   * Locks for which the master has not answered yet, by the session's number. These are adoptions, and backups whose unlock
+   * must end before the adoption of the same number.
+   */
   readonly adopting: Map<number, HeldLock>
   /**
    * Locks that cannot be adopted yet. A session that breaks while it continues another one has offered what it
@@ -107,7 +110,9 @@ export class HeirSessions {
     this.#engine.send(node, { kind: 'session-ask', former, heir: session, call, ticket, ...named })
   }
 
-  /** A backup that came after this would stay one for ever. The session inherits those locks instead. */
+  /**
+   * The session uses its backups now. A later backup would stay unused for ever, so the session inherits those locks instead.
+   */
   #useBackups(session: number): void {
     this.#holders.useBackups(session)
     for (const one of this.#underWay.get(session) ?? []) one.isObsolete = one.backups

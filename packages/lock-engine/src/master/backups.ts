@@ -1,6 +1,6 @@
 /**
- * A program can hold one resource through two nodes: by a lock of its session, and by a backup in another session. The
- * master knows both as *partners*, which do not conflict. So the program keeps the lock when either node dies.
+ * The master joins and separates *partners*: a program's first lock, and its backup in a session on another node.
+ * Partners do not conflict. So the program keeps the resource when either node dies.
  *
  *   the first lock ends, and nobody used the backup ──► the backup blocks like an ordinary lock, and leaves no orphan
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
@@ -52,8 +52,8 @@ export function unpair(copy: MasterCopy): MasterCopy | undefined {
 }
 
 /**
- * True when a lost lock leaves its value as it is, because the program has the other lock. The end of that one then
- * decides. A backup in another mode or range does not count: it is left over from a broken session.
+ * True when the program still holds the resource through the partner of this lost lock. The value block then stays valid until
+ * the partner ends. A backup in another mode or range does not count: it is left over from a broken session.
  */
 export function isHeldTwice({ survival, granted, range }: MasterCopy): boolean {
   const partner = survival?.partner

@@ -1,3 +1,4 @@
+/** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
 import { isAbandoned, isStranded, type Survivor } from './survival.ts'
@@ -10,7 +11,7 @@ export interface Adoptable extends Survivor {
   readonly placed: boolean
 }
 
-/** A master takes the orphans of a node that has left. Their sessions get numbers above this, far above its own. */
+/** The orphans of a node that has left get session numbers above this one, far above the master's own sessions. */
 export const firstTakenSession = 2_000_000_000
 
 /** The owner of a wanted orphan: `anybody`, an owner, or none (undefined). */

@@ -1,4 +1,7 @@
-/** The fields of a copy that only orphans, stranded locks, adopters and partners have. */
+/**
+ * The fields of a copy that only orphans, stranded locks, adopters and partners have. These fields are in an object of their
+ * own, so that an ordinary copy stays small.
+ */
 import type { LockId } from '../lock-id.ts'
 import type { Adopted } from '../lock-messages.ts'
 

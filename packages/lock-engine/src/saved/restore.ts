@@ -1,4 +1,7 @@
-/** Brings saved locks back in the next start of the node, while it is still the only member. */
+/**
+ * Grants a saved lock again after a restart of the node, while the node is still the only member. A saved request comes back
+ * as a placeholder.
+ */
 import type { Tables } from '../tables.ts'
 import { emptyValue } from '../value-block.ts'
 import type { SavedLock, SavedRequest } from './saved-lock.ts'

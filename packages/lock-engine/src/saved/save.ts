@@ -1,9 +1,10 @@
 /**
- * Saves locks as plain values, for the next start of the node. Call this only while the node is the only member, so that it
- * is the master of all its locks.
+ * Saves locks as plain values, for the next start of the node. Call this only while the node is the only member, so that it is
+ * the master of all its locks.
  *
- * The node saves a session as a whole, with its waiting requests and its lockspaces. When it cannot, it saves the locks that
- * would stay as orphans.
+ * The node saves a session as a whole, with its waiting requests and its lockspaces. The node cannot do so for a session that
+ * has no ticket, is being continued, holds backups, or does not fit into `savedBytesMax`. With `withOrphans` the node still
+ * saves the locks that such a session would leave as orphans, and the present orphans.
  */
 import { defined } from '@holdfast/primitives'
 import { isWaiting } from '../continuation/awaited-places.ts'

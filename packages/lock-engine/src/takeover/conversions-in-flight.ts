@@ -1,12 +1,13 @@
 /**
- * Conversions whose answer was lost with the former master.
+ * The new master decides which mode and range a lock has, when the answer to its conversion was lost with the former master.
  *
- * A plain conversion upwards is no problem: the lock has its old mode, and the conversion is queued or asked
- * again. But a conversion may also give something up, for example from PR to CW. The former master may have
- * carried it out and granted the old mode to others. So the new master has to find out which mode the lock
- * has. A living former master reports that. Otherwise the granted locks show it: if the old mode conflicts
- * with another granted lock, one of the two has moved on (`fitting-claims.ts`). The holder stopped relying on the old mode when
- * it asked, so this is safe. (Linux dlm infers it from the granted modes too.)
+ * A conversion upwards needs no decision: the lock has its old mode, and the conversion is queued or asked again. But a
+ * conversion may also give something up, for example from PR to CW. The former master may have carried it out and granted the
+ * old mode to others. A living former master reports the outcome for locks in PW or EX. For all other locks the new master
+ * infers the outcome from conflicts between the granted locks (`fitting-claims.ts`), as Linux dlm does. The inference is safe,
+ * because the holder stopped relying on the old mode when it asked.
+ *
+ * The new master also renews the token of each such lock. `restoreOrder` puts the queues of a resource into their old order.
  */
 import type { Claim } from '../conversion.ts'
 import { lockKey } from '../lock-id.ts'
@@ -53,8 +54,8 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
 }
 
 /**
- * A living former master names every lock that can write, with the last attempt that it carried out. If it
- * does not name a lock that could write, the conversion was carried out. Returns false for other locks.
+ * Decides a conversion from PW or EX by the handover, and returns false for any other mode. The handover names each writer
+ * with its last granted attempt. A writer that is missing there has been converted already.
  */
 function resolveByHandover(
   master: MasterServices,
@@ -77,8 +78,8 @@ function newClaimOf({ copy, conversion: { demote, mode, range } }: InFlight): Cl
 }
 
 /**
- * Carries out what the former master had carried out. The call itself stays queued, or is asked again. What
- * it wrote on the way is lost, so the holder's value block does not count.
+ * Gives the lock the mode and range that the former master had given it. The call itself stays queued, or is asked again. The
+ * conversion of a writer may have written the value block, so the holder's older value does not count.
  */
 function complete(master: MasterServices, inFlight: InFlight): void {
   const { copy, lock, conversion } = inFlight

@@ -1,6 +1,7 @@
 /**
- * The directory node's steps in a change of view. The node closes the names whose entries it may lack (D2), and learns
- * those entries. It applies the takeover rule to the entries that it has (D3, D4).
+ * The directory node's steps in a change of view. A new view may hash names to this node whose entries it lacks. The node
+ * collects these entries from the transfers, and appoints no master for such a name until `open` (D2). The node also applies
+ * the takeover rule to the entries that it has (D3, D4). `../directory/directory.ts` states the invariants.
  */
 import type { Epoch } from '@holdfast/primitives'
 import type { Directory, Entry } from '../directory/directory.ts'
@@ -12,7 +13,7 @@ import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer } from './transfer.ts'
 
-/** If so many views pass and none opens, this node closes all its names. */
+/** After this many views without `open`, this node treats all its names as closed (D2). */
 const unopenedViewsMax = 16
 
 export class DirectoryTakeover {

@@ -1,3 +1,10 @@
+/**
+ * Keeps a former holder from reviving a lock that its adopter has unlocked (`../master/adoptions.ts`).
+ *
+ * In a change of view, this node may end the unlock of an adopter without the answer of a master. The former holder may not
+ * know of the adoption, and may report its lock to each new master. Only this node knows for certain that the lock is over. So
+ * this node reports the unlock in each view, until the former holder answers `let-go`, or is lost.
+ */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock, KnownTree } from '../holder/lock.ts'
 import { type LockId, lockKey } from '../lock-id.ts'
@@ -8,12 +15,6 @@ interface EndedAdopter extends Pick<HeldLock, 'key' | 'number'> {
   readonly adopted: LockId
 }
 
-/**
- * Adopters whose unlock ended with a change of view, without the answer of a master.
- *
- * The former holder may still report its lock to each new master, and only this node knows for certain that the lock is
- * over. So this node reports that in each view, until the former holder answers `let-go`, or is lost.
- */
 export class EndedAdopters {
   readonly #byFormer = new Map<string, EndedAdopter>()
 

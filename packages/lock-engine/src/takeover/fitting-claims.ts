@@ -1,7 +1,8 @@
 /**
- * Finds out which conversions a dead master has carried out. Each lock with a conversion in flight has its old claim or
- * its new one, and the true claims do not conflict. When two such locks report conflicting claims, either may be the
- * one that has moved on. So the new master tries a claim, and follows all that it forces on other locks (2-SAT).
+ * The new master infers which conversions the former master has carried out. A *claim* is a mode with a range. A lock with a
+ * conversion in flight has either its old claim, or has *moved on* to its new one. The true claims do not conflict. When the
+ * old claims of two such locks conflict, either lock may have moved on. So the new master tries a claim, and follows all that
+ * this claim forces on other locks (2-SAT).
  */
 import type { Claim } from '../conversion.ts'
 import { isSameLock } from '../lock-id.ts'

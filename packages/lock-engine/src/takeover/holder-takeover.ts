@@ -32,7 +32,10 @@ export class HolderTakeover {
     this.#table = table
   }
 
-  /** Call this before `install`, which forgets each master that is not certain. */
+  /**
+   * Notes each tree that another node has taken over, and on which this node has no confirmed lock. Call this before
+   * `install`, which forgets the master of such a tree.
+   */
   *noteUncertain(movedTrees: MovedTrees, self: NodeId): Job {
     for (const { key, mastery, locks } of this.#table.registry.trees.values()) {
       const isTakenOver = mastery !== undefined && mastery.takenOver > 0 && mastery.master !== self
@@ -66,7 +69,7 @@ export class HolderTakeover {
     return transfers
   }
 
-  /** The adopter of a lock of this node has ended. Answers when this node will report that lock as granted no more. */
+  /** The adopter of a lock of this node has ended. This node answers `let-go` when that lock is gone or is being unlocked. */
   onAdopterEnded(from: NodeId, { lock }: LockId): void {
     const held = this.#table.registry.locks.get(lock)
     if (held === undefined || held.unlock !== undefined)

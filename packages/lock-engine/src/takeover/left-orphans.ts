@@ -1,9 +1,11 @@
 /**
- * The orphans of a node that has left in order. Each master becomes the holder of those on its own resources, so that an
- * upgrade frees none of them. The master needs no message for that, and a program can adopt such an orphan at any moment.
+ * Keeps the orphans of a node that has left the cluster by an orderly stop. Each master becomes the holder of that node's
+ * orphans on its own resources. So a rolling upgrade of the nodes frees no orphan. The master needs no message for that, and a
+ * program can adopt such an orphan at any moment.
  *
- * All sessions of the node that has left have ended. So a persistent lock is an orphan, also when its holder has not said so.
- * Its last write may not have come either, so the value of such a writer is not valid.
+ * All sessions of the node that has left have ended. So each lock with the flag `persistent` is an orphan, also when its
+ * holder has not said so. The last write of such an unannounced orphan may be missing too, so the master marks its value block
+ * not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'

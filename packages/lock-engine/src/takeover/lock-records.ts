@@ -1,6 +1,7 @@
 /**
- * Makes the transfers of a holder: its locks, the entries of trees that were taken over, and *final writes*. A final
- * write is the change of the value block by an unlock whose answer has not come.
+ * Makes the transfers of a holder: records of its locks, entries of trees that were taken over, and *final writes*. A final
+ * write reports an unanswered unlock, and what that unlock writes to the value block. The holder sends a final write instead
+ * of a lock's record when the tree has no certain master (`moved-locks.ts`).
  */
 
 import type { Instant } from '@holdfast/primitives'

@@ -1,6 +1,7 @@
 /**
- * The steps for lone locks in a change of view. The node unfolds the names that it will not master any more (L2), so the
- * other tables hand them over. For the names that stay, the node sends entries to their new directory nodes.
+ * The steps for lone locks in a change of view. The node *unfolds* each lone lock whose name moves to another master: the lock
+ * becomes an ordinary `HeldLock` with a copy. The ordinary steps of master and holder then hand that lock over (L2 in
+ * `../lone/lone-locks.ts`). For the names that stay, the node sends entries to their new directory nodes.
  */
 import { keyOfLone, type LoneLock } from '../lone/lone-lock.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'

@@ -1,6 +1,7 @@
 /**
- * The master's steps in a change of view. It keeps trees, hands them over, and takes others over. The README of
- * this folder has the order of the steps.
+ * The master's steps in a change of view. The master keeps or hands over each of its trees, and strands the locks of lost
+ * nodes. The master also collects the transfers for the trees that it takes over, and rebuilds these trees at `open`. The
+ * README of this folder has the order of the steps.
  */
 
 import type { NodeId } from '@holdfast/primitives'

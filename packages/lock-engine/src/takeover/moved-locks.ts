@@ -1,3 +1,11 @@
+/**
+ * The holder decides where its locks on one tree go in a new view: to the same master, to a new one, or back to the directory.
+ *
+ * The takeover rule needs a *certain* master: a master that has confirmed a lock which this node is not giving up. Such a
+ * master cannot have retired the tree. Without a certain master, the holder asks the directory again, and repeats its
+ * requests. A master that has such a request already repeats its answer. The holder forgets a lookup in flight, because it
+ * drops the directory's answers from an older view.
+ */
 import {
   forgetLostHolders,
   forgetSending,
@@ -9,13 +17,7 @@ import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 
 /**
- * Applies the takeover rule to a tree on which this node has locks. Returns true when the tree has a new master: then
- * this node reports its locks there.
- *
- * The rule needs a *certain* master: one that has confirmed a lock of this node, and so cannot have given the tree up.
- * Without such a master, this node asks the directory again, and repeats its requests. A master that has one of them
- * already repeats its answer. The node forgets a lookup in flight, because it drops the directory's answers from an
- * older view.
+ * Call this at `install` for each tree on which this node has locks. Returns true when the holder must report to a new master.
  */
 export function moveTree(tree: KnownTree, change: ViewChange): boolean {
   const { mastery, lookup } = tree
@@ -59,7 +61,7 @@ function noteNewMaster(lock: HeldLock, { master, takenOver }: Mastery): void {
   forgetSending(lock)
 }
 
-/** The lock with the lookup was asked for before the locks that wait for its answer. */
+/** Puts the request that carried the lookup before the requests that waited for its answer, because that request is older. */
 function putFirst({ unsent }: KnownTree, lookup: HeldLock): void {
   const behind = [...unsent]
   unsent.clear()
@@ -67,7 +69,7 @@ function putFirst({ unsent }: KnownTree, lookup: HeldLock): void {
   for (const lock of behind) unsent.add(lock)
 }
 
-/** No master has the lock, so it is asked for from the start. */
+/** The holder sends the call again from the start, when it has found the master. */
 function unsend(lock: HeldLock): void {
   lock.sentTo = undefined
   if (lock.pending !== undefined) delete lock.pending.order

@@ -1,3 +1,11 @@
+/**
+ * Remembers where a tree went, until its new master answers `taken`. `valueRecordsOf` makes the records of a handover.
+ *
+ * This node remembers a tree that it has handed over. This node also remembers a tree on which it has reported a lock, and has
+ * given that lock up since. The records may still be in flight, and will create the tree when they come. Perhaps no other node
+ * knows of the tree. So this node repeats the entry in each further view. Otherwise a new directory node could open without
+ * the name, and appoint a second master. A newer entry from any master replaces the repeated one.
+ */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { canWriteValue } from '../lock-mode.ts'
 import type { Job } from '../long-work.ts'
@@ -8,14 +16,7 @@ import type { Mastery } from '../view.ts'
 import type { ViewChange } from './rule.ts'
 import { entryFor, type Transfer, valueWritersMax, type WriterRecord } from './transfer.ts'
 
-/**
- * Trees whose new master may not know of them yet, until it confirms them (`taken`). This node has handed such a tree over. Or
- * it has reported a lock on the tree, and has given that lock up since.
- *
- * The records may still be in flight, and will create the tree when they come. This node may be the only one that knows that.
- * So it repeats the entry for the directory of each further view. Otherwise a share of the directory that moves could open
- * without the name, and appoint a second master. A newer entry from any master replaces the repeated one.
- */
+/** The trees whose new master has not answered `taken` yet. */
 export class MovedTrees {
   readonly #trees = new Map<ResourceKey, Mastery>()
 

@@ -62,10 +62,11 @@ function formersOfEnded(
 }
 
 /**
- * A backup names the holder that its partner had at first. A third session may have inherited the partner since.
+ * Joins the pairs in which one record names the other lock. A backup names its original partner, which another session may
+ * have inherited since.
  *
- * An orphan gets a new name when its node leaves. So that orphan names its adopter, or its backup, which may be in use by
- * now. Returns such orphans by the keys that they name.
+ * An orphan gets a new `LockId` when its node leaves, and its adopter or backup does not know that one. So the orphan names
+ * the other lock instead. Returns such orphans, by the keys of the locks that they name.
  */
 function pairByNames(
   { copies }: MasterTable,
@@ -94,15 +95,17 @@ function pairByNames(
   return leftOrphans
 }
 
-/** An adopter that has asked again may have got another orphan, its `former` lock. */
+/**
+ * Joins an orphan with the backup or adopter that it names. An adopter that has got another orphan (`former`) keeps that one.
+ */
 function joinLeftOrphan(orphan: MasterCopy, named: MasterCopy, former?: MasterCopy): void {
   if (has(named.traits, flag.backup)) pairUp(orphan, named)
   else if (former === undefined || !isOrphan(former)) noteAdopted(named, orphan)
 }
 
 /**
- * Pairs the backups whose partners have other names by now. Only partners have the same token. A backup without a
- * token can spoil no value.
+ * Pairs each remaining backup with the lock of the same token, because only partners share a token. A backup without a token
+ * cannot write the value block, so it needs no partner.
  */
 function pairByTokens(copies: readonly MasterCopy[]): void {
   const isLeft = (copy: MasterCopy): boolean =>

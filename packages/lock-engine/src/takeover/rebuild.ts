@@ -114,8 +114,9 @@ function endLock(rebuilt: RebuiltResource, copy: MasterCopy): void {
 }
 
 /**
- * Writes what an unlock in flight writes, unless the former master has done so. That is certain only if the
- * former master is alive: then this lock is among the writers that it handed over.
+ * Applies what an unanswered unlock writes to the value block. After a handover the write counts only when the handover names
+ * this lock as a writer. Without a handover the master cannot tell whether the write is the newest. So the bytes replace only
+ * a value that is not valid, and stay not valid.
  */
 function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlight): void {
   const { resource, handedOver } = rebuilt

@@ -3,7 +3,7 @@
  * lock through them.
  *
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
- * portion, and returns a generator for the others (`Rest`). Invariant:
+ * portion, and returns a generator for the remaining portions (`Rest`). Invariant:
  *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
  */
 

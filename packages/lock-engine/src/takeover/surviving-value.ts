@@ -1,13 +1,13 @@
 /**
- * The value block after a change of master.
+ * The new master chooses the value block of a resource that it has taken over.
  *
- * A living former master hands it over. A holder's value counts instead if its sequence number is higher: the
+ * A living former master hands the value block over. A holder's value counts instead if its sequence number is higher: the
  * holder wrote it in a down-conversion that the former master did not get.
  *
- * After the loss of the master, the holders' values decide. While a lock in CW, PR, PW or EX has all of the
- * resource, nobody else can write. So its value is the current one, if no holder knows a higher number. Other
- * values may be older than the last write of a lost writer. Then the newest of them is kept as the last known
- * one, and marked not valid. If no survivor used the value block, the value is empty and not valid.
+ * After the loss of the master, the holders' values decide. A lock in CW, PR, PW or EX without a range and without an owner
+ * excludes all other writers. So the value of that lock is current, unless a holder knows a higher number. Other values may be
+ * older than the last write of a lost writer. Without a current value, the master keeps the newest one and marks it not valid.
+ * If no survivor used the value block, the value is empty and not valid.
  */
 import { lockKey } from '../lock-id.ts'
 import { canWriteValue, rankOf } from '../lock-mode.ts'
@@ -45,9 +45,9 @@ export function hasWholeResource({ range, owner }: MasterCopy): boolean {
 }
 
 /**
- * The number for a value that is marked not valid. It differs from the number of the valid value, so that
- * nobody takes one for the other. But a holder of PW or EX counts its own writes from the number that it
- * knows, and nobody else can write.
+ * The sequence number for a value that is marked not valid. The number rises, so that no holder takes this value for the valid
+ * one. The number stays when a lock in PW or EX is the only writer. The writer's holder counts its writes from the number
+ * that it knows.
  */
 function nextSequence(resource: Resource, known: number): number {
   const hasOnlyWriter = [...resource.copies()].some(

@@ -1,12 +1,13 @@
 /**
- * The locks of a session that have a backup: a second lock of the same program, in its second session on another node.
- * When the node of this session dies, the second session has the locks already (`backups.ts`).
+ * The first session's side of backups. A backup is a second lock of the same program, in its second session on another node.
+ * When the node of this session dies, the second session has the locks already (`backups.ts`). This session chooses which
+ * locks get a backup, and asks the program to open or close the second session.
  *
  *   held for a moment, or `back-up-now` ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
  *
- * A *look* is the search for locks without a backup that comes with a ping. `young-locks.ts` finds a few of them sooner.
- * `backup-order.ts` has the rules for the calls that wait.
+ * In a *look*, which comes with a ping, the session searches its locks for those without a backup. `young-locks.ts` finds a
+ * few of these locks sooner. `backup-order.ts` has the rules for the calls that wait.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'
@@ -106,7 +107,10 @@ export class BackedLocks {
     put(this.#hasSecond ? { kind: 'back-up', locks } : { kind: 'second-session', wish: 'open' })
   }
 
-  /** A request keeps its place only if it moves soon after its node begins to leave. So the program should know where. */
+  /**
+   * Asks the program to find another node when a request has waited at two looks. A request keeps its place only if it moves
+   * soon after its node begins to leave.
+   */
   #lookAtWaits(): void {
     const { pending, put } = this.#services
     if (this.#waiting === 'told') return
@@ -126,9 +130,9 @@ export class BackedLocks {
   }
 
   /**
-   * True when a call waits for the second node while the first node still renews its promise. Without renewals the first
-   * node may be a failed master, and the program needs its backups. The first pong does not count, because it may
-   * report a renewal from before the failure.
+   * True when a call waits for the second node although the first node keeps extending the trust. Without such extensions the
+   * first node may be a failed master, and the program needs its backups. The first pong does not count, because it may report
+   * a renewal from before the failure.
    */
   #isSecondStuck(): boolean {
     const call = this.#backed.firstWaiting

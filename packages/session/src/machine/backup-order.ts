@@ -9,7 +9,7 @@
  * - B2: The second session unlocks the backups of children first, because its node would refuse to unlock their parent.
  * - B3: The calls on one tree keep their order. Otherwise the unlock of a parent could pass that of its child.
  * - B4: A request with `noQueue` does not pass a call on a lock of its name. Otherwise the program's old lock would deny it.
- * - B5: A list of locks and the leaving of a lockspace pass no call. Otherwise they would find locks that the program gave up.
+ * - B5: A `query` for locks and a `leave-space` pass no waiting call. Otherwise they would find locks that the program gave up.
  */
 import type { LockCall, PlainCall } from '../messages.ts'
 import { isForAnyNode } from './call-ends.ts'

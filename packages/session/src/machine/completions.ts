@@ -1,11 +1,11 @@
 /**
  * Ends the calls on locks when their completions come, and keeps the table of held locks up to date.
  *
- * The node frees a subtree lock by lock, and names these locks only at the end. Meanwhile it refuses calls on those that are gone.
- * Such a refusal waits here for that end, so the program first hears why it has the lock no more.
+ * The node frees a subtree lock by lock, and lists the freed locks only in the completion of that unlock. Meanwhile the node
+ * refuses calls on the freed locks. The session holds such a refusal back, so that the program first hears of the unlock.
  *
- * The node also frees the locks of a discarded lockspace before the program can hear of that. So the program hears that they are
- * lost when it makes that call. They stay in the table until the node has named them.
+ * A `leave-space` with `discard` makes the node free locks before the program can hear of that. So the session reports these
+ * locks as lost as soon as the program makes that call. The locks stay in the table until the node reports their loss.
  */
 import type { LockCall, PlainCall } from '../messages.ts'
 import { endsTree, isOfLock, unlockedBy } from './call-ends.ts'

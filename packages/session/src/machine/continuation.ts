@@ -1,6 +1,7 @@
 /**
  * Lets a session continue another one of the same program, so that locks survive a broken connection and
- * the restart of a node. Each session has one such object for both ends: as the *former* session, and as its *heir*.
+ * the restart of a node. Each session has one such object for both roles: as a *former* session, and as an *heir*.
+ * This object also drives the session's backups (`backed-locks.ts`, `backups.ts`) and saved locks (`saved-locks.ts`).
  *
  *   former session    disconnected, or its node leaves ──► adrift: it only pings, and its calls wait
  *   heir              continue ──► inherited, for each lock ──► continued: the former session has ended
@@ -129,7 +130,7 @@ export class Continuation implements FormerSession {
     return this.#backed?.young
   }
 
-  /** No new backups while locks move. At the end of a backup the session sends its calls, and would skip `#early`. */
+  /** Absent while locks move. A call that has waited for the end of a backup goes out at once, and would skip `#early`. */
   get #backable(): BackedLocks | undefined {
     const isMoving = this.isLeaving || this.isAdrift || this.#early.fresh.size > 0
     return isMoving ? undefined : this.#backed
@@ -166,10 +167,7 @@ export class Continuation implements FormerSession {
     this.#services.put({ kind: 'send', call })
   }
 
-  /**
-   * True when the call must not be sent now. It waits for the heir, or for locks that are still to
-   * come.
-   */
+  /** True when the call must wait: for the heir, for the end of a backup, or for locks that are still to come. */
   holdsBack(asked: Asked): boolean {
     this.#moving.add(asked)
     if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true

@@ -1,8 +1,9 @@
 /**
- * The uses of a kept lock: one that stays with its program between uses. The next use costs no message.
+ * A *kept* lock stays granted after the program has finished with it, so that the next *use* costs no message to the node.
+ * This file tracks whether a kept lock is in use, and gives each use its own fencing token.
  *
- * The uses of one grant never overlap, and their tokens rise. No use begins once the lock has to be given
- * back.
+ * The uses of one grant never overlap, and their tokens rise. No use begins once another session wants the lock, or the lock
+ * is lost.
  */
 import { usesFrom } from '@holdfast/lock-engine/rules'
 

@@ -1,6 +1,6 @@
 /**
- * Keeps a session alive while its program stands still. A pure machine: the client runs it in the thread that
- * has the connection.
+ * A *stand-in* pings for a program that *stands still* (blocks its event loop), so that the session stays alive. The
+ * client runs the stand-in in the thread that has the connection. The stand-in has no clock and no I/O of its own.
  *
  *     program pings                ──> it runs, and needs no help
  *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up

@@ -1,10 +1,11 @@
 /**
- * The requests of a session whose node leaves. The heir makes them again, so that the program gets no new
- * lock from a node that is about to stop.
+ * When its node begins to leave, a session *withdraws* its unanswered requests without a parent, and its adoptions. The heir
+ * makes these calls again, so that the program gets no new lock from a node that is about to stop.
  *
- * A request that waits stays in its queue, because the heir inherits its place. The program does not hear of
- * its grant here. When no heir comes soon, this session unlocks the request, so that it blocks nobody. A node that
- * is alone saves its queues for its next start, so the request stays there.
+ * A request that may wait stays in its queue, because the heir inherits its place. This session hides the grant of that
+ * request from the program, and cancels the other withdrawn calls. When no heir comes soon, this session sends `unlock` for
+ * the request, so that it blocks no other lock. A node that is alone saves its queues for its next start, so the request stays
+ * there.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'
@@ -25,9 +26,9 @@ export class Withdrawals {
   readonly #services: WithdrawalsServices
   /** The locks that the heir asks for again. */
   readonly #withdrawn = new Set<number>()
-  /** Those of them that the node may have queued or granted. */
+  /** The withdrawn locks that the node may have queued or granted. */
   readonly #placed = new Set<number>()
-  /** Those of them that the node has refused or cancelled. Its answers to later calls are about a lock that is not there. */
+  /** The withdrawn locks that the node has refused or cancelled. The session hides the answers to later calls on these. */
   readonly #absent = new Set<number>()
   #freeAt: Instant | undefined
   readonly #isSaved: boolean
@@ -53,12 +54,12 @@ export class Withdrawals {
     this.#services.send({ kind, call: this.#services.nextNumber(), lock })
   }
 
-  /** Call this while no other session continues this one. */
+  /** Frees the places when the wait for an heir has expired. Call this while no other session continues this one. */
   pass(now: Instant): void {
     if (this.#freeAt !== undefined && now >= this.#freeAt) this.free()
   }
 
-  /** No heir will come in time. */
+  /** Unlocks the requests that keep their places. Call this when no heir will come in time. */
   free(): void {
     if (this.#freeAt === undefined || this.#isSaved) return
     this.#freeAt = undefined

@@ -1,8 +1,9 @@
 /**
- * Finds the locks that get their backup within moments of their grant. A lock without a backup dies with its node.
- * The looks of `backed-locks.ts` come only with pings, so a grant also starts a timer of its own.
+ * Finds the locks that get their backup within moments of their grant. A lock without a backup dies with its node. The regular
+ * search for such locks (a *look*, in `backed-locks.ts`) comes only with a ping, so a grant also starts a timer.
  *
- * A backup costs the nodes more than its lock. So a busy program gets only a few early backups, and its other locks wait for a look.
+ * A backup costs the nodes more than its lock. So a busy program gets only a few early backups, and its other locks wait for a
+ * look.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 
@@ -33,7 +34,7 @@ export class YoungLocks {
     }
   }
 
-  /** The locks that were due have so far asked only for that session. */
+  /** Call this when the second session has opened. Until then a due lock got no backup, so the timer fires again at once. */
   onSecondOpen(now: Instant): void {
     this.#allowed = EARLY_MAX
     this.deadline = now

@@ -1,15 +1,16 @@
 /**
- * The times of a departure.
+ * Computes the deadlines of an orderly stop, and how long a leaving node may still let programs trust their locks (its
+ * *promise*).
  *
- * The node leaves when the other members have opened its trees, and its sessions have no locks. Its wait has two parts:
+ * The node leaves when the new masters have opened its trees, and its sessions have no locks. The wait has two parts:
  *
  * 1. The *time to drain*, in which sessions finish or move. While locks are still moving, this time begins again, for up
  *    to a minute. A program that blocks its event loop counts as moving, because it cannot move its locks yet.
  * 2. At most `promiseMs`, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
  *
- * An orderly stop must hand a lock on sooner than a crash, also when its holder cannot move it. After a crash the
- * others wait until the voters' promises have run out: `promiseMs`, less the age of the last heartbeat. So the
- * time to drain is a part of `promiseMs`, and a leaving node promises its clients little beyond that time.
+ * `promiseMs` is how long a voter's support for a member lasts. After a crash the other nodes wait that long, less the age of
+ * the last heartbeat. An orderly stop must hand a lock on sooner, also when its program cannot move it. So the default time to
+ * drain is a fraction of `promiseMs`, and the node's promises reach little beyond that time.
  */
 
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'

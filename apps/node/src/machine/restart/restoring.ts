@@ -9,7 +9,7 @@ import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './save
 
 /** The numbers of restored sessions begin here, far above those that a start gives out in its first seconds. */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
-/** A mark that is so much younger than the saved locks belongs to another save. */
+/** A `markedAt` that is more than this later than the save in the record belongs to another save. */
 const MARK_LAG_MS: Millis = 5_000
 
 /** The parts of the node that a restart uses. */

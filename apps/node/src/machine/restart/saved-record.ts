@@ -1,11 +1,12 @@
 /**
  * Lets the locks of programs survive the orderly restart of a node that is alone. No other node could take them over.
  * A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
+ * `SavedRecord` writes the record. `keptMs` is how long the next start keeps the saved locks.
  *
- *     `saving.ts`     the time to drain ends ──► the lock layer stands still, and the node saves the locks
+ *     `saving.ts`     the wait for sessions to finish ends ──► the node freezes its lock tables, and saves the locks
  *                     the record is on the disk ──► `closed` with `keptMs`: the programs trust their locks for so long
  *     `restoring.ts`  the next start has recovered ──► it grants the saved locks again, to sessions that have ended
- *                     the programs continue these sessions, or `keptMs` ends ──► the record forgets the locks
+ *                     the programs continue these sessions, or `keptMs` ends ──► the node deletes the locks from the record
  *
  * `saving-ahead.ts` writes the locks of some programs while the node runs. The next start then restores them after a crash, too.
  *
@@ -14,7 +15,7 @@
  * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
  * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
  * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
- *   So no other node can get a lease meanwhile.
+ *   So no other node can get the right to grant locks meanwhile.
  * - K5: Another start may have granted locks since the save. That is so when a later start has written the record, or the
  *   record is older than `keptMs`. The saved locks are *stale* then, and come back with new tokens and values that are not valid.
  * - K6: An orphan that was purged or adopted does not come back. So the start that has saved refuses all further calls on

@@ -45,6 +45,8 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
   for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
+  // `complete` has put each queued conversion at the tail.
+  if (all.length > 0) restoreOrder(resource)
   for (const { copy, lock } of all) {
     // Any earlier master may have carried the conversion out, and granted the old claim to others with higher tokens.
     renewToken(master, copy)
@@ -84,7 +86,7 @@ function newClaimOf({ copy, conversion: { demote, mode, range } }: InFlight): Cl
 function complete(master: MasterServices, inFlight: InFlight): void {
   const { copy, lock, conversion } = inFlight
   const { mode, range } = newClaimOf(inFlight)
-  const { resource, queue } = copy
+  const { resource } = copy
   resource.remove(copy)
   if (canWriteValue(copy.granted)) lock.value = undefined
   copy.granted = mode
@@ -92,8 +94,6 @@ function complete(master: MasterServices, inFlight: InFlight): void {
   copy.done = conversion.ask
   if (conversion.demote) noteDemoted(copy)
   resource.insert(copy)
-  // A queued conversion goes back to its place.
-  if (queue === 'converting') restoreOrder(resource)
   master.watch(copy)
 }
 

@@ -182,11 +182,9 @@ async function dialOne(
       () => transport.dial({ address }, { ...(signal && { signal }) }),
       signal,
     )
-    return createChannelPort(
-      channel,
-      SHARED_FRAME_BYTES,
-      outliveMs ?? outliveMsOf(address, channel),
-    )
+    const mayBreak = !endsWithProgram(address, channel)
+    const usualMs = mayBreak ? OUTLIVE_MS : 0
+    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, outliveMs ?? usualMs), mayBreak }
   } catch (error) {
     await transport.close()
     if (signal?.aborted === true) throw signal.reason
@@ -201,8 +199,8 @@ async function dialOne(
 }
 
 /** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
-function outliveMsOf(address: string, { isDirect }: Channel): Millis {
-  return isDirect === true && isLoopback(new URL(address).hostname) ? 0 : OUTLIVE_MS
+function endsWithProgram(address: string, { isDirect }: Channel): boolean {
+  return isDirect === true && isLoopback(new URL(address).hostname)
 }
 
 /** Errors of the system that can pass, because the node is not up yet or is full. */

@@ -105,10 +105,10 @@ export class SessionOpener {
     return session
   }
 
-  #survivalOn({ outliveMs = 0 }: SessionPort): SessionMachineOptions {
+  #survivalOn({ outliveMs = 0, mayBreak = false }: SessionPort): SessionMachineOptions {
     const ticket = randomBytes(24).toString('hex')
     const backups = (this.#options.portsMax ?? 1) > 1 || this.#options.others !== undefined
-    return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups }
+    return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups, mayBreak }
   }
 }
 

@@ -47,6 +47,8 @@ export interface SessionPort {
    * port ends only with the program.
    */
   readonly outliveMs?: Millis
+  /** True when the port may end while both sides live, whatever `outliveMs` says. The session then does not rely on saved locks. */
+  readonly mayBreak?: boolean
   /** Sends one call. Never throws. Does nothing after the end. */
   send(call: SessionCall): void
   /**

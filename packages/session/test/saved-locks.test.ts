@@ -1,12 +1,13 @@
-/** Locks survive the crash of a node that is alone. The names V1 to V3 are those of `saved-locks.ts`. */
+/** Locks survive the crash of a node that is alone. The names V1 to V4 are those of `saved-locks.ts`. */
 import { expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/limits.ts'
 import { type Bench, bench, kinds } from './session-bench.ts'
 
 const keptMs = 10_000
 
-function opened(outliveMs = 0): Bench {
-  const session = bench(CLIENT_LIMITS, { survival: { ticket: 'a-ticket-of-this-test', outliveMs } })
+function opened(outliveMs = 0, mayBreak = false): Bench {
+  const survival = { ticket: 'a-ticket-of-this-test', outliveMs }
+  const session = bench(CLIENT_LIMITS, { survival, mayBreak })
   session.event({ kind: 'opened', session: 's', leaseMs: keptMs, node: 'n1', saves: true }, 0)
   session.pong(0, 7_000)
   return session
@@ -19,10 +20,10 @@ function take(session: Bench): number {
 }
 
 /** Asks for a save. The returned function gives the node's answer. */
-function save(session: Bench): () => unknown {
+function save(session: Bench, forMs = keptMs): () => unknown {
   const call = session.machine.nextNumber()
   session.put({ kind: 'save', call })
-  return () => session.event({ kind: 'saved', call, keptMs }, 3)
+  return () => session.event({ kind: 'saved', call, keptMs: forMs }, 3)
 }
 
 test('V1: a crash costs the locks that were granted or converted after the save began', () => {
@@ -53,8 +54,11 @@ test.each([
   expect(kinds(session.machine.drain()).at(-1)).toBe(outcome)
 })
 
-test('V3: a save gives no trust to a session whose connection may break while its node lives', () => {
-  const session = opened(3_000)
+test.each([
+  [3_000, false],
+  [0, true],
+])('V3: a save gives no trust over a connection that may break: outliveMs %i', (ms, mayBreak) => {
+  const session = opened(ms, mayBreak)
   take(session)
   save(session)()
   session.disconnect(100)
@@ -75,4 +79,25 @@ test('the session renews the save by itself, and so does its heir', () => {
   heir.continue(former, 1_800)
   heir.event({ kind: 'inherited', lock, mode: 'EX' }, 1_800)
   expect(renews(heir, 2_000)).toBe(true)
+})
+
+test('the session renews a short promise before it expires', () => {
+  const session = opened()
+  take(session)
+  save(session, 2_000)()
+  session.tick(400)
+  expect(kinds(session.pong(400))).toContain('send save')
+})
+
+test('V4: the heir does not write a value again, because the crashed node may have had a newer one', () => {
+  const [former, heir] = [opened(), opened()]
+  const [kept, lock] = [take(former), take(former)]
+  save(former)()
+  former.put({ kind: 'unlock', call: former.machine.nextNumber(), lock, value: Uint8Array.of(1) })
+  former.disconnect(100)
+  const [sent] = heir.continue(former, 200).flatMap((one) => (one.kind === 'send' ? one.call : []))
+  for (const one of [kept, lock]) heir.event({ kind: 'inherited', lock: one, mode: 'EX' }, 200)
+  const continued = heir.event({ kind: 'continued', call: sent?.call ?? 0, isKnown: true }, 200)
+  expect(kinds(continued)).toContain('continued')
+  expect(kinds(continued)).not.toContain('send unlock')
 })

@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K7 and A1 to A4 are those of `restart/`. */
+/** A node that is alone saves locks for its next start. The names K1 to K7 and A1 to A5 are those of `restart/`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -371,4 +371,18 @@ test('the node refuses to save a persistent lock, too many locks, and any lock w
   for (const { cluster, holder } of [persistent, many, knocked]) {
     expect([save(cluster, holder), hasSaved(cluster)]).toEqual(['refused', false])
   }
+})
+
+test.each([{ restartMs: 3_000 }, { sessionLeaseMs: 3_000 }])(
+  'A5: the node refuses to save when the next start would come too late: %o',
+  (limits) => {
+    const { cluster, holder } = held({ limits })
+    expect(save(cluster, holder)).toBe('refused')
+  },
+)
+
+test('A1: the node refuses a save whose promise has expired while the disk wrote', () => {
+  const { cluster, holder } = held()
+  cluster.diskMs = 6_000
+  expect(save(cluster, holder)).toBe('refused')
 })

@@ -12,6 +12,8 @@ type OwnEnds = Pick<DialOrder, 'port' | 'news' | 'done'>
 
 export class ThreadedPort implements SessionPort {
   readonly outliveMs: Millis
+  /** The other thread may end the connection, and this one cannot tell that from a crash of the node. */
+  readonly mayBreak = true
   readonly #ends: OwnEnds
   #calls: SessionCall[] = []
   #isClosed = false

@@ -29,4 +29,5 @@ export interface ContinuationOptions {
   readonly survival: SurvivalOptions | undefined
   /** `undefined`: no lock gets a backup. */
   readonly backups: BackupLimits | undefined
+  readonly mayBreak: boolean
 }

@@ -69,12 +69,13 @@ export class Continuation implements FormerSession {
   #isConnected = true
   #isAnswered = false
 
-  constructor(services: ContinuationServices, { survival, backups }: ContinuationOptions) {
+  constructor(services: ContinuationServices, options: ContinuationOptions) {
+    const { survival, backups, mayBreak } = options
     this.#services = services
     this.#survival = survival
     if (backups !== undefined) this.#backed = new BackedLocks(services, backups)
     this.backups = new Backups(services)
-    this.saved = new SavedLocks(services)
+    this.saved = new SavedLocks(services, survival?.outliveMs === 0 && !mayBreak)
     this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
@@ -161,7 +162,7 @@ export class Continuation implements FormerSession {
   onOpened({ session, saves }: Event<'opened'>): void {
     this.#session = session
     if (this.#survival === undefined) return
-    this.saved.isOffered = saves === true && this.#survival.outliveMs === 0
+    if (saves === true) this.saved.onOffered()
     const call = { kind: 'ticket', call: this.#services.nextNumber(), ...this.#survival } as const
     this.#services.put({ kind: 'send', call })
   }

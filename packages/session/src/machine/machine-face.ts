@@ -55,4 +55,6 @@ export interface SessionMachineOptions {
    * Wants backups of locks that it has for longer than a ping, in a second session. Needs `survival`. Default false.
    */
   readonly backups?: boolean
+  /** As in `SessionPort`. */
+  readonly mayBreak?: boolean
 }

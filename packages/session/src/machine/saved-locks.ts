@@ -7,8 +7,10 @@
  * Invariants:
  * - V1: A lock is saved when its last completion came before the `save` that the node has answered last.
  * - V2: `saved` counts for half of `keptMs` from the sending of `save`. After that the node may forget the locks.
- * - V3: The end of the connection must prove that the node has died. That is so only with `outliveMs` 0, and only when the
- *   program has not ended the connection itself.
+ * - V3: The end of the connection must prove that the node has died. That is so only with `outliveMs` 0 and without
+ *   `mayBreak`, and only when the program has not ended the connection itself.
+ * - V4: The session loses a lock whose unanswered call writes a value. Another program may have written a newer one before the
+ *   crash, and the heir would make the older one valid again.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
@@ -19,6 +21,8 @@ import { trustUntil } from './trust.ts'
 
 /** The node's promise lasts for three such pauses, so one refusal costs nothing. */
 const PINGS_PER_SAVE = 4
+/** The session renews a short promise sooner: after this part of `keptMs`. */
+const PAUSE_PART = 1 / 7
 
 export class SavedLocks {
   /** True when the node offers to save locks, and V3 holds. */
@@ -26,6 +30,7 @@ export class SavedLocks {
   /** True once the program has asked for a save, in this session or in a former one. */
   isWanted = false
   readonly #services: ContinuationServices
+  readonly #endsWithNode: boolean
   /** When each unanswered `save` was sent. */
   readonly #asked = new Map<number, Instant>()
   /** For each lock that has changed, the number of the last `save` before that. */
@@ -33,8 +38,13 @@ export class SavedLocks {
   #last = { call: 0, at: Number.NEGATIVE_INFINITY }
   #promise: { readonly call: number; readonly until: Instant; readonly keptMs: Millis } | undefined
 
-  constructor(services: ContinuationServices) {
+  constructor(services: ContinuationServices, endsWithNode: boolean) {
     this.#services = services
+    this.#endsWithNode = endsWithNode
+  }
+
+  onOffered(): void {
+    this.isOffered = this.#endsWithNode // V3
   }
 
   has(lock: number): boolean {
@@ -46,7 +56,8 @@ export class SavedLocks {
   renew(pingMs: Millis, now: Instant): void {
     const { held, call, nextNumber } = this.#services
     if (!this.isWanted || !this.isOffered || held.size === 0 || this.#asked.size > 0) return
-    if (now < this.#last.at + (PINGS_PER_SAVE - 0.5) * pingMs) return
+    const { keptMs = Number.POSITIVE_INFINITY } = this.#promise ?? {}
+    if (now < this.#last.at + Math.min((PINGS_PER_SAVE - 0.5) * pingMs, PAUSE_PART * keptMs)) return
     call({ kind: 'call', call: { kind: 'save', call: nextNumber() } }, now)
   }
 
@@ -75,9 +86,12 @@ export class SavedLocks {
 
   /** Call this when the node has ended the connection. Returns false, and changes nothing, when no lock can survive that. */
   outlast(end: SessionEnd, now: Instant): boolean {
-    const { held, trust } = this.#services
+    const { held, pending, trust } = this.#services
     if (this.#promise === undefined || now >= this.#promise.until) return false
     const gone = new Set(held.keys().filter((lock) => !this.has(lock)))
+    for (const { call } of pending.each()) {
+      if ('value' in call && call.value !== undefined) gone.add(call.lock) // V4
+    }
     addLocksBelow(gone, this.#services)
     if (held.keys().every((lock) => gone.has(lock))) return false
     if (!trust.outlast(this.#promise.keptMs, now)) return false

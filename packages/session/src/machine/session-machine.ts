@@ -77,7 +77,7 @@ class OwnedSession implements SessionMachine {
 
   constructor(
     limits: ClientLimits,
-    { survival, numbers = { last: 0 }, backups = false }: SessionMachineOptions,
+    { survival, numbers = { last: 0 }, backups = false, mayBreak = false }: SessionMachineOptions,
   ) {
     this.#limits = limits
     this.#trust = new Trust(limits.guardMs)
@@ -85,6 +85,7 @@ class OwnedSession implements SessionMachine {
     this.#continuation = new Continuation(this.#services, {
       survival,
       backups: backups ? limits : undefined,
+      mayBreak,
     })
     this.#completions = new Completions(this.#services, this.#continuation)
   }

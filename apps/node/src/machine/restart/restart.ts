@@ -1,7 +1,7 @@
 /** Joins the parts that let locks survive the restart of a node that is alone. `saved-record.ts` has the whole picture. */
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { NodeInput } from '../inputs.ts'
-import type { NodeMachineOptions } from '../options.ts'
+import { limitsOf, type NodeMachineOptions } from '../options.ts'
 import { Restoring } from './restoring.ts'
 import { WRITE_TO_SAVE } from './saved-record.ts'
 import { Saving } from './saving.ts'
@@ -14,7 +14,7 @@ export class Restart {
 
   constructor(node: SavingAheadParts, options: NodeMachineOptions) {
     this.restoring = new Restoring(node, options)
-    this.ahead = new SavingAhead(node, this.restoring)
+    this.ahead = new SavingAhead(node, this.restoring, limitsOf(options).sessionLeaseMs)
     this.saving = new Saving(node, this.restoring, this.ahead)
   }
 

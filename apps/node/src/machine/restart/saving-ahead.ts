@@ -10,8 +10,10 @@
  * - A2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
  * - A3: The locks change after the write, so the record calls them stale (K5). Stale locks do not stay persistent (K6).
  * - A4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
+ * - A5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
  */
 import type { SavedSession } from '@holdfast/lock-engine'
+import type { Membership } from '@holdfast/membership'
 import { defined, type Instant, type Millis } from '@holdfast/primitives'
 import { refusalOf, type SessionCall } from '@holdfast/session'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
@@ -31,11 +33,13 @@ interface Ask {
 export interface SavingAheadParts extends RestartParts {
   /** True when the node grants locks alone, and does not leave. */
   staysAlone(): boolean
+  readonly membership: Pick<Membership, 'timing'>
 }
 
 export class SavingAhead {
   readonly #node: SavingAheadParts
   readonly #restoring: Restoring
+  readonly #sessionLeaseMs: Millis
   /** Until when the record must have the locks of each session (A1). */
   readonly #promises = new Map<SessionNumber, Instant>()
   #asks: Ask[] = []
@@ -46,9 +50,10 @@ export class SavingAhead {
   /** An instant of this start's clock plus this offset is the time of day. */
   #dayOffset: number | undefined
 
-  constructor(node: SavingAheadParts, restoring: Restoring) {
+  constructor(node: SavingAheadParts, restoring: Restoring, sessionLeaseMs: Millis) {
     this.#node = node
     this.#restoring = restoring
+    this.#sessionLeaseMs = sessionLeaseMs
   }
 
   /** The sessions that each record must have. */
@@ -90,9 +95,10 @@ export class SavingAhead {
   }
 
   #mayWrite(now: Instant): boolean {
-    const { staysAlone, keptMs } = this.#node
+    const { staysAlone, keptMs, membership } = this.#node
     const isQuiet = now >= this.#peerHeardAt + keptMs
-    return keptMs > 0 && isQuiet && staysAlone() && this.#restoring.isOver // K7
+    const isLongEnough = Math.min(keptMs, this.#sessionLeaseMs) >= 2 * membership.timing.promiseMs // A5
+    return isLongEnough && isQuiet && staysAlone() && this.#restoring.isOver // K7
   }
 
   deadline(): Instant | undefined {
@@ -155,7 +161,8 @@ export class SavingAhead {
     if (input.write !== WRITE_AHEAD) return
     const saved = { kind: 'saved', keptMs: desk.forClients(keptMs) } as const
     for (const ask of this.#writing ?? []) {
-      if (input.kind === 'stored') desk.tell(ask.session, { ...saved, call: ask.call.call }, now)
+      const isKept = input.kind === 'stored' && this.#promises.has(ask.session) // A1
+      if (isKept) desk.tell(ask.session, { ...saved, call: ask.call.call }, now)
       else this.#refuse(ask, now)
     }
     this.#writing = undefined

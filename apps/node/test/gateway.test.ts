@@ -191,6 +191,14 @@ test('a client that does not read is turned away', async () => {
   expect([gone, abandoned]).toEqual([[], [1]])
 })
 
+test('the node does not end a connection while its client could take that for a crash', async () => {
+  const [plain, saved] = [fakeGateway('sent'), fakeGateway('sent')]
+  saved.deliver({ kind: 'saved', call: 1, keptMs: 600_000 })
+  for (const { deliver } of [saved, plain]) deliver({ kind: 'closed', reason: 'revoked' })
+  await expect.poll(() => plain.closed).toEqual(['session closed'])
+  expect(saved.closed).toEqual([])
+})
+
 interface FakeGateway {
   readonly frames: ChannelEvents
   readonly gone: number[]

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { SessionPort } from '@holdfast/session'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
 import {
@@ -90,6 +90,20 @@ test.each(['ws://127.0.0.1:9/path', 'ws://me@127.0.0.1:9', 'http://127.0.0.1:9',
     await expect(dial(address)).rejects.toThrow('an address looks like ws://127.0.0.1:7400')
   },
 )
+
+test('a connection through a tunnel may break, whatever `outliveMs` says', async () => {
+  const address = await door().listen()
+  const tunnel = createServer((near) => {
+    const far = connect(Number(new URL(address).port), '127.0.0.1')
+    for (const one of [near, far]) one.on('error', () => one.destroy())
+    near.pipe(far).pipe(near)
+  })
+  open.push(tunnel)
+  await once(tunnel.listen(0, '127.0.0.1'), 'listening')
+  const through = `ws://127.0.0.1:${(tunnel.address() as AddressInfo).port}`
+  expect(await dial(through, { outliveMs: 0 })).toMatchObject({ outliveMs: 0, mayBreak: true })
+  expect(await dial(address)).toMatchObject({ outliveMs: 0, mayBreak: false })
+})
 
 test('a node with TLS: the error names what the client lacks', async () => {
   const folder = new URL('../../transport-ws/test/certificates/', import.meta.url)

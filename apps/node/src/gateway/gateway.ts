@@ -85,6 +85,11 @@ class ClientChannel implements Reader {
   #ended = false
   #stuck = false
   /**
+   * A client with saved locks may miss its last events, and take the end of the connection for a crash. So the node waits until
+   * the promise of `saved` has expired.
+   */
+  #closingMs = CLOSING_MS
+  /**
    * Why the node does not read from this client: many of its calls wait for the node, or many answers wait for
    * the client.
    */
@@ -163,6 +168,7 @@ class ClientChannel implements Reader {
     this.#watch.onEvent(event)
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#pending -= 1
+    if (event.kind === 'saved') this.#closingMs = Math.max(CLOSING_MS, event.keptMs / 2)
     if (this.#events.push(event) === 1) queueMicrotask(() => this.#flush())
   }
 
@@ -178,9 +184,9 @@ class ClientChannel implements Reader {
     }
     this.#happens.onSent()
     // The client closes the channel when it has read that event. The node does not wait for longer than
-    // `CLOSING_MS`.
+    // `#closingMs`.
     if (events.some(({ kind }) => kind === 'closed')) {
-      setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()
+      setTimeout(() => this.#end('session closed'), this.#closingMs).unref()
     }
   }
 
@@ -192,7 +198,7 @@ class ClientChannel implements Reader {
   #onStuck(): void {
     this.#stuck = true
     const reason = 'the client does not read its answers'
-    setTimeout(() => this.turnAway(reason), CLOSING_MS).unref()
+    setTimeout(() => this.turnAway(reason), this.#closingMs).unref()
   }
 
   /**

@@ -53,7 +53,7 @@ test('an abandoned session stays open for the machine, and takes no room once it
   const { desk, inputs } = deskWith()
   const session = desk.open({ label: 'a' }, () => undefined)
   desk.abandon(session)
-  expect([inputs.length, desk.size()]).toEqual([1, 1])
+  expect([inputs.at(-1)?.kind, desk.size()]).toEqual(['session-abandoned', 1])
   desk.deliver(session, [{ kind: 'closed', reason: 'session-expired' }])
   expect(desk.size()).toBe(0)
 })

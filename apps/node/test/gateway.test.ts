@@ -94,9 +94,9 @@ test('a bad frame ends that one channel, with a reason, and nobody else is touch
 test('who was turned away keeps its locks until its lease is over, as it may still believe in them', async () => {
   await using other = await connect(node.address, { token })
   const client = await rawClient()
+  const since = performance.now()
   client.say(request(1), { kind: 'ping', call: 2, sent: 0 })
   expect(await client.until('completion')).toMatchObject({ outcome: 'granted' })
-  const since = performance.now()
   client.channel.send(new Uint8Array([0xc1]))
   await client.closed
   await using lock = await other.lockspace('a').acquire('b')

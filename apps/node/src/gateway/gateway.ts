@@ -85,8 +85,8 @@ class ClientChannel implements Reader {
   #ended = false
   #stuck = false
   /**
-   * A client with saved locks may miss its last events, and take the end of the connection for a crash. So the node waits until
-   * the promise of `saved` has expired.
+   * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
+   * the node keep those locks for longer (W4 of `saving-ahead.ts`). So the node waits until the promise of `saved` has expired.
    */
   #closingMs = CLOSING_MS
   /**

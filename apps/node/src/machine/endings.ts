@@ -63,6 +63,12 @@ export class Endings {
     this.#nextAt = Math.min(this.#nextAt, trustedUntil)
   }
 
+  /** Keeps the locks for longer, unless they are due already. */
+  keep(session: SessionNumber, until: Instant): void {
+    const ending = this.#trusted.get(session)
+    if (ending !== undefined) ending.until = Math.max(ending.until, until)
+  }
+
   /** The connection of the session has ended. */
   gone(session: SessionNumber): void {
     this.#moving.delete(session)

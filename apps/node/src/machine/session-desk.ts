@@ -281,6 +281,7 @@ export class SessionDesk {
   /** Keeps the locks of a session for longer than its pongs have promised. */
   promise(session: SessionNumber, until: Instant): void {
     if (this.#sessions.has(session)) this.#promises.make(session, until)
+    else this.#endings.keep(session, until)
   }
 
   /** Notes the program of a session that was on an earlier start, or on a node that has left. */
@@ -313,8 +314,7 @@ export class SessionDesk {
 
   /** True after a quarter of the lease without a call. A living client pings more often. */
   #isSilent(session: SessionNumber, now: Instant): boolean {
-    const { sessionLeaseMs } = this.#context.limits
-    return now - (this.#sessions.get(session)?.at ?? now) > sessionLeaseMs / 4
+    return now - (this.#sessions.get(session)?.at ?? now) > this.#context.limits.sessionLeaseMs / 4
   }
 
   /** True when no call and no end of a session waits for the lock engine. */

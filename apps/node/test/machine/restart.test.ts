@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K7 and A1 to A5 are those of `restart/`. */
+/** A node that is alone saves locks for its next start. The names K1 to K7 and W1 to W5 are those of `restart/`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -332,7 +332,7 @@ function save(cluster: MachineCluster, session: number): string | undefined {
 
 const hasSaved = ({ records }: MachineCluster): boolean => 'saved' in Object(records.get('n1'))
 
-test('A3: after a crash the next start keeps a saved lock for its program, and does not believe the value', () => {
+test('W3: after a crash the next start keeps a saved lock for its program, and does not believe the value', () => {
   const { cluster, holder } = held()
   expect(save(cluster, holder)).toBe('saved')
   cluster.crash('n1')
@@ -344,7 +344,7 @@ test('A3: after a crash the next start keeps a saved lock for its program, and d
   expect(cluster.heard('n1', heir)[1]).toMatchObject(inherited)
 })
 
-test('A1: the record forgets the locks when they are free, or when the promise has expired', () => {
+test('W1: the record forgets the locks when they are free, or when the promise has expired', () => {
   const [freed, kept] = [held(), held()]
   for (const { cluster, holder } of [freed, kept]) save(cluster, holder)
   freed.cluster.call('n1', freed.holder, { kind: 'unlock', lock: 1 })
@@ -352,14 +352,21 @@ test('A1: the record forgets the locks when they are free, or when the promise h
   expect(kept.cluster.runUntil(() => !hasSaved(kept.cluster))).toBeCloseTo(5_000, -2)
 })
 
-test('A4: a node that ends a connection keeps the saved locks for as long as the next start would', () => {
-  const { cluster, holder } = held()
-  cluster.ping('n1', holder)
-  save(cluster, holder)
-  cluster.give('n1', { kind: 'session-abandoned', session: holder })
-  cluster.run(9_900)
-  expect([cluster.machine('n1').engine.holds(holder), hasSaved(cluster)]).toEqual([true, true])
-})
+test.each(['open', 'revoked'])(
+  'W4: the node ends the connection of a session that is %s, and keeps the saved locks as the next start would',
+  (state) => {
+    const { cluster, holder } = held()
+    cluster.ping('n1', holder)
+    save(cluster, holder)
+    const target = `n1/${holder}`
+    if (state === 'revoked') cluster.call('n1', cluster.session('n1'), { kind: 'revoke', target })
+    cluster.give('n1', { kind: 'session-abandoned', session: holder })
+    cluster.run(9_900)
+    expect([cluster.machine('n1').engine.holds(holder), hasSaved(cluster)]).toEqual([true, true])
+    cluster.run(200)
+    expect(cluster.machine('n1').engine.holds(holder)).toBe(false)
+  },
+)
 
 test('the node refuses to save a persistent lock, too many locks, and any lock while another node knocks', () => {
   const [persistent, many, knocked] = [held(), held(), held()]
@@ -374,14 +381,14 @@ test('the node refuses to save a persistent lock, too many locks, and any lock w
 })
 
 test.each([{ restartMs: 3_000 }, { sessionLeaseMs: 3_000 }])(
-  'A5: the node refuses to save when the next start would come too late: %o',
+  'W5: the node refuses to save when the next start would come too late: %o',
   (limits) => {
     const { cluster, holder } = held({ limits })
     expect(save(cluster, holder)).toBe('refused')
   },
 )
 
-test('A1: the node refuses a save whose promise has expired while the disk wrote', () => {
+test('W1: the node refuses a save whose promise has expired while the disk wrote', () => {
   const { cluster, holder } = held()
   cluster.diskMs = 6_000
   expect(save(cluster, holder)).toBe('refused')

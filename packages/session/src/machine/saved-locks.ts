@@ -1,11 +1,12 @@
 /**
  * Lets locks survive the crash of a node that is alone. No second node can have their backups, so the node's disk has them.
+ * The answer `saved` is the node's *promise* that its next start keeps these locks for `keptMs`.
  *
  *     save ──► saved ──► ... ──► save ──► saved        the session renews the node's promise while it has locks
  *     the connection ends ──► the saved locks stay trusted for `keptMs`, and the others are lost
  *
  * Invariants:
- * - V1: A lock is saved when its last completion came before the `save` that the node has answered last.
+ * - V1: A lock counts as saved when it has had no completion since the session sent its last successful `save`.
  * - V2: `saved` counts for half of `keptMs` from the sending of `save`. After that the node may forget the locks.
  * - V3: The end of the connection must prove that the node has died. That is so only with `outliveMs` 0 and without
  *   `mayBreak`, and only when the program has not ended the connection itself.

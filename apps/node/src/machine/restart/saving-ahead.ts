@@ -1,16 +1,17 @@
 /**
- * Saves the locks of a program while the node runs, so that they survive its crash. `saved-record.ts` has the whole picture,
- * and `saved-locks.ts` of the session package has the program's side.
+ * On a program's call `save`, a node that is alone writes that session's locks to its disk. So these locks survive a crash.
+ * `saved-record.ts` has the whole picture, and `saved-locks.ts` of the session package has the program's side.
  *
  *     save ──► the record gets the locks of each session with a promise ──► the record is on the disk ──► saved
  *     no promise is left ──► the record forgets the locks
  *
  * Invariants:
- * - A1: `saved` promises that the record has the session's locks for half of `keptMs`. The program renews that promise.
- * - A2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
- * - A3: The locks change after the write, so the record calls them stale (K5). Stale locks do not stay persistent (K6).
- * - A4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
- * - A5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
+ * - W1: The answer `saved` is a *promise*: the record keeps the session's locks for half of `keptMs`. The program renews that promise.
+ * - W2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
+ * - W3: The locks may change after the write, so the node marks them stale (K5). A stale lock cannot stay persistent (K6),
+ *   so the node refuses a session with a persistent lock.
+ * - W4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
+ * - W5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
  */
 import type { SavedSession } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
@@ -40,7 +41,7 @@ export class SavingAhead {
   readonly #node: SavingAheadParts
   readonly #restoring: Restoring
   readonly #sessionLeaseMs: Millis
-  /** Until when the record must have the locks of each session (A1). */
+  /** Until when the record must have the locks of each session (W1). */
   readonly #promises = new Map<SessionNumber, Instant>()
   #asks: Ask[] = []
   /** The calls that the running write answers. */
@@ -70,7 +71,7 @@ export class SavingAhead {
     this.#peerHeardAt = now
   }
 
-  /** The node has ended the connection of a session (A4). */
+  /** The node has ended the connection of a session (W4). */
   onAbandoned(session: SessionNumber, now: Instant): void {
     if (!this.#promises.has(session)) return
     const until = now + this.#node.keptMs
@@ -97,7 +98,7 @@ export class SavingAhead {
   #mayWrite(now: Instant): boolean {
     const { staysAlone, keptMs, membership } = this.#node
     const isQuiet = now >= this.#peerHeardAt + keptMs
-    const isLongEnough = Math.min(keptMs, this.#sessionLeaseMs) >= 2 * membership.timing.promiseMs // A5
+    const isLongEnough = Math.min(keptMs, this.#sessionLeaseMs) >= 2 * membership.timing.promiseMs // W5
     return isLongEnough && isQuiet && staysAlone() && this.#restoring.isOver // K7
   }
 
@@ -123,9 +124,9 @@ export class SavingAhead {
     const chosen = this.#choose(new Set([...promised, ...asking]), now)
     const saved = engine.save(chosen, { withOrphans: false })
     const renewed = new Set([...asking].filter((session) => isRestorable(saved.get(session))))
-    if (renewed.size === 0 || !promised.every((session) => saved.has(session))) return new Set() // A2
+    if (renewed.size === 0 || !promised.every((session) => saved.has(session))) return new Set() // W2
     for (const session of renewed) {
-      const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // A1
+      const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // W1
       this.#promises.delete(session)
       this.#promises.set(session, until)
     }
@@ -133,7 +134,7 @@ export class SavingAhead {
       defined<SavedProgram>({ ...own, program: desk.programOf(session) }),
     )
     const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
-    record.save(defined<Saved>({ keptMs, sessions, at, isStale: true }), WRITE_AHEAD) // A3
+    record.save(defined<Saved>({ keptMs, sessions, at, isStale: true }), WRITE_AHEAD) // W3
     return renewed
   }
 
@@ -161,7 +162,7 @@ export class SavingAhead {
     if (input.write !== WRITE_AHEAD) return
     const saved = { kind: 'saved', keptMs: desk.forClients(keptMs) } as const
     for (const ask of this.#writing ?? []) {
-      const isKept = input.kind === 'stored' && this.#promises.has(ask.session) // A1
+      const isKept = input.kind === 'stored' && this.#promises.has(ask.session) // W1
       if (isKept) desk.tell(ask.session, { ...saved, call: ask.call.call }, now)
       else this.#refuse(ask, now)
     }
@@ -175,5 +176,5 @@ export class SavingAhead {
 }
 
 function isRestorable(saved: SavedSession | undefined): boolean {
-  return saved?.locks.every(({ persistent }) => persistent !== true) === true // A3
+  return saved?.locks.every(({ persistent }) => persistent !== true) === true // W3
 }

@@ -162,13 +162,15 @@ function savedLock(
   locks: Locks,
   value: ValueBlock | undefined,
 ): SavedLock {
+  // After a takeover, the holder of a queued conversion may not know what its lock has.
+  const { granted: mode = 'NL', range, token } = locks.get(held) ?? held
   return defined<SavedLock>({
     ...placeOf(held, locks),
     ...traitsOf(held.traits),
-    mode: held.granted ?? 'NL',
-    range: held.range,
+    mode,
+    range,
     useValue: held.value.block !== undefined,
-    token: held.token,
+    token,
     heldMs: wholeMs(now, held.grantedAt),
     value: value === emptyValue ? undefined : value,
   })

@@ -7,6 +7,8 @@
  * has. A living former master reports that. Otherwise the granted locks show it: if the old mode conflicts
  * with another granted lock, one of the two has moved on (`fitting-claims.ts`). The holder stopped relying on the old mode when
  * it asked, so this is safe. (Linux dlm infers it from the granted modes too.)
+ *
+ * A conversion with `demote` always counts as demoted. A writer may have come and gone since, and the program must hear of that.
  */
 import type { Claim } from '../conversion.ts'
 import { lockKey } from '../lock-id.ts'
@@ -43,7 +45,8 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     resource,
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
-  for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
+  for (const one of unresolved)
+    if (one.conversion.demote || movedOn.has(one.copy)) complete(master, one)
   for (const { copy, lock } of all) {
     // Any earlier master may have carried the conversion out, and granted the old claim to others with higher tokens.
     renewToken(master, copy)

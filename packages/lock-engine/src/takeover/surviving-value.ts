@@ -34,8 +34,9 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   return survivor ?? { bytes: newest.bytes, sequence: nextSequence(resource, known), valid: false }
 }
 
-function excludesWriters(copy: MasterCopy, { unlock }: RebuiltLock): boolean {
-  if (copy.granted === undefined || unlock !== undefined) return false
+/** A conversion in flight to a range may have let a writer in beside the lock. */
+function excludesWriters(copy: MasterCopy, { unlock, conversion }: RebuiltLock): boolean {
+  if (copy.granted === undefined || (unlock ?? conversion?.range) !== undefined) return false
   return rankOf(copy.granted) > rankOf('CR') && hasWholeResource(copy)
 }
 

@@ -1,0 +1,58 @@
+/** A master carries a conversion out, lets another program write, and goes before the holder has heard of it. */
+import { expect, test } from 'vitest'
+import { allBut } from './harness/cluster.ts'
+import { moveNote } from './harness/directory-node.ts'
+import { ticketed } from './harness/tickets.ts'
+import { bytesOf, type ConvertOptions, outcomes, World } from './harness/world.ts'
+
+const useValue = true
+const low = { range: { start: 0n, end: 9n } }
+const high = { range: { start: 10n, end: 19n } }
+const unheard = allBut('1>2')
+
+/** Node 1 is the master. The reader on node 2 converts, and so lets the writer on node 3 in. */
+function letWriterIn(terms: ConvertOptions, writerTerms: ConvertOptions = {}) {
+  const world = new World({ nodes: 3, checksEachStep: true })
+  world.hold(world.session(1), 'a', 'NL')
+  const reader = world.hold(world.session(2), 'a', 'PR', { useValue })
+  const writer = world.hold(world.session(3), 'a', terms.demote ? 'PR' : 'NL')
+  world.convert(writer, 'EX', writerTerms)
+  world.settle()
+  world.convert(reader, 'EX', { ...terms, useValue })
+  world.cluster.settle(unheard)
+  world.unlock(writer, { value: bytesOf('new') })
+  world.cluster.settle(unheard)
+  expect(outcomes(writer).slice(1)).toEqual(['granted EX', 'unlocked'])
+  return { world, reader }
+}
+
+test.each(['dies', 'hands the tree over'])('a demotion is told when the master %s', (how) => {
+  const { world, reader } = letWriterIn({ demote: true })
+  if (how === 'dies') world.halt(1, { mute: true })
+  world.changeView({ notes: [moveNote('a', 1, 3)] })
+  const value = how === 'dies' ? { valid: false } : { valid: true, bytes: bytesOf('new') }
+  expect(reader.completions[1]).toMatchObject({ outcome: 'granted', demoted: true, value })
+})
+
+test('a lock that converts to a part of the resource does not vouch for the value', () => {
+  const { world, reader } = letWriterIn(low, high)
+  world.halt(1, { mute: true })
+  world.changeView()
+  expect(reader.completions[1]).toMatchObject({ outcome: 'granted', value: { valid: false } })
+})
+
+test('a node that is left alone saves no mode that a lock has given up', () => {
+  const world = new World({ nodes: 2, checksEachStep: true })
+  world.hold(world.session(1), 'a', 'NL')
+  const session = ticketed(world, 2)
+  const [demoted, writer] = [world.hold(session, 'a', 'PR'), world.hold(session, 'a', 'PR')]
+  world.convert(demoted, 'EX', { demote: true })
+  world.convert(writer, 'EX', { atHead: true, noDeadlockWait: true })
+  world.cluster.settle(unheard)
+  world.cluster.deliverOne()
+  world.halt(1, { mute: true })
+  world.changeView()
+  expect(outcomes(writer)).toEqual(['granted PR', 'granted EX'])
+  const { locks = [] } = session.process.engine.save([session.number]).get(session.number) ?? {}
+  expect(locks.map(({ mode }) => mode)).toEqual(['NL', 'EX'])
+})

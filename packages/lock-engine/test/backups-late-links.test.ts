@@ -1,5 +1,6 @@
 /** A program goes on with its backup through later sessions, while single links are late. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { Resource } from '../src/master/resource.ts'
 import { allBut } from './harness/cluster.ts'
 import { nameIndexedBy } from './harness/directory-node.ts'
 import { read, TICKET, ticketed } from './harness/tickets.ts'
@@ -59,6 +60,37 @@ test('a lock, its backup and the adopter of that backup break no invariant', () 
   while (world.cluster.deliverOne()) world.checkInvariants()
   expect(third.inherited.size).toBe(1)
 })
+
+test.each([
+  { mode: 'EX', number: 1, masterDies: false },
+  { mode: 'PR', number: 1, masterDies: false },
+  { mode: 'PR', number: 2, masterDies: true },
+] as const)('a left-over backup excuses no lock of another program: %o', (one) => {
+  const { world, first } = backedUp()
+  world.close(first)
+  world.settle()
+  const other = world.session(3)
+  if (one.number === 2) world.newLock(other)
+  const faultyMaster = vi.spyOn(Resource.prototype, 'isBlocked').mockReturnValue(false)
+  world.hold(other, 'a', one.mode)
+  faultyMaster.mockRestore()
+  if (one.masterDies) world.kill(MASTER)
+  expect(() => world.checkInvariants()).toThrow('are never granted together')
+})
+
+test.each(['its session ends', 'its node dies', 'its node is out of the view'])(
+  'a left-over backup does not spoil what the unlock has written, when %s',
+  (how) => {
+    const { world, second, lock } = backedUp()
+    if (how !== 'its session ends') world.halt(2)
+    if (how === 'its node is out of the view') world.installAll(world.propose())
+    world.unlock(lock, { value: bytesOf('new') })
+    world.settle()
+    if (how === 'its session ends') world.close(second)
+    else world.changeView()
+    expect(read(world, MASTER)).toEqual(NEW)
+  },
+)
 
 describe('when the master hears late that a third session has the backup', () => {
   function play() {

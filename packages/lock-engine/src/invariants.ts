@@ -3,6 +3,7 @@ import { flag, has } from './flags.ts'
 import type { HolderTable } from './holder/holder-table.ts'
 import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
+import type { Adoptions } from './master/adoptions.ts'
 import { haveSameOwner } from './master/claims.ts'
 import { grantableMode } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
@@ -61,13 +62,15 @@ function checkQueues(resource: Resource): void {
 }
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
-function checkGrants(resource: Resource, { passes }: MasterTable): void {
+function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): void {
   const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
   const locks = numberLocks(holders)
   holders.forEach((one, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {
       const other = holders[next]
-      if (other !== undefined && locks[index] !== locks[next]) checkPair(one, other)
+      if (other === undefined || locks[index] === locks[next]) continue
+      if (!isLeftOver(one, other, adoptions) && !isLeftOver(other, one, adoptions))
+        checkPair(one, other)
     }
   })
   if (passes.has(resource)) return
@@ -101,8 +104,9 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
  * A backup of a broken session may have lost its partner, while the program's lock goes on under another name. That lock
  * has the backup's token. Or it has gone down to a mode without a token, and this master has granted it nothing.
  */
-function isLeftOver(backup: MasterCopy, lock: MasterCopy): boolean {
-  if (!has(backup.traits, flag.backup) || partnerOf(backup)?.placed === true) return false
+function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions): boolean {
+  const isBackup = has(backup.traits, flag.backup) || adoptions.isAdopted(backup)
+  if (!isBackup || partnerOf(backup)?.placed === true) return false
   const { sessionLock, token, done } = lock
   return (
     sessionLock === backup.sessionLock &&
@@ -112,7 +116,6 @@ function isLeftOver(backup: MasterCopy, lock: MasterCopy): boolean {
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {
   if (a.granted === undefined || b.granted === undefined || haveSameOwner(a, b)) return
-  if (isLeftOver(a, b) || isLeftOver(b, a)) return
   const fits = isCompatible(a.granted, b.granted) || !overlaps(a.range, b.range)
   invariant(fits, `${a.granted} and ${b.granted} are never granted together`)
 }

@@ -2,7 +2,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { Resource } from '../src/master/resource.ts'
 import { allBut } from './harness/cluster.ts'
-import { nameIndexedBy } from './harness/directory-node.ts'
+import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { read, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, lastOutcome, World } from './harness/world.ts'
 
@@ -10,13 +10,13 @@ const MASTER = 6
 const NEW = { outcome: 'granted', valid: true, text: 'new' }
 
 /** Node 1 has the lock, and node 2 its backup. The value is `old`. */
-function backedUp(mode: 'EX' | 'NL' = 'EX') {
+function backedUp(mode: 'EX' | 'NL' = 'EX', persistent = false) {
   const world = new World({ nodes: 6 })
   world.hold(world.session(MASTER), 'a', 'NL')
   const first = ticketed(world, 1)
   const lock = world.hold(first, 'a', 'EX', { useValue: true })
   world.convert(lock, 'NL', { useValue: true, value: bytesOf('old') })
-  world.convert(lock, mode, { useValue: true })
+  world.convert(lock, mode, { useValue: true, persistent })
   world.settle()
   const second = ticketed(world, 2)
   world.continue(second, first, TICKET, [lock.number])
@@ -124,6 +124,59 @@ describe('when the master hears late that a third session has the backup', () =>
     world.continue(ticketed(world, 5), fourth, TICKET)
     world.cluster.settle(allBut('4>5'))
     expect(other.completions).toEqual([])
+  })
+})
+
+describe.each([false, true])('a used backup ends unheard (persistent: %s)', (persistent) => {
+  const late = `2>${MASTER}`
+
+  /** The second session is unknown by now, so the third one inherits the first lock. */
+  function play(...links: string[]) {
+    const { world, first, second, lock } = backedUp('EX', persistent)
+    world.continue(second, first, TICKET)
+    world.close(second)
+    const third = ticketed(world, 3)
+    for (const former of [second, first]) {
+      world.continue(third, former, TICKET)
+      while (third.inherited.size === 0 && world.cluster.deliverOne(allBut(late)));
+    }
+    world.cluster.settle(allBut(late, ...links))
+    expect(third.inherited.size).toBe(1)
+    return { world, third, unlock: { kind: 'unlock', lock: lock.number } as const }
+  }
+
+  test('the lock of the third session blocks others until the view without its node is active', () => {
+    const { world } = play()
+    const other = world.request(world.session(5), 'a', 'EX')
+    world.settle()
+    world.installAll(world.propose({ without: [3] }))
+    world.pass(10)
+    expect(other.completions).toEqual([])
+  })
+
+  test('a fourth session gets the lock, and its unlock leaves nothing', () => {
+    const { world, third, unlock } = play()
+    world.settle()
+    const fourth = world.session(4)
+    world.continue(fourth, third, TICKET)
+    world.settle()
+    expect(fourth.inherited.size).toBe(1)
+    world.call(fourth, { ...unlock, value: bytesOf('new') })
+    expect(read(world, 5)).toEqual(NEW)
+  })
+
+  test.each([2, 3])('all calls end when the master dies, and node %i reports late', (node) => {
+    const { world, third, unlock } = play(`${MASTER}>1`, `${MASTER}>2`)
+    world.halt(MASTER, { mute: true })
+    const view = world.propose({ notes: [moveNote('a', MASTER, 5)] })
+    world.installAll(view)
+    world.cluster.settle(allBut(`${node}>5`))
+    world.activateAll(view)
+    const call = world.call(third, unlock)
+    world.settle()
+    expect(third.completions.get(call)?.outcome).toBe('unlocked')
+    const left = world.running.flatMap(({ engine }) => engine.held())
+    expect(left.filter(({ orphan }) => !orphan)).toEqual([])
   })
 })
 

@@ -67,6 +67,8 @@ export class Adoptions {
 
   #link(former: MasterCopy, adoption: Adoption): void {
     const { adopter } = adoption
+    // A used backup and an heir may both name the former lock to a new master. Only one of them can wait for it.
+    this.#release(this.#adoptionByFormer.get(former)?.adopter)
     noteSurvival(former, { orphan: false })
     this.#adoptionByFormer.set(former, adoption)
     if (adopter === undefined) return
@@ -100,10 +102,14 @@ export class Adoptions {
       return []
     }
     this.#adoptionByFormer.delete(former)
-    if (adopter === undefined) return []
+    this.#release(adopter)
+    return adopter === undefined || isStranded(adopter) ? [] : messages
+  }
+
+  #release(adopter: MasterCopy | undefined): void {
+    if (adopter === undefined) return
     this.#formerByAdopter.delete(adopter)
     noteAdopted(adopter, undefined)
-    return isStranded(adopter) ? [] : messages
   }
 
   /** Puts another copy in the place of a former lock. */
@@ -133,7 +139,6 @@ export class Adoptions {
     const former = this.#formerByAdopter.get(adopter)
     const adoption = former && this.#adoptionByFormer.get(former)
     if (former === undefined || adoption === undefined) return false
-    this.#formerByAdopter.delete(adopter)
     this.#link(former, { ...adoption, adopter: next, messages: [] })
     return true
   }

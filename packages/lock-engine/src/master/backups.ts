@@ -3,7 +3,7 @@
  * master knows both as *partners*, which do not conflict. So the program keeps the lock when either node dies.
  *
  *   the first lock ends, and nobody used the backup ──► the backup blocks like an ordinary lock, and leaves no orphan
- *   the unlock of the first lock writes a value ──► the first lock adopts the backup, whose end then leaves that value valid
+ *   an heir gets the first lock, or its unlock writes a value ──► the backup only blocks until it ends, like a former lock
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */

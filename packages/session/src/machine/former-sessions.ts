@@ -4,7 +4,7 @@
  * answer before it asks for the older ones:
  *
  * - The newer session had backups. Its message that it uses a backup (`took`) may still be on the way to the master. The heir
- *   could inherit the backup's partner from an older session, and the late `took` would then take that lock away. After the
+ *   could inherit the backup's partner from an older session, and the master would then free a backup that is in use. After the
  *   answer, the masters have got all messages of the newer session.
  * - The newer session has repeated a request that an older session still has. Then two locks have one number, and the newer
  *   lock is the program's. The heir refuses the older lock, unless the program still waits for the grant.

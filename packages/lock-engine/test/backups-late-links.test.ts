@@ -1,7 +1,7 @@
 /** A program goes on with its backup through later sessions, while single links are late. */
 import { describe, expect, test, vi } from 'vitest'
 import { Resource } from '../src/master/resource.ts'
-import { allBut } from './harness/cluster.ts'
+import { allBut, type Link } from './harness/cluster.ts'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { read, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, lastOutcome, World } from './harness/world.ts'
@@ -128,10 +128,10 @@ describe('when the master hears late that a third session has the backup', () =>
 })
 
 describe.each([false, true])('a used backup ends unheard (persistent: %s)', (persistent) => {
-  const late = `2>${MASTER}`
+  const late = `2>${MASTER}` as const
 
   /** The second session is unknown by now, so the third one inherits the first lock. */
-  function play(...links: string[]) {
+  function play(...links: Link[]) {
     const { world, first, second, lock } = backedUp('EX', persistent)
     world.continue(second, first, TICKET)
     world.close(second)

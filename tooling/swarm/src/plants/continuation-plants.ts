@@ -65,6 +65,13 @@ export const continuationPlants: readonly Bug[] = [
     file: 'packages/session/src/machine/former-sessions.ts',
     find: 'former.hadBackups || ',
     replace: '',
+    also: [
+      {
+        file: 'packages/lock-engine/src/master/master-table.ts',
+        find: 'adopted, copy)\n        this.#dismissBackup(copy)',
+        replace: 'adopted, copy)',
+      },
+    ],
     note: 'a backup that the master hears of late takes the lock away from a later session',
     schedule: 'broken-moves',
   },

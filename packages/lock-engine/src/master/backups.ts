@@ -3,6 +3,7 @@
  * Partners do not conflict. So the program keeps the resource when either node dies.
  *
  *   the first lock ends, and nobody used the backup ──► the backup blocks like an ordinary lock, and leaves no orphan
+ *   an heir gets the first lock, or its unlock writes a value ──► the backup only blocks until it ends, like a former lock
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */

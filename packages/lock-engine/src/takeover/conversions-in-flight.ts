@@ -7,6 +7,8 @@
  * infers the outcome from conflicts between the granted locks (`fitting-claims.ts`), as Linux dlm does. The inference is safe,
  * because the holder stopped relying on the old mode when it asked.
  *
+ * A conversion with `demote` always counts as demoted. A writer may have come and gone since, and the program must hear of that.
+ *
  * The new master also renews the token of each such lock. `restoreOrder` puts the queues of a resource into their old order.
  */
 import type { Claim } from '../conversion.ts'
@@ -44,7 +46,8 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     resource,
     new Map(unresolved.map((one) => [one.copy, newClaimOf(one)])),
   )
-  for (const one of unresolved) if (movedOn.has(one.copy)) complete(master, one)
+  for (const one of unresolved)
+    if (one.conversion.demote || movedOn.has(one.copy)) complete(master, one)
   // `complete` has put each queued conversion at the tail.
   if (all.length > 0) restoreOrder(resource)
   for (const { copy, lock } of all) {

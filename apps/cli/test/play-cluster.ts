@@ -16,6 +16,8 @@ export interface PlayOptions {
   readonly nodes: number
   /** Further flags of each node. */
   readonly flags?: readonly string[]
+  /** Only so many members start at once. The last node is a witness with most votes, so any members may die. */
+  readonly founders?: number
 }
 
 /** Starts a cluster of real processes for one test file. It ends with the tests of the file. */
@@ -26,11 +28,12 @@ export async function startPlayCluster(options: PlayOptions) {
 }
 
 /** Starts a cluster of real processes that the caller ends. */
-export async function launchPlayCluster({ nodes, flags = [] }: PlayOptions) {
+export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOptions) {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-play-'))
   // Test files run side by side: each begins its search somewhere else. From 32,768 on, the system gives ports to
   // outgoing connections, and one of them could take the port of a node that a test has killed.
   const ports = await findFreePorts(10_000 + (randomBytes(2).readUInt16BE() % 22_000), nodes)
+  const moreFlags: string[] = []
   const local = new LocalCluster({
     command,
     runtimeFlags: [SOURCE],
@@ -38,10 +41,24 @@ export async function launchPlayCluster({ nodes, flags = [] }: PlayOptions) {
     ports,
     folder,
     timing: 'default',
-    moreFlags: flags,
+    moreFlags,
   })
   const { names, clientToken, household } = local
-  const addresses = names.map((name) => local.addressOf(name))
+  const addressOf = (name: string): string => local.addressOf(name)
+  const members = names.slice(0, founders)
+  const addresses = members.map(addressOf)
+  const witness = founders === undefined ? undefined : `n${nodes}`
+  const roleOf = (name: string): readonly string[] => {
+    if (witness === undefined) return []
+    // With an even total, the cluster would change its voters in a further view.
+    const votes = members.length + 1
+    const peers = [
+      `${witness}*${votes}=${addressOf(witness)}`,
+      ...members.map((one) => `${one}=${addressOf(one)}`),
+    ]
+    const later = name === witness ? ['--witness', `--votes=${votes}`] : ['--join', '--votes=0']
+    return [`--peers=${peers.join()}`, '--voters-max=7', ...(members.includes(name) ? [] : later)]
+  }
   const started = new Map<string, NodeProcess>()
   const log: NodeNews[] = []
   const environment = {
@@ -68,12 +85,16 @@ export async function launchPlayCluster({ nodes, flags = [] }: PlayOptions) {
     /** Where a node keeps its state. */
     dataDir: (name: string) => local.folderOf(name),
     addresses,
+    addressOf,
+    /** The members, for a test that changes them. */
+    members,
     /** What a command is told by its environment. */
     access: { addresses, cluster: 'play', token: clientToken } satisfies Access,
     nodes: started,
     /** The lines of the logs of all nodes. */
     log,
     startNode(name: string): NodeProcess {
+      moreFlags.splice(0, moreFlags.length, ...flags, ...roleOf(name))
       const node = local.start(name, (news) => void log.push(news))
       started.set(name, node)
       void node.gone.then((how) => {
@@ -133,7 +154,8 @@ export async function launchPlayCluster({ nodes, flags = [] }: PlayOptions) {
       await rm(folder, { recursive: true, force: true })
     },
   }
-  for (const name of names) cluster.startNode(name)
-  await cluster.gathered(names)
+  for (const name of witness === undefined ? members : [witness, ...members])
+    cluster.startNode(name)
+  await cluster.gathered(members)
   return cluster
 }

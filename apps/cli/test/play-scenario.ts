@@ -1,78 +1,146 @@
-/** Plays a scenario whose `#!` remarks stop and start nodes. `scenarios/README.md` of the lock engine says what they mean here. */
+/** Plays a scenario whose `#!` remarks change the cluster. `scenarios/README.md` of the lock engine lists them. */
+import type { Cluster } from '@holdfast/client'
+import { expect, vi } from 'vitest'
+import { openCluster } from '../src/open-cluster.ts'
+import { openSession } from '../src/shell/open-session.ts'
+import type { World } from '../src/shell/world.ts'
 import { launchPlayCluster } from './play-cluster.ts'
-import { type Ran, runLines } from './run-lines.ts'
+import { runLines } from './run-lines.ts'
 
-/** What a remark does to a node. The script gets a remark `#! do VERB NODE` for each. */
-interface Deed {
-  readonly verb: 'halt' | 'leave' | 'boot'
-  readonly node: string
+type PlayCluster = Awaited<ReturnType<typeof launchPlayCluster>>
+
+export interface Scenario {
+  readonly file: string
+  readonly lines: readonly string[]
 }
 
-/** The scenario gets a cluster of its own, because a cluster gives less work to a node that has died before. */
-export async function playScenario(file: string, lines: readonly string[]): Promise<Ran> {
-  const places = new Map<string, string>()
-  const script = lines.flatMap((line, at) => {
-    const [, sessions, node] = /^session (\S+) ?(n\d)?$/.exec(line) ?? []
-    if (sessions !== undefined) {
-      return sessions.split(',').map((session, place) => {
-        places.set(session, node ?? `n${place + 1}`)
-        return `session ${session} ${places.get(session)}`
-      })
-    }
-    const deeds = deedsOf(line, places)
-    const last = deeds.flatMap((deed) => lastEventsOf(deed, places, lines.slice(0, at)))
-    return [...deeds.map(({ verb, node }) => `#! do ${verb} ${node}`), line, ...last]
-  })
-  const nodes = nodesFor(script)
-  await using cluster = await launchPlayCluster({ nodes, flags: ['--voters-max', `${nodes}`] })
-  const running = new Set(cluster.nodes.keys())
-  const onLine = async (line: string): Promise<void> => {
-    if (/^#! (kill|view|change)/.test(line)) await cluster.gathered([...running])
-    const [, verb, name = ''] = /^#! do (\w+) (\w+)$/.exec(line) ?? []
-    // All nodes are first voters. So one that boots later in the scenario has to leave before that.
-    if (running.delete(name)) await cluster.endNode(name, verb === 'halt' ? 'SIGKILL' : 'SIGTERM')
-    if (verb === 'boot') running.add(cluster.startNode(name).name)
+const SIGNALS = { kill: 'SIGKILL', freeze: 'SIGSTOP', leave: 'SIGTERM' } as const
+
+/** Plays the scenario on a cluster of its own. Without `#! nodes`, each session has a node. */
+export async function playAlone(scenario: Scenario): Promise<void> {
+  const text = scenario.lines.join('\n')
+  const sessions = /^session (\S+)/m.exec(text)?.[1]?.split(',') ?? []
+  const founders = Number(/^#! nodes (\d)/m.exec(text)?.[1] ?? Math.max(3, sessions.length))
+  // The cluster has room for one node that joins later.
+  await using cluster = await launchPlayCluster({ nodes: founders + 2, founders })
+  await playScenario(cluster, scenario, 'test')
+}
+
+/** Throws unless the real nodes show exactly the events and the locks of the scenario. */
+export async function playScenario(cluster: PlayCluster, scenario: Scenario, space?: string) {
+  const { file, lines } = scenario
+  let compared = 0
+  async function* direct(line: string, world: World): AsyncIterable<string> {
+    const [, verb, words = ''] = /^#! (\w+) ?(.*)/.exec(line) ?? []
+    if (verb === undefined) yield line
+    else yield* carryOut(cluster, world, [verb, ...words.split(' ')])
+    // The shell asks for no further line after a line has failed.
+    if (line.startsWith(' ')) compared += 1
   }
-  return await runLines(cluster.access, script, { file, onLine })
+  const ran = await runLines(cluster.access, lines, { file, direct, space })
+  if (ran.code !== 0) throw new Error(ran.complaints)
+  expect(compared, file).toBeGreaterThan(0)
 }
 
-function deedsOf(line: string, places: ReadonlyMap<string, string>): readonly Deed[] {
-  const [, verb, word = ''] = /^#! (\w+) (\w+)/.exec(line) ?? []
-  if (verb === 'kill') return [{ verb: 'halt', node: places.get(word) ?? '' }]
-  if (verb === 'halt' || verb === 'boot') return [{ verb, node: `n${word}` }]
-  const leaving = /^#! .* leaving=(\S+)/.exec(line)?.[1]?.split(',') ?? []
-  return leaving.map((number) => ({ verb: 'leave', node: `n${number}` }))
-}
-
-/**
- * A simulated session ends with its node. A real session lives on in the shell, and hears that its locks are lost.
- * Takes the sessions of that node out of `places`.
- */
-function lastEventsOf(
-  { verb, node }: Deed,
-  places: Map<string, string>,
-  before: readonly string[],
-): readonly string[] {
-  const sessions = [...places.keys()].filter((session) => places.get(session) === node)
-  return sessions.flatMap((session) => {
-    places.delete(session)
-    if (before.some((line) => line.startsWith(`${session}: close`))) return []
-    const locks = before.flatMap((line) => {
-      const [, owner, lock] = /^(\w+): (?:request|adopt) (\w+)/.exec(line) ?? []
-      return owner === session && !before.includes(`  ${lock} unlocked`) ? [lock] : []
+/** Carries a remark out, and yields a line for each event that only real sessions have. */
+async function* carryOut(cluster: PlayCluster, world: World, [verb, ...words]: readonly string[]) {
+  const [word = '', name = ''] = words
+  const node = world.sessions.get(word)?.raw.opened.node ?? word
+  const ask = <Answer>(question: (one: Cluster) => Promise<Answer>, timeout = 30_000) => {
+    const attempt = async (): Promise<Answer> => {
+      const addresses = cluster.members.map(cluster.addressOf)
+      await using one = await openCluster({ ...cluster.access, addresses })
+      return await question(one)
+    }
+    return vi.waitFor(attempt, { timeout, interval: 500 })
+  }
+  if (verb === 'kill' || verb === 'freeze' || verb === 'leave') {
+    const last = lastEventsAt(node, world, verb === 'leave')
+    cluster.nodes.get(node)?.kill(SIGNALS[verb])
+    cluster.members = cluster.members.filter((member) => member !== node)
+    if (verb !== 'freeze') await cluster.nodes.get(node)?.gone
+    await cluster.gathered(cluster.members)
+    await cluster.endNode(node, 'SIGKILL')
+    yield* last.map((event) => `expect ${event} within=30s`)
+  } else if (verb === 'start') {
+    cluster.members = [...cluster.members, cluster.startNode(node).name]
+    await cluster.gathered(cluster.members)
+    // A new member gets its share of the names one view later.
+    await ask(async (one) => {
+      const { members, epoch } = await one.status()
+      expect(members.map(({ joined }) => joined)).not.toContain(epoch)
     })
-    return [
-      ...(verb === 'halt' ? [] : [`expect ${session}: leaving`]),
-      ...locks.map((lock) => `expect ${lock} lost`),
-      `expect ${session}: closed`,
-    ]
-  })
+    await cluster.gathered(cluster.members)
+  } else if (verb === 'drain' || verb === 'resume' || verb === 'renew') {
+    // Another limit for the voters makes a new view, and changes nothing else.
+    const limit = async (one: Cluster) => ((await one.status()).votes.votersMax === 7 ? 6 : 7)
+    await ask(async (one) => one.order(node ? `${verb} ${node}` : `voters ${await limit(one)}`))
+    await cluster.gathered(cluster.members)
+  } else if (verb === 'move') {
+    const useOften = await openUser(cluster, node, { space: world.space, name })
+    await ask(async (one) => {
+      useOften()
+      const masters = (await locksIn(one, world, name)).map((lock) => lock.split(':')[0])
+      expect(new Set(masters), `the master of ${name}`).toEqual(new Set([node]))
+    }, 120_000).finally(useOften.close)
+  } else if (verb === 'locks') {
+    await ask(async (one) => expect((await locksIn(one, world)).join(' ')).toBe(words.join(' ')))
+  }
 }
 
-/** The cluster has each node that the script names, and so many that a majority always runs. */
-function nodesFor(script: readonly string[]): number {
-  const text = script.join('\n')
-  const named = [...text.matchAll(/^(?:session|#! do) \w+ n(\d)$/gm)].map(([, id]) => Number(id))
-  const stopped = new Set(text.match(/(?<=^#! do \w+ )n\d$/gm))
-  return Math.max(3, ...named, 2 * stopped.size + 1)
+/** The locks of the scenario in the words of `#! locks`. */
+async function locksIn(one: Cluster, { space }: World, name?: string): Promise<readonly string[]> {
+  const filter = name === undefined ? {} : { resource: { space, name } }
+  const onPartial = () => expect.unreachable('a recovery is under way')
+  return (await Array.fromAsync(one.locks({ filter, onPartial })))
+    .filter(({ resource }) => resource.space === space)
+    .map(({ master, node, granted = '-', wanted = '-' }) =>
+      [master, node, granted, wanted].join(':'),
+    )
+    .sort()
+}
+
+/** A tree moves to its busiest user. Each call of the returned function takes and frees locks that hinder nobody. */
+async function openUser(
+  { access }: PlayCluster,
+  node: string,
+  resource: { space: string; name: string },
+) {
+  const deaf = { onEvent: () => undefined, onEnd: () => undefined }
+  const raw = await openSession({
+    access,
+    name: 'user',
+    node,
+    signal: AbortSignal.timeout(30_000),
+    ...deaf,
+  })
+  const terms = {
+    mode: 'NL',
+    expedite: true,
+    noQueue: false,
+    useValue: false,
+    notify: false,
+  } as const
+  let lock = 0
+  const useOften = (): void => {
+    for (const last = lock + 20; lock < last; ) {
+      lock += 1
+      raw.send({ kind: 'request', lock, resource, ...terms })
+      raw.send({ kind: 'unlock', lock })
+    }
+  }
+  return Object.assign(useOften, { close: () => raw.close() })
+}
+
+/** A simulated session ends with its node. A real session lives on in the shell, and hears that its locks are lost. */
+function lastEventsAt(node: string, { sessions }: World, isLeaving: boolean): readonly string[] {
+  return [...sessions.values()]
+    .filter(({ raw }) => raw.ended === undefined && raw.opened.node === node)
+    .flatMap(({ label, locks }) => [
+      ...(isLeaving ? [`${label}: leaving`] : []),
+      ...[...locks.values()].flatMap((lock) =>
+        Array(lock.pending.size + (lock.mode === undefined ? 0 : 1)).fill(`${lock.label} lost`),
+      ),
+      `${label}: closed`,
+    ])
 }

@@ -4,6 +4,7 @@ import { EXIT } from '../src/exit-code.ts'
 import { checkScript, runScript } from '../src/shell/script.ts'
 import { Shell } from '../src/shell/shell.ts'
 import { createTextOutput } from '../src/shell/text-output.ts'
+import type { World } from '../src/shell/world.ts'
 
 export interface Ran {
   readonly code: number
@@ -12,8 +13,9 @@ export interface Ran {
 
 export interface RunOptions {
   readonly file?: string
-  /** The script waits for this function before each line. */
-  readonly onLine?: (line: string) => Promise<void>
+  readonly space?: string | undefined
+  /** Yields the lines that the shell runs in place of this line. */
+  readonly direct?: (line: string, world: World) => AsyncIterable<string>
 }
 
 let spaces = 0
@@ -22,7 +24,7 @@ let spaces = 0
 export async function runLines(
   access: Access,
   lines: readonly string[],
-  { file = 'script', onLine }: RunOptions = {},
+  { file = 'script', space, direct }: RunOptions = {},
 ): Promise<Ran> {
   spaces += 1
   const complaints: string[] = []
@@ -31,13 +33,10 @@ export async function runLines(
     print: () => undefined,
     tell: (text) => complaints.push(text),
   })
-  const shell = new Shell({ access, space: `lines-${spaces}`, output })
+  const shell = new Shell({ access, space: space ?? `lines-${spaces}`, output })
   const options = { shell, output, file }
   async function* paced(): AsyncIterable<string> {
-    for (const line of lines) {
-      await onLine?.(line)
-      yield line
-    }
+    for (const line of lines) yield* direct?.(line, shell.world) ?? [line]
   }
   const code = checkScript(lines, options) ? await runScript(paced(), options) : EXIT.usage
   shell.close()

@@ -1,11 +1,13 @@
 /** Plays the scenarios of the lock engine and the examples of the shell on real nodes. `pnpm scenarios` plays more. */
+import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { launchPlayCluster } from './play-cluster.ts'
-import { playScenario } from './play-scenario.ts'
+import { playAlone, playScenario, type Scenario } from './play-scenario.ts'
 import { runLines } from './run-lines.ts'
+import { SOURCE } from './running.ts'
 
 function read(pattern: string) {
   const paths = globSync(fileURLToPath(new URL(pattern, import.meta.url)))
@@ -17,17 +19,9 @@ function read(pattern: string) {
 
 const folder = '../../../packages/lock-engine/scenarios'
 const scenarios = [...read(`${folder}/*.hold`), ...read('../examples/*.hold')]
-type Scenario = (typeof scenarios)[number]
 
-/** The remarks that nobody can carry out on real nodes. */
-const SIMULATED =
-  /^#! (only in simulation|tick|cut|nodes .*=|.* (at|move|weightless|without)=|.* unaware)/
 const has = ({ lines }: Scenario, form: RegExp): boolean => lines.some((line) => form.test(line))
 const usual = scenarios.filter((one) => !has(one, /^#! (kill |live on demand$)/))
-const onDemand = [
-  ...scenarios.filter((one) => !usual.includes(one)),
-  ...read(`${folder}/step-by-step/*/*.hold`).filter((one) => !has(one, SIMULATED)),
-]
 
 test('what is true in simulation is true on real nodes', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
@@ -50,9 +44,28 @@ test('what is true in simulation is true on real nodes', async () => {
   expect(complaints.filter((text) => text !== '')).toEqual([])
 })
 
-describe.runIf(process.env['MODE'] === 'on-demand')('on demand', () => {
-  const named = onDemand.map(({ file, lines }) => [file, lines] as const)
-  test.each(named)('%s', async (file, lines) => {
-    expect(await playScenario(file, lines)).toEqual({ code: 0, complaints: '' })
+/** The simulator belongs to the tests of another package, so it runs as a program. */
+function liveForms(): readonly Scenario[] {
+  const program = fileURLToPath(new URL(`${folder}/../test/scripts/live-form.ts`, import.meta.url))
+  return JSON.parse(execFileSync(process.execPath, [SOURCE, program], { encoding: 'utf8' }))
+}
+
+if (process.env['MODE'] === 'on-demand') {
+  vi.setConfig({ maxConcurrency: 2 })
+  describe.concurrent('on demand', () => {
+    const forms = liveForms()
+    const isAlone = (one: Scenario): boolean =>
+      has(one, /^#! (kill|freeze|leave|start|drain) |: (open-space|purge)/)
+    const sharing = forms.filter((one) => !isAlone(one))
+    const alone = [...forms.filter(isAlone), ...scenarios.filter((one) => !usual.includes(one))]
+
+    test(`${sharing.length} scenarios that share a cluster`, async () => {
+      await using cluster = await launchPlayCluster({ nodes: 5, founders: 4 })
+      const played = sharing.map((one) =>
+        playScenario(cluster, one).catch((error) => `${one.file}: ${error}`),
+      )
+      expect((await Promise.all(played)).filter((fault) => fault !== undefined)).toEqual([])
+    })
+    test.each(alone.map((one) => [one.file, one] as const))('%s', (_file, one) => playAlone(one))
   })
-})
+}

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { liveForms } from './scripts/live-form.ts'
 import { linesOf, play } from './scripts/play.ts'
 import { type Run, runs } from './scripts/runs.ts'
 import { playSteps, variantsOf } from './scripts/steps.ts'
@@ -29,6 +30,13 @@ describe.each(runs)('$name', (run) => {
 describe('step by step', () => {
   test.each(read('../scenarios/step-by-step/', { recursive: true }))('%s', (_name, scenario) => {
     for (const lines of variantsOf(scenario)) expect(playSteps(lines)).toBe(lines.join('\n'))
+  })
+
+  test('the README counts the live forms that have the written events', () => {
+    const forms = liveForms()
+    expect(readFileSync(new URL('../scenarios/README.md', import.meta.url), 'utf8')).toContain(
+      `In ${forms.filter(({ isAsWritten }) => isAsWritten).length} of ${forms.length} scenarios`,
+    )
   })
 })
 

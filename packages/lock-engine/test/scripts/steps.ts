@@ -14,7 +14,7 @@ import { groupTold, held } from './held.ts'
 /** The lines of a scenario. After `#! also without LOCK` there is a second variant, in which no line names that lock. */
 export function variantsOf(scenario: string): readonly (readonly string[])[] {
   const lock = /^#! also without (\w+)$/m.exec(scenario)?.[1]
-  const lines = scenario.split('\n').filter((line) => /^(#! (?!also|only)|[^#])/.test(line))
+  const lines = scenario.split('\n').filter((line) => /^(#! (?!also)|[^#])/.test(line))
   if (lock === undefined) return [lines]
   return [lines, lines.filter((line) => !line.split(' ').includes(lock))]
 }
@@ -63,7 +63,7 @@ class Remark {
   }
 }
 
-class StepPlayer {
+export class StepPlayer {
   cast = new Cast({ nodes: 0, start: false })
   #view: View | undefined
   /** The names that stand for the resources of the scenario. */
@@ -93,7 +93,7 @@ class StepPlayer {
     }
     if (step.kind === 'sleep') this.#world.cluster.pass(step.forMs)
     else if (step.kind === 'request' || step.kind === 'adopt') {
-      const resource = { ...step.resource, name: this.#actual(step.resource.name) }
+      const resource = { ...step.resource, name: this.actual(step.resource.name) }
       this.cast.perform({ ...line, step: { ...step, resource } })
     } else this.cast.perform(line)
     this.#deliver(remark)
@@ -141,7 +141,7 @@ class StepPlayer {
     this.#names.set(resource, name)
   }
 
-  #actual(resource: string): string {
+  actual(resource: string): string {
     return this.#names.get(resource) ?? resource
   }
 
@@ -164,7 +164,7 @@ class StepPlayer {
       without: remark.takeNodes('without') ?? [],
       leaving: remark.takeNodes('leaving') ?? [],
       weights: Object.fromEntries((remark.takeNodes('weightless') ?? []).map((id) => [id, 0])),
-      notes: to === undefined ? [] : [moveNote(this.#actual(resource), Number(from), Number(to))],
+      notes: to === undefined ? [] : [moveNote(this.actual(resource), Number(from), Number(to))],
       knowsLastActive: !remark.plain.includes('unaware'),
     }
   }
@@ -192,7 +192,7 @@ class StepPlayer {
 
   #expectMaster(resource: string, master: NodeId, remark: Remark): void {
     for (const id of remark.takeNodes('for') ?? this.#world.running.map((process) => process.id)) {
-      const found = this.#world.masterFor(this.cast.open('asker', id), this.#actual(resource))
+      const found = this.#world.masterFor(this.cast.open('asker', id), this.actual(resource))
       same(`n${found} for n${id}`, `n${master} for n${id}`)
     }
     this.cast.forget('asker')

@@ -2,7 +2,6 @@
 import type { Cluster } from '@holdfast/client'
 import { expect, vi } from 'vitest'
 import { openCluster } from '../src/open-cluster.ts'
-import { openSession } from '../src/shell/open-session.ts'
 import type { World } from '../src/shell/world.ts'
 import { launchPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
@@ -73,16 +72,17 @@ async function* carryOut(cluster: PlayCluster, world: World, [verb, ...words]: r
     await cluster.gathered(cluster.members)
   } else if (verb === 'drain' || verb === 'resume' || verb === 'renew') {
     // Another limit for the voters makes a new view, and changes nothing else.
-    const limit = async (one: Cluster) => ((await one.status()).votes.votersMax === 7 ? 6 : 7)
+    const limit = async (one: Cluster) => ((await one.status()).votes?.votersMax === 7 ? 6 : 7)
     await ask(async (one) => one.order(node ? `${verb} ${node}` : `voters ${await limit(one)}`))
     await cluster.gathered(cluster.members)
   } else if (verb === 'move') {
-    const useOften = await openUser(cluster, node, { space: world.space, name })
+    // A tree moves to its busiest user. These locks hinder nobody.
+    const uses = Array.from({ length: 20 }, (_, at) => `request u${at} ${name} NL expedite`)
     await ask(async (one) => {
-      useOften()
+      await runLines(cluster.access, [`session u ${node}`, ...uses], { space: world.space })
       const masters = (await locksIn(one, world, name)).map((lock) => lock.split(':')[0])
       expect(new Set(masters), `the master of ${name}`).toEqual(new Set([node]))
-    }, 120_000).finally(useOften.close)
+    }, 120_000)
   } else if (verb === 'locks') {
     await ask(async (one) => expect((await locksIn(one, world)).join(' ')).toBe(words.join(' ')))
   }
@@ -92,44 +92,12 @@ async function* carryOut(cluster: PlayCluster, world: World, [verb, ...words]: r
 async function locksIn(one: Cluster, { space }: World, name?: string): Promise<readonly string[]> {
   const filter = name === undefined ? {} : { resource: { space, name } }
   const onPartial = () => expect.unreachable('a recovery is under way')
-  return (await Array.fromAsync(one.locks({ filter, onPartial })))
-    .filter(({ resource }) => resource.space === space)
-    .map(({ master, node, granted = '-', wanted = '-' }) =>
-      [master, node, granted, wanted].join(':'),
-    )
-    .sort()
-}
-
-/** A tree moves to its busiest user. Each call of the returned function takes and frees locks that hinder nobody. */
-async function openUser(
-  { access }: PlayCluster,
-  node: string,
-  resource: { space: string; name: string },
-) {
-  const deaf = { onEvent: () => undefined, onEnd: () => undefined }
-  const raw = await openSession({
-    access,
-    name: 'user',
-    node,
-    signal: AbortSignal.timeout(30_000),
-    ...deaf,
-  })
-  const terms = {
-    mode: 'NL',
-    expedite: true,
-    noQueue: false,
-    useValue: false,
-    notify: false,
-  } as const
-  let lock = 0
-  const useOften = (): void => {
-    for (const last = lock + 20; lock < last; ) {
-      lock += 1
-      raw.send({ kind: 'request', lock, resource, ...terms })
-      raw.send({ kind: 'unlock', lock })
-    }
+  const locks: string[] = []
+  for await (const lock of one.locks({ filter, onPartial })) {
+    const { resource, master, node, granted, wanted } = lock
+    if (resource.space === space) locks.push([master, node, granted, wanted].join(':'))
   }
-  return Object.assign(useOften, { close: () => raw.close() })
+  return locks.sort()
 }
 
 /** A simulated session ends with its node. A real session lives on in the shell, and hears that its locks are lost. */

@@ -60,16 +60,15 @@ class LiveForm {
 
   /** Notes each lock with its master, its holder, its mode, and the mode that it waits for. */
   check(): void {
-    const locks = this.#locks().map(
-      ({ master, holder, granted = '-', wanted = '-' }) =>
-        `n${master}:n${holder}:${granted}:${wanted}`,
+    const locks = this.#locks().map((one) =>
+      [one.master, `n${one.holder}`, one.granted, one.wanted].join(':'),
     )
     this.lines.push(['#! locks', ...locks.sort()].join(' '))
   }
 
   #locks() {
     return this.#player.cast.world.running
-      .flatMap(({ id, engine }) => engine.locks(100).map((lock) => ({ ...lock, master: id })))
+      .flatMap(({ id, engine }) => engine.locks(100).map((lock) => ({ ...lock, master: `n${id}` })))
       .filter(({ resource, isUnlisted }) => resource.space === 'test' && !isUnlisted)
   }
 
@@ -93,15 +92,18 @@ class LiveForm {
   #changeBy(term: (name: string) => readonly string[] | undefined): void {
     for (const id of term('without') ?? []) this.#stop('freeze', id)
     for (const id of term('leaving') ?? []) this.#stop('leave', id)
-    const weightless = new Set(term('weightless'))
-    for (const id of weightless.symmetricDifference(this.#drained)) {
+    for (const id of this.#running) {
+      const isWeightless = term('weightless')?.includes(id) === true
+      if (isWeightless === this.#drained.has(id)) continue
       if (!this.#drained.delete(id)) this.#drained.add(id)
-      this.#change(`${weightless.has(id) ? 'drain' : 'resume'} n${id}`)
+      this.#change(`${isWeightless ? 'drain' : 'resume'} n${id}`)
     }
     const [resource = '', from = '', to = ''] = term('move') ?? []
     const name = this.#player.actual(resource)
     // A real master gives away only a tree that it has, and only to another node that may take it.
-    const isThere = this.#locks().some((one) => one.resource.name === name && one.master === +from)
+    const isThere = this.#locks().some(
+      (one) => one.resource.name === name && one.master === `n${from}`,
+    )
     if (isThere && from !== to && this.#running.includes(to) && !this.#drained.has(to)) {
       this.#change(`move n${to} ${name}`, `${this.#view()} move=${resource}:${from}>${to}`)
     }

@@ -53,6 +53,7 @@ test('a node that is left alone saves no mode that a lock has given up', () => {
   world.halt(1, { mute: true })
   world.changeView()
   expect(outcomes(writer)).toEqual(['granted PR', 'granted EX'])
-  const { locks = [] } = session.process.engine.save([session.number]).get(session.number) ?? {}
+  const { locks = [] } =
+    session.process.engine.save([session.number], { withOrphans: false }).get(session.number) ?? {}
   expect(locks.map(({ mode }) => mode)).toEqual(['NL', 'EX'])
 })

@@ -38,7 +38,7 @@ export function resolveConversions(master: MasterServices, rebuilt: RebuiltResou
     const lock = locks.get(copy)
     return lock?.conversion === undefined ? [] : [{ copy, lock, conversion: lock.conversion }]
   })
-  for (const { copy, lock } of all) if (!hasWholeResource(copy)) lock.write = 'maybe'
+  for (const { copy, lock } of all) if (!hasWholeResource(copy, lock)) lock.write = 'maybe'
   const named = handedOver && [...handedOver.writers, ...handedOver.adopted]
   const writers = named && new Map(named.map((one) => [lockKey(one), one]))
   const unresolved = all.filter((one) => !writers || !resolveByHandover(master, one, writers))

@@ -11,7 +11,7 @@
  */
 import { lockKey } from '../lock-id.ts'
 import { canWriteValue, rankOf } from '../lock-mode.ts'
-import type { MasterCopy, Resource } from '../master/resource.ts'
+import type { MasterCopy } from '../master/resource.ts'
 import type { ValueBlock } from '../messages.ts'
 import { emptyValue, invalidated } from '../value-block.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
@@ -31,18 +31,17 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   }
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
   const survivor = handedOverValue(rebuilt, newest) ?? (isOutdated ? undefined : current)
-  return survivor ?? { bytes: newest.bytes, sequence: nextSequence(resource, known), valid: false }
+  return survivor ?? { bytes: newest.bytes, sequence: nextSequence(rebuilt), valid: false }
 }
 
-/** A conversion in flight to a range may have let a writer in beside the lock. */
-function excludesWriters(copy: MasterCopy, { unlock, conversion }: RebuiltLock): boolean {
-  if (copy.granted === undefined || (unlock ?? conversion?.range) !== undefined) return false
-  return rankOf(copy.granted) > rankOf('CR') && hasWholeResource(copy)
+function excludesWriters(copy: MasterCopy, lock: RebuiltLock): boolean {
+  if (copy.granted === undefined || lock.unlock !== undefined) return false
+  return rankOf(copy.granted) > rankOf('CR') && hasWholeResource(copy, lock)
 }
 
-/** True for a lock on all of the resource without an owner. */
-export function hasWholeResource({ range, owner }: MasterCopy): boolean {
-  return range === undefined && owner === undefined
+/** True for a lock on all of the resource without an owner. A conversion in flight to a range may have let other writers in. */
+export function hasWholeResource({ range, owner }: MasterCopy, lock?: RebuiltLock): boolean {
+  return range === undefined && owner === undefined && lock?.conversion?.range === undefined
 }
 
 /**
@@ -50,9 +49,9 @@ export function hasWholeResource({ range, owner }: MasterCopy): boolean {
  * one. The number stays when a lock in PW or EX is the only writer. The writer's holder counts its writes from the number
  * that it knows.
  */
-function nextSequence(resource: Resource, known: number): number {
+function nextSequence({ resource, locks, known }: RebuiltResource): number {
   const hasOnlyWriter = [...resource.copies()].some(
-    (copy) => canWriteValue(copy.granted) && hasWholeResource(copy),
+    (copy) => canWriteValue(copy.granted) && hasWholeResource(copy, locks.get(copy)),
   )
   return known + (hasOnlyWriter ? 0 : 1)
 }

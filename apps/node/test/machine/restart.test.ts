@@ -393,3 +393,15 @@ test('W1: the node refuses a save whose promise has expired while the disk wrote
   cluster.diskMs = 6_000
   expect(save(cluster, holder)).toBe('refused')
 })
+
+test('W3: no save of another program writes a persistent lock, which an heir would get without that flag', () => {
+  const { cluster, holder } = held()
+  save(cluster, holder)
+  cluster.take('n1', holder, 2, { resource: { ...resource, name: 'other' }, persistent: true })
+  const other = cluster.session('n1')
+  cluster.call('n1', other, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
+  cluster.take('n1', other, 1, 'later')
+  expect(save(cluster, other)).toBe('refused')
+  cluster.run(5_000)
+  expect(save(cluster, other)).toBe('saved')
+})

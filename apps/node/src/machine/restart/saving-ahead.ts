@@ -9,7 +9,8 @@
  * - W1: The answer `saved` is a *promise*: the record keeps the session's locks for half of `keptMs`. The program renews that promise.
  * - W2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
  * - W3: The locks may change after the write, so the node marks them stale (K5). A stale lock cannot stay persistent (K6),
- *   so the node refuses a session with a persistent lock.
+ *   so the node refuses a session with a persistent lock. While that session has a promise, the node refuses all sessions.
+ *   Its program may miss the grant of that lock, and would then inherit a lock that is not persistent.
  * - W4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
  * - W5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
  */
@@ -123,8 +124,9 @@ export class SavingAhead {
     const asking = new Set(asks.map(({ session }) => session))
     const chosen = this.#choose(new Set([...promised, ...asking]), now)
     const saved = engine.save(chosen, { withOrphans: false })
-    const renewed = new Set([...asking].filter((session) => isRestorable(saved.get(session))))
-    if (renewed.size === 0 || !promised.every((session) => saved.has(session))) return new Set() // W2
+    const comesBack = (session: SessionNumber): boolean => isRestorable(saved.get(session))
+    const renewed = new Set([...asking].filter(comesBack))
+    if (renewed.size === 0 || !promised.every(comesBack)) return new Set() // W2, W3
     for (const session of renewed) {
       const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // W1
       this.#promises.delete(session)

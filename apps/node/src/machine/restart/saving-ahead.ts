@@ -10,7 +10,7 @@
  * - W2: Each write has all sessions with a promise, as they are at one instant. So their locks do not conflict.
  * - W3: The locks may change after the write, so the node marks them stale (K5). A stale lock cannot stay persistent (K6),
  *   so the node refuses a session with a persistent lock. While that session has a promise, the node refuses all sessions.
- *   Its program may miss the grant of that lock, and would then inherit a lock that is not persistent.
+ *   Otherwise a program that missed the grant of that lock would inherit a lock that is not persistent.
  * - W4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
  * - W5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
  */
@@ -22,7 +22,7 @@ import type { NodeInput, SessionNumber } from '../inputs.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { type Saved, type SavedProgram, WRITE_AHEAD } from './saved-record.ts'
 
-/** The most locks in the record. The node reads them all in one turn. */
+/** A running node saves at most so many locks, because it reads them all in one turn. */
 const LOCKS_MAX = 1_000
 /** The pause between two writes grows with the locks, so that the writes leave time for other work. */
 const PAUSE_MS_PER_LOCK: Millis = 0.2

@@ -42,14 +42,18 @@ test('a program that blocks its event loop keeps its lock, although its node die
     mayBlockMs: 30_000,
   })
   await using rival = await cluster.connect(1)
-  const lock = await program.lockspace('test').acquire('blocked', { mode: 'EX' })
-  await delay(1_800)
+  const locks = program.lockspace('test')
+  // On a busy machine the second session may open too late for the first lock.
+  await locks.request('early', (early) => expect.poll(() => early.backUp()).toBe(true))
+  // From here on the program does not run, so only `backUpFirst` can give these locks their backups.
+  const converted = await locks.acquire('converted', { mode: 'PR' })
+  const [lock] = await Promise.all([locks.acquire('blocked'), converted.convert('EX')])
   const node = cluster.nodes.get('n1')
   expect([program.node, lock.held]).toEqual(['n1', true])
   spawn('sh', ['-c', `sleep 1; kill -9 ${node?.pid}`])
   // This is longer than a program may trust a node that has died.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4_500)
-  expect([lock.held, lock.signal.aborted]).toEqual([true, false])
+  expect([lock.held, lock.signal.aborted, converted.held]).toEqual([true, false, true])
   await node?.gone
   expect(await rival.lockspace('test').tryAcquire('blocked', { mode: 'EX' })).toBe(undefined)
   expect(lock.held).toBe(true)

@@ -1,29 +1,58 @@
 /**
- * The option `backUpFirst`: a program that blocks its event loop cannot get a backup meanwhile, so `acquire` waits for
- * the backup.
+ * The option `backUpFirst`: a call that grants a lock ends only when the lock has its backup. So the lock survives the death
+ * of its node from the moment at which the program gets it.
  */
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
+import type { BackUpOptions } from './back-up.ts'
 import { BACK_UP_MS } from './back-up.ts'
-import type { Lock } from './lock.ts'
-import type { AcquireOptions } from './request-options.ts'
+import type { ConvertOptions } from './options.ts'
+
+type Limits = Pick<ConvertOptions, 'signal' | 'timeoutMs'>
+
+interface Granted {
+  backUp(options: BackUpOptions): Promise<boolean>
+  assertHeld(): void
+  release(): void
+}
 
 /**
- * Hands a lock to its program when it has its backup, or when the time for that is over. Rejects with the signal's
- * reason, and with `LockLostError` when the lock is lost meanwhile.
+ * Call this when a call begins. The returned function waits for a backup, for at most a second and within the limits of that
+ * call. It never rejects.
  */
-export async function withBackup(
-  granting: Promise<Lock>,
-  { signal, timeoutMs = Number.POSITIVE_INFINITY }: AcquireOptions,
-): Promise<Lock> {
+export function backupWait({
+  signal,
+  timeoutMs = Infinity,
+}: Limits): (lock: Granted) => Promise<unknown> {
   const endsAt = performance.now() + timeoutMs
-  const lock = await granting
-  const backingUp = lock.backUp({ timeoutMs: Math.min(BACK_UP_MS, endsAt - performance.now()) })
-  try {
-    await abortable(backingUp, signal)
-    return lock
-  } catch (error) {
-    lock.release()
-    throw error
+  return (lock) => {
+    const leftMs = Math.min(BACK_UP_MS, endsAt - performance.now())
+    return abortable(lock.backUp({ timeoutMs: leftMs }), signal).catch(() => undefined)
   }
+}
+
+/** Hands a new lock to its program after that wait. Rejects with the signal's reason, and with `LockLostError`. */
+export async function withBackup<Lock extends Granted>(
+  granting: Promise<Lock>,
+  limits: Limits,
+): Promise<Lock> {
+  const wait = backupWait(limits)
+  const lock = await granting
+  await wait(lock)
+  if (limits.signal?.aborted === true) lock.release()
+  limits.signal?.throwIfAborted()
+  lock.assertHeld()
+  return lock
+}
+
+/** The same for an adopted orphan. The program gets it after an abort, too, because an unlock would be its end. */
+export async function adoptedWithBackup<Lock extends Granted>(
+  adopting: Promise<Lock>,
+  limits: Limits,
+): Promise<Lock> {
+  const wait = backupWait(limits)
+  const lock = await adopting
+  await wait(lock)
+  lock.assertHeld()
+  return lock
 }

@@ -27,8 +27,10 @@ export interface ClusterOptions {
    */
   readonly reconnect?: boolean
   /**
-   * `acquire` waits for the backup of each lock, for at most a second. Default false; true with `mayBlockMs`, because a
-   * program gets no backups while it blocks.
+   * `acquire`, `acquireOrphan` and `convert` wait for the backup of their lock, for at most a second. So do `request`, the
+   * recipes and web locks, which use these calls. A lock then survives the death of its node from the moment at which the
+   * program gets it, but it costs several times as much. Default false; true with `mayBlockMs`, because a program gets no
+   * backups while it blocks.
    */
   readonly backUpFirst?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */

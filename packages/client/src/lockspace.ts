@@ -1,7 +1,7 @@
 import { textOfName } from '@holdfast/session'
 import { acquire, acquireOrphan } from './acquire.ts'
 import { inAny } from './ask-any.ts'
-import { withBackup } from './back-up-first.ts'
+import { adoptedWithBackup, withBackup } from './back-up-first.ts'
 import { assertCallback, assertObject } from './check-options.ts'
 import { LockDeniedError, LockLostError } from './errors.ts'
 import { firstCall, newLock } from './first-call.ts'
@@ -142,7 +142,8 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
-    return acquireOrphan(this.#context, name, options)
+    const adopting = acquireOrphan(this.#context, name, options)
+    return this.#context.keeper.backUpFirst ? adoptedWithBackup(adopting, options) : adopting
   }
 
   enqueue(options: EnqueueOptions): LockHandle {

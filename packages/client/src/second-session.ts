@@ -29,6 +29,8 @@ export class SecondSession {
   #opening: Promise<void> | undefined
   /** The calls of `backUp` that wait for an answer of the second node, oldest first. The node answers in about that order. */
   readonly #waiting = new Set<{ readonly lock: number; end(hasBackup: boolean): void }>()
+  /** The locks of the calls of `backUp` that the first session has not heard yet. */
+  readonly #wished: number[] = []
   #pauseMs = FIRST_PAUSE_MS
   #openAt: Instant = Number.NEGATIVE_INFINITY
 
@@ -73,10 +75,19 @@ export class SecondSession {
   async backUp(first: Session, lock: number): Promise<boolean> {
     if (first === this.#first && this.#second === undefined) await this.#open(first)
     if (first !== this.#first || this.#second === undefined) return false
-    first.hearBackups({ kind: 'back-up-now', lock })
+    await this.#hurry(lock)
+    if (first !== this.#first) return false
     const state = this.#second?.backupOf(lock)
     if (state !== 'asked') return state === 'held'
     return await new Promise((end) => this.#waiting.add({ lock, end }))
+  }
+
+  /** Wishes that come together share one input, because the first session reads all its calls for each input. */
+  async #hurry(lock: number): Promise<void> {
+    this.#wished.push(lock)
+    await Promise.resolve()
+    const locks = this.#wished.splice(0)
+    if (locks.length > 0) this.#first?.hearBackups({ kind: 'back-up-now', locks })
   }
 
   #wake(): void {

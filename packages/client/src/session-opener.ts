@@ -89,7 +89,7 @@ export class SessionOpener {
       this.#options.others?.tokens,
     )
     const { onCallbackError, backUp, reconnect } = this.#keeper
-    const { name } = this.#options
+    const { name, backUpFirst = false } = this.#options
     const limits = this.#limits
     const session = await openSession({
       port,
@@ -98,6 +98,7 @@ export class SessionOpener {
       name,
       onCallbackError,
       backUp,
+      backUpFirst,
       signal,
       ...(reconnect ? { machine: this.#survivalOn(port) } : {}),
     })

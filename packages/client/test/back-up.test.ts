@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest'
 import type { Cluster } from '../src/cluster.ts'
 import type { ClusterOptions } from '../src/cluster-options.ts'
-import { LockLostError, LockUnlockedError } from '../src/errors.ts'
+import { LockDeniedError, LockLostError, LockUnlockedError } from '../src/errors.ts'
+import type { Lockspace } from '../src/lockspace.ts'
+import { leaderElection } from '../src/recipes/leader-election.ts'
 import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
 const patient = { timeoutMs: Number.POSITIVE_INFINITY }
@@ -96,4 +98,82 @@ test('with backUpFirst the program gets no lock that was lost during the wait', 
     return kind === 'inherited'
   }
   await expect(cluster.lockspace('s').acquire('a')).rejects.toThrow(LockLostError)
+})
+
+/** The ways in which a program gets a lock. Each calls `work` as soon as the program has it. */
+type Way = (space: Lockspace, work: (signal: AbortSignal) => void) => Promise<unknown>
+
+const ways: Readonly<Record<string, Way>> = {
+  request: (space, work) => space.request('a', ({ signal }) => work(signal)),
+  convert: (space, work) =>
+    space.request('a', { mode: 'PR' }, async (lock) => {
+      await lock.convert('EX')
+      work(lock.signal)
+    }),
+  'a denied conversion': (space, work) =>
+    space.request('read', { mode: 'PR' }, async (lock) => {
+      await expect(lock.convert('EX', { noQueue: true })).rejects.toThrow(LockDeniedError)
+      work(lock.signal)
+    }),
+  async acquireOrphan(space, work) {
+    await using lock = await space.acquireOrphan('left')
+    work(lock.signal)
+  },
+  'an election with a follower': (space, work) =>
+    leaderElection(space, 'followed').lead('me', ({ signal }) => work(signal)),
+}
+
+test.each(Object.entries(ways))(
+  'with backUpFirst a lock survives its node from the first moment after %s',
+  async (_, way) => {
+    const nodes = new SeveralNodes(['n0', 'n0', 'n1', 'n2'])
+    await using other = await connect(nodes)
+    await other.lockspace('s').acquire('read', { mode: 'PR' })
+    await other.lockspace('s').acquire('followed', { mode: 'CR' })
+    const gone = await connect(nodes)
+    await gone.lockspace('s').acquire('left', { persistent: true })
+    await gone.close()
+    await using cluster = await connect(nodes, { backUpFirst: true })
+    expect.hasAssertions()
+    await way(cluster.lockspace('s'), (signal) => {
+      nodes.cut(nodes.line(2))
+      expect(signal.aborted).toBe(false)
+    })
+  },
+)
+
+test('with backUpFirst a conversion that is granted resolves, although its signal ends the wait for the backup', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await connect(nodes, { backUpFirst: true })
+  const lock = await cluster.lockspace('s').acquire('a', { mode: 'PR' })
+  nodes.stalls = (_, { kind }) => kind === 'inherited'
+  const impatience = new AbortController()
+  const converting = lock.convert('EX', { signal: impatience.signal })
+  await until(() => nodes.stalled.length > 0)
+  impatience.abort(new Error('enough'))
+  await converting
+  expect([lock.held, lock.mode]).toEqual([true, 'EX'])
+})
+
+test('with backUpFirst a conversion rejects when its lock is lost during the wait', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await connect(nodes, { backUpFirst: true })
+  const lock = await cluster.lockspace('s').acquire('a', { mode: 'PR' })
+  nodes.stalls = (_, { kind }) => {
+    if (kind === 'inherited') setImmediate(() => nodes.cut(nodes.line(0)))
+    return kind === 'inherited'
+  }
+  await expect(lock.convert('EX')).rejects.toThrow(LockLostError)
+})
+
+test('with backUpFirst a lock gets its backup while more than a thousand requests wait', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  await using cluster = await connect(nodes, { backUpFirst: true })
+  const space = cluster.lockspace('s')
+  await space.acquire('wanted')
+  for (let count = 0; count < 1_100; count += 1)
+    space.enqueue({ name: 'wanted', mode: 'PR', alone: true })
+  const locks = await Promise.all(['a', 'b', 'c'].map((name) => space.acquire(name)))
+  nodes.cut(nodes.line(0))
+  expect(locks.map(({ held }) => held)).toEqual([true, true, true])
 })

@@ -445,7 +445,8 @@ test('a program with more locks than `backupsMax` gets a backup only on request,
   for (const request of requests) first.grant(request, 2)
   give(first, { kind: 'second', isOpen: true }, 3)
   expect(locksIn([...first.tick(400), ...first.tick(800)], 'back-up')).toEqual([])
-  const outputs = requests.flatMap(({ lock }) => give(first, { kind: 'back-up-now', lock }, 801))
+  const wish = { kind: 'back-up-now', locks: requests.map(({ lock }) => lock) } as const
+  const outputs = [...give(first, wish, 801), ...give(first, wish, 802)]
   expect(locksIn(outputs, 'back-up')).toEqual([[requests[0]?.lock]])
 })
 
@@ -459,7 +460,7 @@ test('the second session stays when each look finds another unlock that waits fo
   give(first, { kind: 'second', isOpen: true }, 3)
   const wishes = requests.flatMap((request, at) => {
     const now = 400 * (at + 1)
-    give(first, { kind: 'back-up-now', lock: request.lock }, now - 1)
+    give(first, { kind: 'back-up-now', locks: [request.lock] }, now - 1)
     expect(kinds(first.put(unlock(first, request)))).toEqual(['drop-backups'])
     const outputs = first.tick(now)
     first.pong(now, 5_000)

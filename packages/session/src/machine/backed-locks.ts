@@ -120,13 +120,16 @@ export class BackedLocks {
     } else this.#waiting = pending.values().find(({ call }) => call.kind === 'request')?.call.call
   }
 
-  /** Asks for backups of a lock and of those above it, without waiting for a look. The session may hold any number of others. */
-  hurry(lock: number): void {
+  /** Asks for backups of these locks and of those above them, without waiting for a look. The session may hold any number of others. */
+  hurry(wanted: readonly number[]): void {
     const { held, pending } = this.#services
-    if (this.#backed.size >= this.#backupsMax || pending.size > HURRY_MAX) return
-    const locks = [...this.#above(held.get(lock)), lock].filter((one) => held.has(one))
+    if (pending.size > Math.max(HURRY_MAX, this.#backupsMax)) return
+    const room = Math.max(0, this.#backupsMax - this.#backed.size)
+    const first = wanted.filter((lock) => !this.#backed.has(lock)).slice(0, room)
+    const paths = first.flatMap((lock) => [...this.#above(held.get(lock)), lock])
+    const locks = paths.filter((one) => held.has(one))
     for (const one of locks) this.#resting.delete(one)
-    this.#ask(this.#choose(locks))
+    this.#ask(this.#choose(locks, locks.length))
   }
 
   /**
@@ -144,13 +147,13 @@ export class BackedLocks {
   }
 
   /** The locks that should get a backup now. A backup needs that of its parent, so give the locks oldest first. */
-  #choose(locks: readonly number[]): readonly number[] {
+  #choose(locks: readonly number[], most = ASKED_MAX): readonly number[] {
     if (locks.length === 0) return NONE
     const { held, pending } = this.#services
     const busy = locksOf(pending.each())
     const due: number[] = []
     for (const lock of locks) {
-      if (due.length === ASKED_MAX) break
+      if (due.length === most) break
       if (busy.has(lock)) continue
       const above = this.#above(held.get(lock))
       if (!above.every((one) => this.#backed.keeps(one)) || !this.#isDue(lock)) continue

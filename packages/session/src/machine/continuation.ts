@@ -86,7 +86,7 @@ export class Continuation implements FormerSession {
     else if (input.kind === 'continue') this.#continue(input.former, now)
     else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen, now)
     else if (input.kind === 'tick') this.#backed?.backUpYoung(this.#backable === undefined, now)
-    else if (input.kind === 'back-up-now') this.#backable?.hurry(input.lock)
+    else if (input.kind === 'back-up-now') this.#backable?.hurry(input.locks)
     else if (input.kind === 'back-up') this.backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.backups.drop(input.locks, input)
     else if (input.kind === 'no-backups') this.#backed?.onNone(input.locks)

@@ -142,8 +142,8 @@ export type SessionInput =
   | { readonly kind: 'continue'; readonly former: FormerSession }
   /** The program has a second session on another node, for backups of the locks of this one. Or that has ended. */
   | { readonly kind: 'second'; readonly isOpen: boolean }
-  /** Asks for backups of this lock and of those above it, however young they are. */
-  | { readonly kind: 'back-up-now'; readonly lock: number }
+  /** Asks for backups of these locks and of those above them, however young they are. */
+  | { readonly kind: 'back-up-now'; readonly locks: readonly number[] }
   /** For the second session: gets backups of these locks. */
   | { readonly kind: 'back-up'; readonly former: FormerSession; readonly locks: readonly number[] }
   /** For the second session: gives backups back. */

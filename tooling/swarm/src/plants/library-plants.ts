@@ -95,7 +95,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'backup-promised-unasked',
     file: 'packages/client/src/second-session.ts',
-    find: "first.hearBackups({ kind: 'back-up-now', lock })",
+    find: 'await this.#hurry(lock)',
     replace: 'if (lock > 0) return true',
     note: '`backUp` resolves with true although the lock has no backup',
     schedule: 'one-node-fails',

@@ -1,3 +1,4 @@
+import { backedUpRows } from './backed-up.ts'
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
@@ -13,6 +14,7 @@ import { turnRows } from './turns.ts'
 export const rows: readonly Row[] = [
   ...embeddedRows,
   ...clientRows,
+  ...backedUpRows,
   ...coldRows,
   ...remoteRows,
   ...contendedRows,

@@ -401,3 +401,14 @@ test('the signal tells of the loss at once when the callback has blocked the eve
   await expect(request).rejects.toMatchObject({ code: 'lock-lost' })
   expect(wasAborted).toBe(true)
 })
+
+test('query asks again when locks may be missing from its list', async () => {
+  const { release } = await hold(there, 'a')
+  const [cluster] = clusters as [Cluster]
+  vi.spyOn(cluster, 'locks').mockImplementationOnce(async function* (query) {
+    query?.onPartial?.()
+    yield* []
+  })
+  expect((await here.query()).held).toMatchObject([{ name: 'a' }])
+  release('done')
+})

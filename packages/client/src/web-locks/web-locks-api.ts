@@ -22,8 +22,9 @@ export interface LockManager {
     callback: (lock: Lock | null) => Result,
   ): Promise<Awaited<Result>>
   /**
-   * All locks and requests of the cluster. Locks of this program come first. Rejects with `CallRefusedError`
-   * when the members of the cluster change meanwhile.
+   * All locks and requests of the cluster. Locks of this program come first. While the members of the cluster
+   * change, the call asks again for about 10 s. After that it rejects with `CallRefusedError`, or its list lacks the
+   * locks of a node that may not act.
    */
   query(): Promise<LockManagerSnapshot>
 }

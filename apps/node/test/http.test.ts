@@ -110,7 +110,7 @@ test('a second process with the name of a member says so', async () => {
   await using _member = await start({ ...second, listen: { port: 18_547 } })
   await expect.poll(async () => (await ask(first, '/readyz')).status).toBe(200)
   await using duplicate = await start({ ...second, join: true })
-  const words = 'another process is a member under the name n2'
+  const words = 'another process is a member under the name n2, at ws://127.0.0.1:18547'
   await expect
     .poll(async () => (await ask(duplicate, '/readyz')).text, { timeout: 30_000 })
     .toContain(words)

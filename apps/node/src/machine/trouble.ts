@@ -15,9 +15,7 @@ export interface Situation {
 export function troubleOf(situation: Situation): Trouble | undefined {
   const { self, state, quorum, membership } = situation
   if (state === 'member') return undefined
-  if (state === 'leaving') {
-    return { why: `${self} is leaving the cluster`, help: 'use another node' }
-  }
+  if (state === 'leaving') return whileLeaving(situation)
   if (membership.isDiskHung) {
     return {
       why: `the disk of ${self} does not answer`,
@@ -27,16 +25,33 @@ export function troubleOf(situation: Situation): Trouble | undefined {
   if (membership.epoch === 0) return beforeFirstView(situation)
   if (!quorum.isQuorate) return withoutQuorum(situation)
   if (state === 'witness') return undefined
-  const hasName = membership.members.some(({ node, isSelf }) => node === self && !isSelf)
-  if (state === 'joining' && hasName && situation.missing.every(({ node }) => node === self)) {
-    return {
-      why: `another process is a member under the name ${self}`,
-      help: 'wait a few seconds if that one has just died; otherwise give this node another name',
-    }
+  const namesake = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
+  if (state === 'joining' && namesake && situation.missing.every(({ node }) => node === self)) {
+    return behindNamesake(situation, namesake.address)
   }
   if (state === 'joining' && situation.missing.length > 0) return notLetIn(situation)
   const why = `${self} hears a quorum and waits for its support`
   return { why, help: 'wait: this takes a few seconds' }
+}
+
+function whileLeaving({ self, membership }: Situation): Trouble {
+  return membership.members.length === 1
+    ? { why: `${self} is stopping`, help: 'start it again' }
+    : { why: `${self} is leaving the cluster`, help: 'use another node' }
+}
+
+/** Two processes cannot listen at one address. So a member of this name at the own address has died. */
+function behindNamesake({ self, membership }: Situation, address: string): Trouble {
+  if (address === membership.self.address) {
+    return {
+      why: `${self} has started again, and waits until the locks of its earlier process have run out`,
+      help: 'wait: this takes a few seconds',
+    }
+  }
+  return {
+    why: `another process is a member under the name ${self}, at ${address}`,
+    help: 'wait a few seconds if that one has just died; otherwise give this node another name',
+  }
 }
 
 const TO_FOUND = 'a new cluster needs the same --peers on all first voters, and --join on none'

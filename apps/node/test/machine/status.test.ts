@@ -22,6 +22,13 @@ describe('the status of a node that is well', () => {
   })
 })
 
+test('a node that is alone and stops does not send its programs to another one', () => {
+  const cluster = served(['a'])
+  cluster.take('a', cluster.session('a'), 1, 'held')
+  cluster.give('a', { kind: 'leave' })
+  expect(statusOf(cluster, 'a').trouble).toEqual({ why: 'a is stopping', help: 'start it again' })
+})
+
 describe('the status after the death of a voter', () => {
   test('shows since when it is suspected, and then that its vote is missing', () => {
     const cluster = served(['a', 'b', 'c'])
@@ -54,6 +61,25 @@ describe('the status after the death of a voter', () => {
 })
 
 describe('the status of a node that joins', () => {
+  test.each([[['a']], [['a', 'b', 'c']]])(
+    'after a crash does not take its earlier process for another node, among %j',
+    (names) => {
+      const cluster = served(names)
+      cluster.crash('a')
+      cluster.start('a', { record: cluster.records.get('a') })
+      const said = new Set<string | undefined>()
+      cluster.runUntil(() => {
+        const { trouble } = statusOf(cluster, 'a')
+        said.add(trouble?.why)
+        return trouble === undefined
+      })
+      expect([...said].join()).not.toContain('another process')
+      expect(said).toContain(
+        'a has started again, and waits until the locks of its earlier process have run out',
+      )
+    },
+  )
+
   test('says for whom a new cluster waits, and what came of the attempts', () => {
     const cluster = new MachineCluster(['a', 'b', 'c'])
     cluster.crash('c')

@@ -20,7 +20,7 @@ test('a surviving node founds the cluster anew, and the others join it, with hig
   const before = await grant()
   const busy = await foundAnew('n1', '--yes')
   expect(busy.code).toBe(69)
-  expect(busy.stderr).toContain('another process')
+  expect(busy.stderr).toMatch(/another process.*stop that node/)
   for (const name of cluster.nodes.keys()) await cluster.endNode(name, 'SIGKILL')
   await rm(cluster.dataDir('n3'), { recursive: true })
   const unasked = await foundAnew('n1')

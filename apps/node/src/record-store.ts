@@ -24,7 +24,8 @@ export async function openRecordStore(dataDir: string | undefined): Promise<Reco
     throw new NodeError(`${dataDir}: ${files.loaded.reason}; ${advice}`, { code: 'store-unusable' })
   } catch (cause) {
     if (!StoreError.is(cause)) throw cause
-    throw new NodeError(cause.message, { code: 'store-unusable', cause })
+    const advice = cause.code === 'locked' ? '; a node runs there, so stop that node first' : ''
+    throw new NodeError(cause.message + advice, { code: 'store-unusable', cause })
   }
 }
 

@@ -234,7 +234,7 @@ function faultIn(address: string): string | undefined {
 
 function noToken(address: string): ConnectAttempt {
   const isHere = isLoopback(new URL(address).hostname)
-  const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give the token in the file client-token of its data folder`
+  const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give its token (the command has --token-file): it is in the file client-token of its data folder`
   const detail = `${address}: ${isHere ? here : 'a node on another machine wants a token'}`
   return { address, code: 'failed', detail, mayPass: isHere }
 }

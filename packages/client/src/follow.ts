@@ -5,6 +5,7 @@
 import type { NodeStatus } from '@holdfast/session'
 import { isLoopback, readLoopbackToken } from '@holdfast/transport-ws'
 import { createPortOpener, type DialOptions } from './dial.ts'
+import { introductionOf } from './program.ts'
 import type { Session } from './session/session.ts'
 
 /** How many other nodes a program knows at most. */
@@ -31,7 +32,12 @@ export async function statusAt(session: Session): Promise<NodeStatus> {
   return status
 }
 
-export function createOtherNodes(given: string, options: DialOptions): OtherNodes {
+interface FollowOptions extends DialOptions {
+  /** The name of this program. */
+  readonly name?: string
+}
+
+export function createOtherNodes(given: string, options: FollowOptions): OtherNodes {
   const tokens = new Map<string, string>()
   const note = async (address: string, signal: AbortSignal): Promise<void> => {
     const token = options.token ?? (await readLoopbackToken(address))
@@ -74,7 +80,9 @@ export function otherAddresses(
  * Resolves when a node at that address accepts this program. Behind a load balancer none may answer. The search for
  * a session must not dial such an address, because that would use up the time in which the node leaves.
  */
-async function tryOut(address: string, options: DialOptions, signal: AbortSignal): Promise<void> {
+async function tryOut(address: string, options: FollowOptions, signal: AbortSignal): Promise<void> {
   const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
+  // The log of that node has this session, too.
+  port.send(introductionOf(options.name))
   port.close('the address was only tried out')
 }

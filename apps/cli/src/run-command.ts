@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { readAccess } from './access.ts'
 import type { RunFlags } from './commands/run-options.ts'
-import { usageError } from './exit-code.ts'
+import { exitCodeHelp, usageError } from './exit-code.ts'
 import { type GlobalOptions, terminalFor, withAccess } from './global-options.ts'
 
 export function addRun(program: Command, onExitCode: (code: number) => void): void {
@@ -40,6 +40,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
       'unlock when the command ends, even if it left processes running',
     )
     .option('-v, --verbose', 'print a line when the lock is granted and unlocked')
+    .addHelpText('after', exitCodeHelp)
   command.action(async (name: string, words: readonly string[]) => {
     const toRun = readRest(command, words)
     const flags = command.opts<GlobalOptions & RunFlags>()

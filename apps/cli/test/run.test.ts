@@ -64,6 +64,10 @@ describe('holdfast run', () => {
     expect([separated.stdout, separated.stderr]).toEqual([plain.stdout, ''])
   })
 
+  test('has its exit codes in its help', async () => {
+    expect((await run('--help').ended).stdout).toMatch(/^ {2}76 +run: the lock was lost/m)
+  })
+
   test('takes the flags of flock', async () => {
     const first = run('-x', 'flock', '-c', 'echo one && read line')
     await first.said('one')
@@ -101,6 +105,8 @@ describe('holdfast run', () => {
     const [second, third] = await Promise.all([job().ended, job().ended])
     first.child.kill('SIGTERM')
     expect([second.stdout, third.stdout, (await first.ended).stdout]).toEqual(['', '', 'ran\n'])
+    // Cron would send a mail for each line.
+    expect([second.code, second.stderr]).toEqual([0, ''])
     const next = job()
     await next.said('ran')
     await endOf(next)

@@ -15,6 +15,7 @@ import { openCluster } from '../open-cluster.ts'
 import type { Terminal } from '../terminal.ts'
 import { after, delay } from '../timer.ts'
 import type { RunOptions } from './run-options.ts'
+import { wordsOfTrouble } from './trouble.ts'
 
 /** How long the command looks for a node by default, in ms. */
 const PATIENCE_MS = 5_000
@@ -202,9 +203,25 @@ async function tellTrouble(
   }
 }
 
+/** After the loss of a lock, tells what is wrong with the cluster. The error only knows the end of a session. */
+export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Terminal): Promise<void> {
+  const { reason } = lock.signal
+  if (!LockLostError.is(reason) || !isOutage(reason)) return
+  const trouble = (await statusSoon(cluster))?.trouble
+  if (trouble === undefined) return
+  terminal.tell(`no lock can be granted now: ${wordsOfTrouble(trouble)}`, {
+    event: 'trouble',
+    ...trouble,
+  })
+}
+
+function statusSoon(cluster: Cluster): Promise<NodeStatus | undefined> {
+  return Promise.race([cluster.status(), noAnswer()]).catch(() => undefined)
+}
+
 /** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
 async function troubleError(cluster: Cluster, name: string): Promise<ExitError | undefined> {
-  const status = await Promise.race([cluster.status(), noAnswer()]).catch(() => undefined)
+  const status = await statusSoon(cluster)
   const gone = { why: 'no node answers', help: 'start a node, or check its address' }
   const trouble = cluster.node === undefined ? gone : status && troubleIn(status)
   if (trouble === undefined) return undefined

@@ -1,22 +1,24 @@
 /** `holdfast run`: takes a lock, runs the command, and unlocks. */
 
 import { constants } from 'node:os'
-import { basename } from 'node:path'
 import {
   ConnectError,
   type Lock,
   LockDeadlockError,
+  type LockLostError,
   LockRefusedError,
   nameOfText,
   SessionClosedError,
 } from '@holdfast/client'
+import { visible } from '@holdfast/session'
 import type { Access } from '../access.ts'
 import { EXIT, ExitError } from '../exit-code.ts'
 import { typedName } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { delay } from '../timer.ts'
 import { runChild } from './run-child.ts'
-import { NotHad, waitForLock } from './run-lock.ts'
+import { NotHad, tellWhyLost, waitForLock } from './run-lock.ts'
+import { holderName } from './run-name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './run-options.ts'
 
 export interface RunRequest {
@@ -33,19 +35,22 @@ export async function run({ name, command, flags, access, terminal }: RunRequest
   const interruption = interruptible()
   const { signal } = interruption
   try {
-    const holder = basename(command[0] ?? 'holdfast')
-    const wish = { name, holder, options, access, terminal, signal }
+    const wish = { name, holder: holderName(command), options, access, terminal, signal }
     const { cluster, lock, hasBackup } = await waitForLock(wish)
     interruption.end()
     if (options.isVerbose) tellGranted(terminal, lock, hasBackup)
     try {
       return await runUnder(lock, { name, command, options, terminal })
     } finally {
+      await tellWhyLost(cluster, lock, terminal)
       // A lost lock cannot be given back, and the exit code reports it.
       await lock.unlock().catch(() => undefined)
       await cluster.close()
     }
   } catch (error) {
+    // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
+    const isQuiet = options.busyCode === EXIT.ok && !options.isVerbose && !terminal.json
+    if (error instanceof NotHad && isQuiet) return EXIT.ok
     throw signal.aborted ? signal.reason : explain(error, name, options)
   } finally {
     interruption.end()
@@ -71,7 +76,7 @@ async function runUnder(lock: Lock, { name, command, options, terminal }: Job): 
     graceMs,
     leavesRunning,
     onNotStarted: (error) => tellNotStarted(terminal, error, command),
-    onLost: () => terminal.tell(`lock ${name} lost, ending the command`, { event: 'lost', name }),
+    onLost: () => tellLost(terminal, name, lock),
     onLeftBehind: (processes) =>
       terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
   })
@@ -97,6 +102,11 @@ function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boole
   const shown = token === undefined ? '' : ` with token ${token}`
   const backup = hasBackup ? '; it has a backup' : ''
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
+}
+
+function tellLost(terminal: Terminal, name: string, { signal }: Lock): void {
+  const { message, reason } = signal.reason as LockLostError
+  terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
 }
 
 /** Has the form of the errors of `main.ts`. */

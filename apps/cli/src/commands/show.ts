@@ -52,7 +52,7 @@ export function whoHas(lock: LockReport): string {
 
 function whoWants(lock: LockReport): string {
   const { wanted, forMs } = lock
-  return `${whose(lock)}, in ${wanted}${rangeOf(lock)}, since ${formatMillis(forMs)}, as ${idOf(lock)}`
+  return `${whose(lock)}, in ${wanted}${rangeOf(lock)} for ${formatMillis(forMs)}, as ${idOf(lock)}`
 }
 
 function rangeOf(lock: LockReport): string {

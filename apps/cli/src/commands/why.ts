@@ -1,10 +1,11 @@
-import type { Cluster, LockReport } from '@holdfast/client'
+import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import { EXIT } from '../exit-code.ts'
 import { typedName, writeResource } from '../lock-words.ts'
 import { formatMillis } from '../table.ts'
 import { type Terminal, toJson } from '../terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { idOf } from './locks-table.ts'
+import { runsInside } from './run-name.ts'
 import { whoHas, whose } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
@@ -41,12 +42,27 @@ async function followFrom(
     const session = `${holder.node}/${holder.session}`
     if (seen.has(session)) return { steps, isCircle: true }
     seen.add(session)
-    const own = holder.orphan === true ? [] : await findLocks(cluster, { session, details: true })
-    const waitsFor = longest(own.filter(({ queue }) => queue !== 'granted'))
+    const waitsFor = holder.orphan === true ? undefined : await longestWaitOf(cluster, holder)
     steps.push({ holder, others, ...(waitsFor === undefined ? {} : { waitsFor }) })
     inTheWay = waitsFor && (await inTheWayOf(cluster, waitsFor))
   }
   return { steps, isCircle: false }
+}
+
+/** The longest wait of the holder's session. A `holdfast run` also waits when a run inside of it does. */
+async function longestWaitOf(
+  cluster: Cluster,
+  holder: LockReport,
+): Promise<LockReport | undefined> {
+  const sessions: SessionReport[] = []
+  for await (const one of cluster.sessions()) sessions.push(one)
+  const inside = holder.program === undefined ? [] : runsInside(holder.program, sessions)
+  const locks = await Promise.all(
+    [holder, ...inside.filter(({ waiting }) => waiting > 0)].map(({ node, session }) =>
+      findLocks(cluster, { session: `${node}/${session}`, details: true }),
+    ),
+  )
+  return longest(locks.flat().filter(({ queue }) => queue !== 'granted'))
 }
 
 interface InTheWay {
@@ -100,9 +116,11 @@ function inWords(
   return [...lines, ...endWords(last.holder)]
 }
 
-function waitWords(holder: LockReport, { resource, wanted, forMs }: LockReport): string {
-  const name = writeResource(resource)
-  return `  ${whose(holder)} waits itself, for ${wanted} on ${name}, since ${formatMillis(forMs)}.`
+function waitWords(holder: LockReport, wait: LockReport): string {
+  const isOwn = wait.node === holder.node && wait.session === holder.session
+  const who = isOwn ? `${whose(holder)} waits itself,` : `Its command, ${whose(wait)}, waits`
+  const name = writeResource(wait.resource)
+  return `  ${who} for ${wait.wanted} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
 function endWords(holder: LockReport): readonly string[] {

@@ -37,10 +37,15 @@ export interface Work {
   ended(): Promise<void>
 }
 
+/** The pid of the nearest `holdfast run` around this process. Its mark begins with it. */
+export function runAround(): string | undefined {
+  return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
+}
+
 /** Starts the command without a shell, with the input and output of this process. */
 export function startWork(command: readonly string[], environment: NodeJS.ProcessEnv): Work {
   const [file = '', ...rest] = command
-  const mark = randomBytes(12).toString('hex')
+  const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
   const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
   const root = spawn(file, rest, {

@@ -5,7 +5,7 @@ import { drain } from '../src/commands/drain.ts'
 import type { Terminal } from '../src/terminal.ts'
 import { startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
-import type { Ended } from './running.ts'
+import { command, type Ended, SOURCE } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 const other = await cluster.connect(1)
@@ -52,7 +52,8 @@ async function program(
 
 describe('a lock', () => {
   test('is traced to the program that has it, and to the one at the end of the chain', async () => {
-    const { pid, ended } = await program('payroll', '--json', '-v')
+    const [first = ''] = cluster.addresses
+    const { pid, ended } = await program('payroll', '--json', '-v', '--address', first)
     const ledger = await other.lockspace('default').acquire('ledger')
     const waiting = other.lockspace('default').enqueue({ name: 'payroll', mode: 'EX' })
     const words = new RegExp(String.raw`node on \S+ \(pid ${pid}\)`)
@@ -74,6 +75,8 @@ describe('a lock', () => {
     await expect
       .poll(() => logged('session-opened'))
       .toContainEqual(expect.stringContaining(`for node on ${hostname()} (pid ${pid})`))
+    // This program has one address, so it has tried out the other nodes.
+    expect(logged('session-opened')).not.toContainEqual(expect.stringContaining('for client-'))
     const [watched, seen, status] = await Promise.all([
       holdfast('watch', '--once'),
       inJson('watch', '--once'),
@@ -111,7 +114,8 @@ describe('a lock', () => {
       expect.stringContaining('have lost default/nightly'),
     ])
     const { code, stderr } = await ended
-    expect([code, stderr]).toEqual([76, expect.stringContaining('lost')])
+    const told = `lost: revoked .*${userInfo().username} on ${hostname()} .*it hangs`
+    expect([code, stderr]).toEqual([76, expect.stringMatching(told)])
     const record = `from node on .*${userInfo().username} on ${hostname()} .*it hangs`
     await expect.poll(() => logged('revoked')).toContainEqual(expect.stringMatching(record))
     await using lock = await next
@@ -120,6 +124,18 @@ describe('a lock', () => {
       'no program holds default/nobody-has-it\n',
     )
   })
+})
+
+test('the chain goes on through runs inside of a run', async () => {
+  const inner = await other.lockspace('default').acquire('inner')
+  const run = [process.execPath, SOURCE, command, 'run']
+  const outer = holdfast('run', 'outer', ...run, 'middle', ...run, 'inner', 'true')
+  const wait = String.raw`Its command, true under run \d+ on .* waits for EX on default/inner .*`
+  await expect
+    .poll(async () => (await holdfast('why', 'outer')).stdout, { timeout: 30_000 })
+    .toMatch(new RegExp(`${wait}\ndefault/inner is held by .*pid ${process.pid}`))
+  await inner.unlock()
+  expect((await outer).code).toBe(0)
 })
 
 test('a semaphore is not taken for a free lock', async () => {
@@ -233,6 +249,7 @@ test('end-session tells the program, frees its locks, and asks before', async ()
 
 test('without a majority each command says so, and what helps', async () => {
   expect((await holdfast('status')).stdout).toMatch(/^No other voter can be spared|^All is well/)
+  const running = await program('running')
   for (const name of ['n2', 'n3']) cluster.nodes.get(name)?.kill('SIGKILL')
   await expect.poll(async () => (await holdfast('status')).code).toBe(69)
   const calls = [
@@ -253,7 +270,24 @@ test('without a majority each command says so, and what helps', async () => {
     expect([calls[at], code]).toEqual([calls[at], 69])
     expect(stdout + stderr, calls[at]).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /is)
   }
+  expect(all.map(({ stdout }) => stdout).join()).not.toMatch(/locks held|No program waits/)
+  expect(await running.ended).toMatchObject({
+    code: 76,
+    stderr: expect.stringMatching(/no lock can be granted now: n1 hears 1 of 3 votes/),
+  })
   const { code, complaints } = await runLines(cluster.access, ['request a x EX', 'quit'])
   expect(code).toBe(69)
   expect(complaints).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /)
+})
+
+test('watch goes on while no node answers', async () => {
+  const { child, ended, said } = cluster.holdfast(['watch', '--every', '100ms'])
+  await said('1 of 3 votes')
+  await cluster.endNode('n1', 'SIGKILL')
+  await said('Nothing can be shown now: no node could be reached')
+  cluster.startNode('n1')
+  cluster.startNode('n2')
+  await said('2 of 3 votes')
+  child.kill()
+  await ended
 })

@@ -17,7 +17,8 @@ interface Use {
  */
 export async function status(cluster: Cluster, terminal: Terminal): Promise<number> {
   const known = await cluster.status()
-  const use = await useOf(cluster)
+  // A node that grants nothing knows only its own sessions.
+  const use = known.trouble === undefined ? await useOf(cluster) : undefined
   terminal.print(terminal.json ? toJson({ ...known, use }) : inWords(known, use, terminal.paint))
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
@@ -35,15 +36,17 @@ async function useOf(cluster: Cluster): Promise<Use> {
   return { programs: programs.size, ...use }
 }
 
-function inWords(known: NodeStatus, { programs, held, waiting }: Use, paint: Paint): string {
+function inWords(known: NodeStatus, use: Use | undefined, paint: Paint): string {
   const advice = adviceOf(known, paint)
   const { members, votes } = known
   const heard = votes === undefined ? '' : `, ${votes.heard} of ${votes.total} votes heard`
   const lines = [
     ...(advice.length === 0 ? [paint.green('All is well.')] : advice),
     `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`,
-    `Programs: ${programs}; locks held: ${held}, waited for: ${waiting}.`,
   ]
+  if (use === undefined) return lines.join('\n')
+  const { programs, held, waiting } = use
+  lines.push(`Programs: ${programs}; locks held: ${held}, waited for: ${waiting}.`)
   if (waiting > 0) lines.push('See who waits, and for whom: holdfast watch, holdfast why NAME')
   return lines.join('\n')
 }

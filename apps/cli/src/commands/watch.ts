@@ -1,6 +1,14 @@
-import type { Cluster, LockReport, NodeStatus, SessionReport } from '@holdfast/client'
+import {
+  CallRefusedError,
+  type Cluster,
+  ConnectError,
+  type LockReport,
+  type NodeStatus,
+  SessionClosedError,
+  type SessionReport,
+} from '@holdfast/client'
 import { parseDuration } from '../duration.ts'
-import { EXIT } from '../exit-code.ts'
+import { EXIT, ExitError } from '../exit-code.ts'
 import { writeResource } from '../lock-words.ts'
 import { formatMillis, formatTable } from '../table.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
@@ -35,12 +43,26 @@ export async function watch(
 ): Promise<number> {
   const pauseMs = parseDuration('--every', every)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
-  for (;;) {
+  const show = async (): Promise<number> => {
     const seen = await look(cluster)
     terminal.print(terminal.json ? toJson(seen) : clear + inTables(seen, terminal.paint))
-    if (once) return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
+    return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
+  }
+  if (once) return await show()
+  for (;;) {
+    await show().catch((error: unknown) => {
+      if (!isOutage(error)) throw error
+      if (terminal.json) terminal.tell(error.message, { event: 'trouble' })
+      else terminal.print(`${clear}Nothing can be shown now: ${error.message}`)
+    })
     await delay(pauseMs)
   }
+}
+
+/** An operator watches most of all while nodes go and come, so that must not end the command. */
+function isOutage(error: unknown): error is Error {
+  if (ExitError.is(error)) return error.exitCode === EXIT.unavailable
+  return ConnectError.is(error) || SessionClosedError.is(error) || CallRefusedError.is(error)
 }
 
 async function look(cluster: Cluster): Promise<Look> {
@@ -70,9 +92,10 @@ function inTables({ status, waits, sessions }: Look, paint: Paint): string {
     whose(lock),
     (lock.blockedBy ?? []).slice(0, 1).map(whose).join(''),
   ])
+  const none = status.trouble ? 'The waits are not known now.' : 'No program waits for a lock.'
   return [
     formatStatus(status, paint),
-    rows.length === 0 ? 'No program waits for a lock.' : formatTable(headings, rows, paint.bold),
+    rows.length === 0 ? none : formatTable(headings, rows, paint.bold),
     formatSessions(sessions, paint),
   ].join('\n\n')
 }

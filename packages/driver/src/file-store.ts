@@ -13,6 +13,9 @@
  *     whole n      broken       the same                             n
  *     broken       broken       two faults                           damaged: never read as none
  *
+ * A failed write may break its file, too. So the next write begins with that file, and leaves the other one whole meanwhile.
+ * Each write replaces all bytes of a file, so it does not rely on data that a failed flush has lost.
+ *
  * A third file marks that a record exists. So the loss of both files does not look like a first start.
  */
 import { readdir } from 'node:fs/promises'
@@ -39,8 +42,7 @@ export interface FileStore {
   readonly loaded: LoadedValue
   /**
    * Replaces the value. Resolves when the new value is on the disk. Writes keep the order of their calls.
-   * Rejects with `StoreError`. After that the store writes nothing more, because a disk that failed to flush
-   * may have lost more data.
+   * Rejects with `StoreError`. The folder then has this value or an earlier one, and a later write may succeed.
    */
   write(value: unknown): Promise<void>
   /**
@@ -146,14 +148,16 @@ class Store implements FileStore {
   readonly #parts: StoreParts
   #write: number
   #tail: Promise<void> = Promise.resolve()
-  #failure: StoreError | undefined
+  /** The files in the order of the next write. Only the first one may be broken. */
+  #order: readonly RecordSlot[]
+  #isMarked = false
   #closing: Promise<void> | undefined
 
   constructor(parts: StoreParts) {
     this.#parts = parts
     this.loaded = parts.found.loaded
     this.#write = parts.found.write
-    if (this.loaded.kind === 'torn') this.#failure = this.#error('damaged', this.loaded.reason)
+    this.#order = parts.slots
   }
 
   /** Writes the newest value to a file that is not whole, so that the store can bear another fault. */
@@ -179,15 +183,18 @@ class Store implements FileStore {
   }
 
   async #replace(content: Uint8Array): Promise<void> {
-    if (this.#failure !== undefined) throw this.#failure
+    if (this.loaded.kind === 'torn') throw this.#error('damaged', this.loaded.reason)
     try {
       if (content.length > CONTENT_BYTES_MAX) throw new RangeError('the record is too long')
       this.#write += 1
-      for (const slot of this.#parts.slots) await slot.write(this.#write, content)
-      if (this.#write === 1) await this.#mark()
+      for (const slot of this.#order) {
+        await slot.write(this.#write, content)
+        this.#order = this.#order.toReversed()
+      }
+      if (!this.#isMarked) await this.#mark()
     } catch (cause) {
-      this.#failure = this.#error('write-failed', 'the record cannot be written', { cause })
-      throw this.#failure
+      const detail = cause instanceof Error ? cause.message : String(cause)
+      throw this.#error('write-failed', detail, { cause })
     }
   }
 
@@ -197,6 +204,7 @@ class Store implements FileStore {
     await this.#sync(directory, 'r')
     await this.#sync(join(directory, MARKER), 'a')
     await this.#sync(directory, 'r')
+    this.#isMarked = true
   }
 
   async #sync(path: string, flags: string): Promise<void> {

@@ -121,16 +121,29 @@ describe('a file store', () => {
     expect(await readdir(directory)).toContain('record-exists')
   })
 
-  it('fails for good when a write fails', async () => {
+  it('tells why a write has failed, and writes again when the disk works', async () => {
+    const store = await createFileStore({ directory })
+    await mkdir(slot('b'))
+    const message = expect.stringContaining('EISDIR')
+    await expect(store.write(1)).rejects.toMatchObject({ code: 'write-failed', message })
+    await rm(slot('b'), { recursive: true })
+    await store.write(2)
+    await store.close()
+    expect(await readdir(directory)).toContain('record-exists')
+    expect(await load()).toEqual({ kind: 'ok', value: 2 })
+  })
+
+  it.each(['a', 'b'] as const)('leaves the only whole file alone while %s fails', async (name) => {
     const store = await createFileStore({ directory })
     await store.write(1)
-    await unlink(slot('b'))
-    await mkdir(slot('b'))
-    await expect(store.write(2)).rejects.toMatchObject({ name: 'StoreError', code: 'write-failed' })
-    await rm(slot('b'), { recursive: true })
-    await expect(store.write(3)).rejects.toMatchObject({ code: 'write-failed' })
+    await unlink(slot(name))
+    await mkdir(slot(name))
+    await expect(store.write(2)).rejects.toThrow()
+    const other = slot(name === 'a' ? 'b' : 'a')
+    const whole = await readFile(other)
+    for (const value of [3, 4]) await expect(store.write(value)).rejects.toThrow()
     await store.close()
-    expect(await load()).toMatchObject({ kind: 'ok', value: 2 })
+    expect(await readFile(other)).toEqual(whole)
   })
 
   it('is written by a process that may open no more files; the first time, as soon as one is closed', async () => {

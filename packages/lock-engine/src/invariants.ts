@@ -105,7 +105,7 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
  * has the backup's token. Or it has gone down to a mode without a token, and this master has granted it nothing.
  */
 function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions): boolean {
-  const isBackup = has(backup.traits, flag.backup) || adoptions.isAdopted(backup)
+  const isBackup = has(backup.traits, flag.backup) || adoptions.lacksAdopter(backup)
   if (!isBackup || partnerOf(backup)?.placed === true) return false
   const { sessionLock, token, done } = lock
   return (

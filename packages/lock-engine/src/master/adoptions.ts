@@ -53,6 +53,11 @@ export class Adoptions {
     return this.#adoptionByFormer.has(copy)
   }
 
+  /** True for a former lock that no adopter waits for, such as a dismissed backup. */
+  lacksAdopter(copy: MasterCopy): boolean {
+    return this.isAdopted(copy) && this.#adoptionByFormer.get(copy)?.adopter === undefined
+  }
+
   /** The adopter of an orphan or a persistent lock, while its holder may not know of the grant. */
   unsureAdopterOf(former: MasterCopy): MasterCopy | undefined {
     const adoption = this.#adoptionByFormer.get(former)

@@ -68,8 +68,8 @@ export function write(resource: Resource, { flags, value }: Terms): void {
 function writeOnce({ resource, pending }: MasterCopy, wanted: Terms): void {
   const state = pending?.inDoubt ?? 'due'
   if (state === 'due') write(resource, wanted)
-  if (state !== 'maybe') return
-  const { value: bytes } = wanted
+  const { value: bytes, flags } = wanted
+  if (state !== 'maybe' || (bytes === undefined && !has(flags, flag.invalidate))) return
   resource.value = { ...invalidated(resource.value), ...(bytes && { bytes }) }
 }
 

@@ -73,7 +73,7 @@ function resolveByHandover(
   if (writer === undefined || writer.done >= conversion.ask) {
     complete(master, inFlight)
     lock.write = 'done'
-  } else lock.write = 'due'
+  } else lock.write = writer.inDoubt === true ? 'maybe' : 'due'
   return true
 }
 

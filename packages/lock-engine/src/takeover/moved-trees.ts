@@ -60,12 +60,12 @@ export function valueRecordsOf(
   const all: WriterRecord[] = []
   const formers: WriterRecord[] = []
   for (const copy of resource.copies()) {
-    const { holder, lock, granted, done } = copy
+    const { holder, lock, granted, done, pending } = copy
     const partner = partnerOf(copy)
     if (!canWriteValue(granted)) continue
     const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
     const list = isAdopted(copy) ? formers : all
-    list.push({ holder, lock, done, ...other })
+    list.push({ holder, lock, done, ...other, ...(pending?.inDoubt === 'maybe' && { inDoubt: true }) })
   }
   const transfers: Transfer[] = []
   for (

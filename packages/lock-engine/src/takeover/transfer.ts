@@ -104,6 +104,8 @@ export type TransferRecord =
 export interface WriterRecord extends LockId {
   /** The newest attempt of its holder that a master has granted. A denied, cancelled or queued one does not count. */
   readonly done: number
+  /** True when a still earlier master may have carried out the write of the lock's conversion. */
+  readonly inDoubt?: boolean
   /** The partner of the lock. The value stays valid when a holder reports one of the two. */
   readonly partner?: LockId
 }
@@ -172,7 +174,7 @@ const isValueBlock = hasShape<ValueBlock>({ bytes: isValue, sequence: number, va
 
 const isWriter = hasShape<WriterRecord>(
   { holder: number, lock: number, done: number },
-  { partner: isLockId },
+  { partner: isLockId, inDoubt: isFlag },
 )
 
 const areWriters = isListOf(isWriter, valueWritersMax)

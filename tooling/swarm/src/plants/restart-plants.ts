@@ -98,8 +98,8 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'running-save-not-stale',
     file: ahead,
-    find: 'at, isStale: true }',
-    replace: 'at }',
+    find: 'keptMs, isStale: true }',
+    replace: 'keptMs }',
     note: 'after a crash the locks come back with values that are out of date',
     schedule: 'crashes-alone',
   },

@@ -95,7 +95,7 @@ export class SavedRecord {
     this.#saved = { ...saved, isStale: true }
   }
 
-  save(saved: Saved, write: number = WRITE_TO_SAVE): void {
+  save(saved: Saved, write: number): void {
     this.#saved = saved
     this.store(write)
   }

@@ -16,11 +16,12 @@
  */
 import type { SavedSession } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
-import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import { refusalOf, type SessionCall } from '@holdfast/session'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { LockWriter } from './lock-writer.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
-import { type Saved, type SavedProgram, WRITE_AHEAD } from './saved-record.ts'
+import { WRITE_AHEAD } from './saved-record.ts'
 
 /** A running node saves at most so many locks, because it reads them all in one turn. */
 const LOCKS_MAX = 1_000
@@ -41,6 +42,7 @@ export interface SavingAheadParts extends RestartParts {
 export class SavingAhead {
   readonly #node: SavingAheadParts
   readonly #restoring: Restoring
+  readonly #writer: LockWriter
   readonly #sessionLeaseMs: Millis
   /** Until when the record must have the locks of each session (W1). */
   readonly #promises = new Map<SessionNumber, Instant>()
@@ -49,12 +51,16 @@ export class SavingAhead {
   #writing: readonly Ask[] | undefined
   #writeAt: Instant = Number.NEGATIVE_INFINITY
   #peerHeardAt: Instant = Number.NEGATIVE_INFINITY
-  /** An instant of this start's clock plus this offset is the time of day. */
-  #dayOffset: number | undefined
 
-  constructor(node: SavingAheadParts, restoring: Restoring, sessionLeaseMs: Millis) {
+  constructor(
+    node: SavingAheadParts,
+    restoring: Restoring,
+    writer: LockWriter,
+    sessionLeaseMs: Millis,
+  ) {
     this.#node = node
     this.#restoring = restoring
+    this.#writer = writer
     this.#sessionLeaseMs = sessionLeaseMs
   }
 
@@ -119,7 +125,7 @@ export class SavingAhead {
 
   /** Begins a write. Returns the sessions that get a new promise. */
   #write(asks: readonly Ask[], now: Instant): ReadonlySet<SessionNumber> {
-    const { engine, desk, record, keptMs } = this.#node
+    const { engine, keptMs } = this.#node
     const promised = this.promised.filter((session) => now < (this.#promises.get(session) ?? now))
     const asking = new Set(asks.map(({ session }) => session))
     const chosen = this.#choose(new Set([...promised, ...asking]), now)
@@ -132,11 +138,7 @@ export class SavingAhead {
       this.#promises.delete(session)
       this.#promises.set(session, until)
     }
-    const sessions = [...saved].map(([session, own]) =>
-      defined<SavedProgram>({ ...own, program: desk.programOf(session) }),
-    )
-    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
-    record.save(defined<Saved>({ keptMs, sessions, at, isStale: true }), WRITE_AHEAD) // W3
+    this.#writer.write(WRITE_AHEAD, saved, { keptMs, isStale: true }, now) // W3
     return renewed
   }
 
@@ -158,9 +160,6 @@ export class SavingAhead {
   /** Call this when any write of the record has ended. */
   onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): void {
     const { desk, keptMs } = this.#node
-    if (input.kind === 'stored' && input.timeOfDay !== undefined) {
-      this.#dayOffset = input.timeOfDay - now
-    }
     if (input.write !== WRITE_AHEAD) return
     const saved = { kind: 'saved', keptMs: desk.forClients(keptMs) } as const
     for (const ask of this.#writing ?? []) {

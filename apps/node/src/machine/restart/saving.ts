@@ -1,26 +1,27 @@
 /** The start that stops saves the locks of its programs. `saved-record.ts` has the whole picture. */
-import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { LockWriter } from './lock-writer.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
-import type { Saved, SavedProgram } from './saved-record.ts'
+import { WRITE_TO_SAVE } from './saved-record.ts'
 import type { SavingAhead } from './saving-ahead.ts'
 
 export class Saving {
   readonly #node: RestartParts
   readonly #restoring: Restoring
   readonly #ahead: SavingAhead
+  readonly #writer: LockWriter
   /** How long the next start keeps the locks. 0 when this start saves none. */
   #keptMs: Millis
-  /** An instant of this start's clock plus this offset is the time of day. */
-  #dayOffset: number | undefined
   #sessions: readonly SessionNumber[] = []
   /** `writing`: the lock layer must stand still (K1). `over`: the engine frees the locks, so no session may be trusted. */
   phase: 'before' | 'writing' | 'over' = 'before'
 
-  constructor(node: RestartParts, restoring: Restoring, ahead: SavingAhead) {
+  constructor(node: RestartParts, restoring: Restoring, ahead: SavingAhead, writer: LockWriter) {
     this.#node = node
     this.#restoring = restoring
     this.#ahead = ahead
+    this.#writer = writer
     this.#keptMs = node.keptMs
   }
 
@@ -31,12 +32,12 @@ export class Saving {
 
   onLeave({ permanent, timeOfDay }: Extract<NodeInput, { kind: 'leave' }>, now: Instant): void {
     if (permanent === true && this.phase === 'before') this.#keptMs = 0
-    if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
+    this.#writer.noteTime(timeOfDay, now)
   }
 
   /** Begins to write the locks to the disk. Ends the sessions at once when there is nothing to save. */
   begin(now: Instant): void {
-    const { engine, desk, record } = this.#node
+    const { engine, desk } = this.#node
     const { awaited, keptUntil = now } = this.#restoring
     const connected = [...desk.known()].filter(({ isEmbedded }) => !isEmbedded)
     const promised = [...awaited, ...this.#ahead.promised]
@@ -51,12 +52,8 @@ export class Saving {
     this.phase = 'writing'
     this.#restoring.end()
     this.#ahead.end()
-    const sessions = [...saved].map(([session, locks]) =>
-      defined<SavedProgram>({ ...locks, program: desk.programOf(session) }),
-    )
     const keptMs = Math.max(this.#keptMs, Math.ceil(keptUntil - now)) // K7
-    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
-    record.save(defined<Saved>({ keptMs, sessions, at }))
+    this.#writer.write(WRITE_TO_SAVE, saved, { keptMs }, now)
   }
 
   /** The disk has answered. Ends the sessions, with a promise for those that the record has. */

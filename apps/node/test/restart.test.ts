@@ -128,19 +128,6 @@ test.concurrent('a start on an empty folder grants nothing while a program may t
   expect(performance.now() - startedAt).toBeGreaterThan(10_000)
 })
 
-test.concurrent('a value is not valid when its writer is not saved', async () => {
-  await using node = await machine()
-  await using reader = await node.connect()
-  await using writer = await node.embedded()
-  const look = await reader.lockspace('restart').acquire('a', { mode: 'NL', useValue: true })
-  const written = await writer.lockspace('restart').acquire('a', { useValue: true })
-  await written.convert('EX', { value: bytes })
-  await node.stop()
-  await node.start()
-  await look.convert('PR')
-  expect([written.held, look.value]).toMatchObject([false, { bytes, valid: false }])
-})
-
 test.concurrent('waiting requests keep their order', async ({ expect }) => {
   await using node = await machine({ drainMs: 1_000 })
   await using holder = await node.connect()

@@ -157,6 +157,16 @@ test('K5: a record from a backup brings a value that is not valid, and a new tok
   expect(lock?.token).toBeGreaterThan(before?.token ?? Number.NaN)
 })
 
+test('a value is not valid when its writer is not saved', () => {
+  const { cluster, holder } = held()
+  const down = { lock: 1, mode: 'NL', noQueue: false, queueFair: false, useValue: false } as const
+  cluster.call('n1', holder, { kind: 'convert', ...down })
+  cluster.take('n1', cluster.session('n1'), 1, 'job')
+  stop(cluster)
+  startAgain(cluster)
+  expect(read(cluster).value).toMatchObject({ bytes, valid: false })
+})
+
 function orphansIn(cluster: MachineCluster): number | undefined {
   const { engine } = cluster.nodes.get('n1')?.machine ?? {}
   return engine?.held().filter(({ orphan }) => orphan).length

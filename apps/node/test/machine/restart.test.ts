@@ -415,3 +415,16 @@ test('W3: no save of another program writes a persistent lock, which an heir wou
   cluster.run(5_000)
   expect(save(cluster, other)).toBe('saved')
 })
+
+test('W3: the record has no lock of a session that was refused in the same write', () => {
+  const { cluster, holder } = held()
+  const refused = cluster.session('n1')
+  cluster.call('n1', refused, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
+  cluster.take('n1', refused, 1, { resource: { ...resource, name: 'other' }, persistent: true })
+  // The first write makes the next two calls wait together.
+  for (const session of [holder, refused]) cluster.call('n1', session, { kind: 'save' })
+  save(cluster, holder)
+  cluster.crash('n1')
+  startAgain(cluster)
+  cluster.take('n1', cluster.session('n1'), 1, 'other')
+})

@@ -138,7 +138,8 @@ export class SavingAhead {
       this.#promises.delete(session)
       this.#promises.set(session, until)
     }
-    this.#writer.write(WRITE_AHEAD, saved, { keptMs, isStale: true }, now) // W3
+    const kept = [...saved].filter(([session]) => comesBack(session))
+    this.#writer.write(WRITE_AHEAD, kept, { keptMs, isStale: true }, now) // W3
     return renewed
   }
 

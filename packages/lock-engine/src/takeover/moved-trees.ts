@@ -65,7 +65,13 @@ export function valueRecordsOf(
     if (!canWriteValue(granted)) continue
     const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
     const list = isAdopted(copy) ? formers : all
-    list.push({ holder, lock, done, ...other, ...(pending?.inDoubt === 'maybe' && { inDoubt: true }) })
+    list.push({
+      holder,
+      lock,
+      done,
+      ...other,
+      ...(pending?.inDoubt === 'maybe' && { inDoubt: true }),
+    })
   }
   const transfers: Transfer[] = []
   for (

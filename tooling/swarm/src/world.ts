@@ -56,7 +56,10 @@ export class World {
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
   readonly #watch: Watch
-  readonly #connections = new Map<string, Pick<Connection, 'incarnation' | 'deliver' | 'lose'>>()
+  readonly #connections = new Map<
+    string,
+    Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
+  >()
   readonly #chance: Random
   readonly #rings = { clients: [] }
   #sessions = 0
@@ -163,8 +166,15 @@ export class World {
       incarnation,
       deliver,
       lose: () => undefined,
+      jam: () => undefined,
     })
     return { session, show: (call) => this.#watch.onShortcut(node, session, call) }
+  }
+
+  /** Jams a third of all connections of clients. */
+  jamSome(random: Random, forMs: Millis): void {
+    for (const connection of this.#connections.values())
+      if (random.chance(1, 3)) connection.jam(forMs)
   }
 
   /** Opens a session as soon as a node accepts the client. */
@@ -216,7 +226,7 @@ export class World {
       place: options.place,
       rings: this.#rings,
       reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
-      nextValue: () => this.#nextValue(),
+      nextValue: () => this.nextValue(),
     })
     const client = this.#createClient(options, workload, () => this.#pickNode(random))
     return { client, workload }
@@ -309,7 +319,7 @@ export class World {
   }
 
   /** Each value in a world is different. */
-  #nextValue(): Uint8Array {
+  nextValue(): Uint8Array {
     this.#values += 1
     return Uint8Array.of(1, this.#values >>> 16, (this.#values >>> 8) & 255, this.#values & 255)
   }

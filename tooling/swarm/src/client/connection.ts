@@ -30,6 +30,8 @@ export interface Connection {
    * never.
    */
   lose(tellAfterMs: number | undefined): void
+  /** The node's further events get lost. After this time the node ends the connection, unless it has died. */
+  jam(forMs: number): void
 }
 
 export interface ConnectionSetup {
@@ -48,10 +50,13 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   let toNode: Instant = now()
   let toClient: Instant = now()
   let open = true
+  let isJammed = false
+  let isAbandoned = false
 
   const give = (input: Parameters<WorldNode['give']>[0], otherwise?: () => void): void => {
     toNode = Math.max(toNode, now() + drawLatency(setup.latency, random))
     at(toNode, () => {
+      if (isAbandoned) return
       if (node.incarnation === incarnation) node.give(input)
       else otherwise?.()
     })
@@ -71,6 +76,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
       give({ kind: 'session-gone', session })
     },
     deliver(event) {
+      if (isJammed) return
       if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
       toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
       at(toClient, () => {
@@ -84,6 +90,16 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
         if (!open) return
         open = false
         events.onCut()
+      })
+    },
+    jam(forMs) {
+      if (!open || isJammed) return
+      isJammed = true
+      at(Math.max(toNode, now() + forMs), () => {
+        if (node.incarnation !== incarnation) return
+        isAbandoned = true
+        node.give({ kind: 'session-abandoned', session })
+        connection.lose(0)
       })
     },
   }

@@ -103,4 +103,28 @@ export const restartPlants: readonly Bug[] = [
     note: 'after a crash the locks come back with values that are out of date',
     schedule: 'crashes-alone',
   },
+  {
+    name: 'failed-save-promised',
+    file: ahead,
+    find: "input.kind === 'stored' && this.#promises",
+    replace: 'this.#promises',
+    note: 'the node answers `saved` although the write has failed',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'ended-connection-frees-saved',
+    file: ahead,
+    find: 'if (!this.#promises.has(session)) return',
+    replace: 'return',
+    note: 'the node ends a connection, and frees the locks while their program waits for the next start',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'unanswered-write-repeated',
+    file: saved,
+    find: 'gone.add(call.lock) // V4',
+    replace: '{}',
+    note: 'after a crash a program writes its value again, over a newer one',
+    schedule: 'crashes-alone',
+  },
 ]

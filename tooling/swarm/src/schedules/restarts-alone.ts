@@ -1,6 +1,8 @@
 /** A node without peers restarts, and saves the locks of its clients for its next start. */
-import type { Millis } from '@holdfast/primitives'
+import { createRandom, type Millis } from '@holdfast/primitives'
+import { hasLocksBelow } from '../client/behaviours/behaviour.ts'
 import type { SwarmOptions } from '../options.ts'
+import type { World } from '../world.ts'
 import type { WorldNode } from '../world-node.ts'
 import { withMovingClients } from './moves.ts'
 import { type Schedule, type StagedNode, staged, voters } from './schedule.ts'
@@ -98,12 +100,16 @@ export const killedAlone: Schedule = inRounds({
     stage.after(stage.random.below(stage.promiseMs), () => stage.restart(node)),
 })
 
-/** The node crashes while its disk is slow, while it leaves, or while another node knocks. */
+/**
+ * The node crashes while its disk is slow or fails, while it leaves, or while another node knocks. Some programs miss its last
+ * events, and the living node may end their connections.
+ */
 export const crashesAlone: Schedule = inRounds({
   name: 'crashes-alone',
   prepare(options) {
     const world = alone(options)
-    return { ...world, isOneMachine: true, faultMs: 3 * world.faultMs }
+    const workload = hasWriters(options) ? ofWriters(world) : world.workload
+    return { ...world, workload, isOneMachine: true, faultMs: 3 * world.faultMs }
   },
   promises: 3 * KEPT,
   round(stage, node) {
@@ -113,18 +119,48 @@ export const crashesAlone: Schedule = inRounds({
     const isKnocked = random.chance(1, 3)
     const crashesInMs = isKnocked ? restartMs * random.pick([0.4, 0.55]) : random.below(restartMs)
     const from = { node: 'stranger', incarnation: '0000000000000000' }
+    const jamMs = promiseMs * random.pick([0.05, 0.3])
+    const jamsInMs = random.pick([0, Math.max(0, crashesInMs - jamMs * 0.9)])
     node.disk.setBehaviour({ latency, failurePerMille: 0 })
     stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
     stage.abandon(node)
+    stage.after(jamsInMs, () => {
+      node.disk.setBehaviour({ latency, failurePerMille: random.pick([0, 700, 1_000]) })
+      world.jamSome(random, jamMs)
+      if (hasWriters(world.options))
+        for (const part of [0, 0.4]) stage.after(part * jamMs, () => writeValues(world))
+    })
     if (isKnocked) node.give({ kind: 'packet', from, packet: { datagrams: [] } })
     if (random.chance(1, 5))
       stage.after(random.below(crashesInMs + 1), () => node.give({ kind: 'leave' }))
     stage.after(crashesInMs, () => {
       node.crash()
+      node.disk.setBehaviour({ latency, failurePerMille: 0 })
       stage.after(promiseMs * random.pick([0.1, 0.1, 1, KEPT]), () => startAgain(stage, node))
     })
   },
 })
+
+const hasWriters = ({ seed }: SwarmOptions): boolean => createRandom(`${seed}/writers`).chance(1, 3)
+
+/** The clients take turns at a few resources, and read their values. */
+function ofWriters({ workload }: SwarmOptions): SwarmOptions['workload'] {
+  const shares = { hotShare: 100, useValueShare: 100, rangeShare: 0, ownerShare: 0 }
+  return { ...workload, ...shares, modes: ['EX'], hotNames: 3, locksMax: 2 }
+}
+
+/** Each client unlocks its locks in EX, and writes their values. */
+function writeValues(world: World): void {
+  for (const { client } of world.workingClients) {
+    client.later(0, () => {
+      for (const lock of [...client.locks.values()]) {
+        const isWriter = lock.granted === 'EX' && lock.useValue && lock.pending === undefined
+        if (isWriter && !hasLocksBelow(client, lock))
+          client.unlock(lock, { value: world.nextValue() })
+      }
+    })
+  }
+}
 
 function restart(stage: Stage, node: WorldNode): void {
   const { promiseMs, random, world } = stage

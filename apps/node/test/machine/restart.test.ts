@@ -157,6 +157,16 @@ test('K5: a record from a backup brings a value that is not valid, and a new tok
   expect(lock?.token).toBeGreaterThan(before?.token ?? Number.NaN)
 })
 
+test('a value is not valid when its writer is not saved', () => {
+  const { cluster, holder } = held()
+  const down = { lock: 1, mode: 'NL', noQueue: false, queueFair: false, useValue: false } as const
+  cluster.call('n1', holder, { kind: 'convert', ...down })
+  cluster.take('n1', cluster.session('n1'), 1, 'job')
+  stop(cluster)
+  startAgain(cluster)
+  expect(read(cluster).value).toMatchObject({ bytes, valid: false })
+})
+
 function orphansIn(cluster: MachineCluster): number | undefined {
   const { engine } = cluster.nodes.get('n1')?.machine ?? {}
   return engine?.held().filter(({ orphan }) => orphan).length
@@ -404,4 +414,17 @@ test('W3: no save of another program writes a persistent lock, which an heir wou
   expect(save(cluster, other)).toBe('refused')
   cluster.run(5_000)
   expect(save(cluster, other)).toBe('saved')
+})
+
+test('W3: the record has no lock of a session that was refused in the same write', () => {
+  const { cluster, holder } = held()
+  const refused = cluster.session('n1')
+  cluster.call('n1', refused, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
+  cluster.take('n1', refused, 1, { resource: { ...resource, name: 'other' }, persistent: true })
+  // The first write makes the next two calls wait together.
+  for (const session of [holder, refused]) cluster.call('n1', session, { kind: 'save' })
+  save(cluster, holder)
+  cluster.crash('n1')
+  startAgain(cluster)
+  cluster.take('n1', cluster.session('n1'), 1, 'other')
 })

@@ -143,3 +143,26 @@ test('a node that died hands over nothing, and says so when it is out of the clu
   cluster.runUntil(() => cluster.kindsHeard('n2', heir).includes('continued'))
   expect(cluster.heard('n2', heir).at(-1)).toMatchObject({ isKnown: false })
 })
+
+test.each([
+  ['n1', 'n1'],
+  ['n2', 'n1'],
+  ['n2', 'n3'],
+])(
+  'a grant that no program has heard of leaves the value valid: heir %s, reader %s',
+  (name, other) => {
+    const cluster = new MachineCluster().ready()
+    const [former, reader] = [cluster.session('n1'), cluster.session(other)]
+    cluster.take(other, reader, 1, { mode: 'NL' })
+    cluster.call('n1', former, { kind: 'ticket', ticket, outliveMs: 2_000 })
+    cluster.take('n1', former, 1, { useValue: true })
+    cluster.ping('n1', former)
+    cluster.give('n1', { kind: 'session-gone', session: former })
+    const heir = cluster.session(name)
+    const again = cluster.request(name, heir, 1, { useValue: true })
+    cluster.call(name, heir, { kind: 'continue', session: `n1/${former}`, ticket })
+    cluster.ping(name, heir)
+    cluster.runUntil(() => cluster.isGranted(name, heir, again))
+    expect(cluster.completion(name, heir, again)?.value).toMatchObject({ valid: true })
+  },
+)

@@ -15,6 +15,11 @@ export class Places {
   /** A program may continue one session in many others. Only one of them gets each place. */
   readonly #given = new WeakSet<MasterCopy>()
 
+  /** True when a request has taken the place of this lock. Its program has then never used the lock. */
+  isGiven(former: MasterCopy): boolean {
+    return this.#given.has(former)
+  }
+
   /** Moves a waiting request up to the place of `former`. Returns false when the request stays where it is. */
   moveUp(copy: MasterCopy, former: MasterCopy): boolean {
     const { resource } = copy

@@ -62,13 +62,11 @@ export function createPortOpener(
     cluster: options.cluster ?? 'holdfast',
   }
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
-  let hasConnected = false
   return async (signal, tokens = new Map()) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
     turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
-    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: hasConnected }, signal)
-    hasConnected = true
+    const { port, at } = await dial(turn, { ...dialing, tokens }, signal)
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
   }
@@ -91,8 +89,6 @@ export interface Dialing extends DialOptions {
   readonly cluster: string
   /** The tokens of single addresses. */
   readonly tokens: ReadonlyMap<string, string>
-  /** True when locks may depend on the next session, so that a silent address must not hold the others up. */
-  readonly isUrgent: boolean
 }
 
 /** Advice for the caller on errors of the transport. */
@@ -142,7 +138,7 @@ function pauseMs(round: number): Millis {
   return randomInt(50, 100) * 2 ** Math.min(round, 4)
 }
 
-/** After this time an urgent dial tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
+/** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
 const HEAD_START_MS = 1_000
 
 async function dialFirst(
@@ -153,7 +149,7 @@ async function dialFirst(
   if (addresses.length === 0) return [fault('', 'no address was given')]
   return await firstToAnswer(
     addresses.map((address) => (over) => dialOne(address, dialing, over)),
-    dialing.isUrgent ? HEAD_START_MS : Number.POSITIVE_INFINITY,
+    HEAD_START_MS,
     signal,
   )
 }

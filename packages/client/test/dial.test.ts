@@ -143,27 +143,25 @@ test('many who dial a node that never answers hold up nobody for long', async ()
   expect(ends.every(({ status }) => status === 'rejected')).toBe(true)
 })
 
-test('a silent address does not hold up the way to the next session', async () => {
+test('a silent address does not hold up the next one', async () => {
   const address = await door().listen()
   const sockets: Socket[] = []
   const silent = createServer((socket) => sockets.push(socket.resume())).listen(0, '127.0.0.1')
   await once(silent, 'listening')
   open.push({ close: () => silent.close() })
   const dead = `ws://127.0.0.1:${(silent.address() as AddressInfo).port}`
-  const openPort = createPortOpener([address, dead], { token })
-  const first = await openPort(undefined)
+  const openPort = createPortOpener([dead, address], { token })
   let wasSilentOpen = false
   const onDial = (): void => {
     wasSilentOpen ||= sockets.some((socket) => !socket.readableEnded && !socket.destroyed)
   }
   // The client dials the good address while it still waits for the silent one.
   const channel = 'net.client.socket'
-  const second = openPort(undefined)
+  const opening = openPort(undefined)
   await once(silent, 'connection')
   subscribe(channel, onDial)
-  ;(await second).close('the test is over')
+  ;(await opening).close('the test is over')
   unsubscribe(channel, onDial)
-  first.close('the test is over')
   expect(wasSilentOpen).toBe(true)
   await expect.poll(() => sockets.every((socket) => socket.destroyed)).toBe(true)
 })

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events'
 import { parentPort } from 'node:worker_threads'
 import type { SessionCall, SessionPortEvents } from '@holdfast/session'
-import { expect, test, vi } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import '../src/thread/connection-thread.ts'
 
 const node = vi.hoisted(() => ({
@@ -19,16 +19,44 @@ vi.mock('@holdfast/transport/timers', async (original) => {
   return { ...(await original()), setTimeout, clearTimeout, setInterval, sharedNow: Date.now }
 })
 
-test('the thread pings soon after the program has missed a ping, whatever else the program has sent', async () => {
+afterEach(() => {
+  vi.clearAllTimers()
+  node.send.mockClear()
+})
+
+/** Opens a session. The port takes the calls of the program, and `events` those of the node. */
+async function open(): Promise<{ port: EventEmitter; events: SessionPortEvents | undefined }> {
   const port = Object.assign(new EventEmitter(), { postMessage: vi.fn() })
   parentPort?.emit('message', { port, news: port, limits: { pingMsMax: 400, mayBlockMs: 9_000 } })
   await vi.advanceTimersByTimeAsync(0)
-  const opened = { kind: 'opened', session: 'n1/1', leaseMs: 10_000, node: 'n1' } as const
-  node.receive.mock.lastCall?.[0].onEvents([opened])
+  const events = node.receive.mock.lastCall?.[0]
+  events?.onEvents([{ kind: 'opened', session: 'n1/1', leaseMs: 10_000, node: 'n1' }])
+  return { port, events }
+}
+
+test('the thread pings soon after the program has missed a ping, whatever else the program has sent', async () => {
+  const { port } = await open()
   vi.advanceTimersByTime(100)
   port.emit('message', [{ kind: 'ping', call: 1, sent: 100 }])
   vi.advanceTimersByTime(350)
   port.emit('message', [{ kind: 'unlock', call: 2, lock: 1 }])
   vi.advanceTimersByTime(150)
   expect(node.send.mock.calls.map(([{ kind }]) => kind)).toEqual(['ping', 'unlock', 'ping'])
+})
+
+const backUp = { kind: 'continue', call: 2, session: 'n1/1', ticket: 'mine', locks: [1] }
+
+test.each([
+  ['has the backups of a revoked session', 0, 'revoked', [backUp]],
+  ['has the backups of a session whose node has stopped', 1, 'node-stopped', [backUp]],
+  ['has the backups of another session', 1, 'revoked', [{ ...backUp, ticket: 'another' }]],
+  ['has gone on with its backups', 1, 'revoked', [backUp, { ...backUp, locks: undefined }]],
+] as const)('a session that %s gets %i pings', async (_, pings, reason, calls) => {
+  const [first, second] = [await open(), await open()]
+  first.port.emit('message', [{ kind: 'ticket', call: 1, ticket: 'mine', outliveMs: 1 }])
+  second.port.emit('message', calls)
+  first.events?.onEvents([{ kind: 'closed', reason }])
+  first.events?.onClose('the node has closed the connection')
+  vi.advanceTimersByTime(500)
+  expect(node.send.mock.calls.filter(([{ kind }]) => kind === 'ping')).toHaveLength(pings)
 })

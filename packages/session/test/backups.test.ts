@@ -414,6 +414,13 @@ test('the backup of a lock that is lost is given up, as the program may not have
   expect(back[0]).toMatchObject({ kind: 'send', call: { kind: 'give-up', locks: [held.lock] } })
 })
 
+test('a program whose session was revoked while it blocked does not go on with its backups', () => {
+  backUp()
+  first.heard({ kind: 'ended', end: { reason: 'revoked' } })
+  expect(locksIn(first.tick(5_000), 'drop-backups')).toEqual([[held.lock]])
+  expect(first.machine.ended).toMatchObject({ reason: 'revoked' })
+})
+
 test('the backups stay when the trust ends with the first of two events of a frame', () => {
   backUp()
   const event = { kind: 'blocking', lock: held.lock, mode: 'EX' } as const

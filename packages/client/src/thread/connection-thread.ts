@@ -7,7 +7,7 @@
  */
 import { parentPort } from 'node:worker_threads'
 import type { SessionPort } from '@holdfast/session'
-import { type SessionEvent, StandIn, type StandInNews } from '@holdfast/session'
+import { type SessionCall, type SessionEvent, StandIn, type StandInNews } from '@holdfast/session'
 import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { dialPatiently } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
@@ -15,6 +15,14 @@ import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-words.
 
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
 const PATIENT_PAUSES = 1.25
+
+/** The stand-ins of sessions that only have backups, each with the ticket of the session that has the locks. */
+const seconds = new Map<StandIn, string>()
+
+/** An operator has ended the session with that ticket. Its backups must not keep the locks of a program that hangs. */
+function dropBackups(ticket: string | undefined): void {
+  for (const [standIn, backed] of seconds) if (backed === ticket) standIn.giveUp()
+}
 
 async function connect(order: DialOrder): Promise<void> {
   const { addresses, dialing, port } = order
@@ -37,6 +45,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   const standIn = new StandIn(limits, sharedNow())
   let timer: NodeJS.Timeout | undefined
   let events: SessionEvent[] = []
+  let ticket: string | undefined
 
   const pingAfter = (pauses: number): void => {
     clearTimeout(timer)
@@ -54,8 +63,15 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     if (events.length > 0) tell({ kind: 'events', events })
     events = []
   }
+  const send = (call: SessionCall): void => {
+    if (call.kind === 'ticket') ticket = call.ticket
+    else if (call.kind === 'continue' && call.locks === undefined) seconds.delete(standIn)
+    else if (call.kind === 'continue') seconds.set(standIn, call.ticket)
+    node.send(call)
+  }
   const end = (): void => {
     clearTimeout(timer)
+    seconds.delete(standIn)
     node.close('closed by the program')
     Atomics.store(done, 0, 1)
     Atomics.notify(done, 0)
@@ -63,7 +79,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.once('close', end)
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
-    for (const call of message) node.send(call)
+    for (const call of message) send(call)
     // Only a ping renews the promise of the node.
     if (!message.some(({ kind }) => kind === 'ping')) return
     standIn.heardProgram(sharedNow())
@@ -77,6 +93,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     }
     if (event.kind === 'opened') pingAfter(1)
     if (event.kind === 'closed') tellNews({ kind: 'ended', end: event })
+    if (event.kind === 'closed' && event.reason === 'revoked') dropBackups(ticket)
     if (events.push(event) === 1) queueMicrotask(flush)
   }
   node.receive({

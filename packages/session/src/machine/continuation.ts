@@ -219,10 +219,10 @@ export class Continuation implements FormerSession {
 
   /**
    * Lets the second session go on with the locks that have a backup. The others are lost at once. Returns false when
-   * there is no backup.
+   * there is no backup, or when an operator has ended the session.
    */
   useBackups(end: SessionEnd, now: Instant): boolean {
-    if (this.isAdrift || this.#backed?.isEmpty !== false) return false
+    if (this.isAdrift || this.#backed?.isEmpty !== false || end.reason === 'revoked') return false
     this.freedBy = end
     this.#services.trust.forget(now)
     this.#drift(end.detail ?? end.reason)

@@ -40,6 +40,11 @@ export class StandIn {
     this.#heardAt = now
   }
 
+  /** Sends no more pings until the program runs again. */
+  giveUp(): void {
+    this.#heardAt = Number.NEGATIVE_INFINITY
+  }
+
   /** The ping to send now, if any. */
   ping(now: Instant): SessionCall | undefined {
     const silentMs = now - this.#heardAt

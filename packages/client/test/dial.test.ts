@@ -151,17 +151,16 @@ test('a silent address does not hold up the next one', async () => {
   open.push({ close: () => silent.close() })
   const dead = `ws://127.0.0.1:${(silent.address() as AddressInfo).port}`
   const openPort = createPortOpener([dead, address], { token })
+  const dialed: Socket[] = []
   let wasSilentOpen = false
-  const onDial = (): void => {
-    wasSilentOpen ||= sockets.some((socket) => !socket.readableEnded && !socket.destroyed)
+  const onDial = (news: unknown): void => {
+    wasSilentOpen = dialed.some((socket) => !socket.destroyed)
+    dialed.push((news as { readonly socket: Socket }).socket)
   }
   // The client dials the good address while it still waits for the silent one.
-  const channel = 'net.client.socket'
-  const opening = openPort(undefined)
-  await once(silent, 'connection')
-  subscribe(channel, onDial)
-  ;(await opening).close('the test is over')
-  unsubscribe(channel, onDial)
+  subscribe('net.client.socket', onDial)
+  ;(await openPort(undefined)).close('the test is over')
+  unsubscribe('net.client.socket', onDial)
   expect(wasSilentOpen).toBe(true)
   await expect.poll(() => sockets.every((socket) => socket.destroyed)).toBe(true)
 })

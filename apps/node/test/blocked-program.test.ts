@@ -1,8 +1,9 @@
 /** A program that may block its event loop keeps its locks meanwhile: see `mayBlockMs` of `connect`. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { type Cluster, connect } from '@holdfast/client'
 import { TIMING_WAN } from '@holdfast/membership'
 import { afterAll, beforeAll, test } from 'vitest'
@@ -110,4 +111,14 @@ test.concurrent('the locks of a program that is killed during a block are free s
   const blocked = await block({ name: 'killed', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   blocked.program.kill('SIGKILL')
   await expect(blocked.waited).resolves.toBeGreaterThan(0)
+})
+
+test('a program that `node` gets as a text has a thread, too', async ({ expect }) => {
+  const text = `import { connect } from '@holdfast/client'
+    const cluster = await connect('${node.address}', { token: '${token}', mayBlockMs: 1 })
+    console.log(cluster.node)
+    await cluster.close()`
+  const words = ['--conditions=@holdfast/source', '--input-type=module', '--eval', text]
+  const { stdout } = await promisify(execFile)(process.execPath, words, { cwd: import.meta.dirname })
+  expect(stdout).toBe('n1\n')
 })

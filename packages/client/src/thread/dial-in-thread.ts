@@ -20,7 +20,9 @@ function startThread(): Worker {
       'with `mayBlockMs`, the client starts a thread from a file of its package, and that file is not here: tell your bundler that @holdfast/client is external',
     )
   }
-  const started = new Worker(file, { name: 'holdfast connections' })
+  // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
+  const start = `import(${JSON.stringify(file.href)})`
+  const started = new Worker(start, { eval: true, name: 'holdfast connections' })
   started.on('error', (error) => process.emitWarning(error, 'HoldfastThreadWarning'))
   started.once('exit', () => {
     thread = undefined

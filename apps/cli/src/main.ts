@@ -6,6 +6,13 @@ import { EXIT } from './exit-code.ts'
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()
 const { checkNodeVersion } = await import('@holdfast/primitives')
+try {
+  // An old Node.js cannot even load the program.
+  checkNodeVersion(process.versions.node)
+} catch (error) {
+  tell((error as Error).message, EXIT.internal, process.argv.includes('--json'))
+  process.exit(EXIT.internal)
+}
 const { createProgram, judgeError, wantsJson } = await import('./program.ts')
 
 // The reader of the output has gone, so the command ends without an error message.
@@ -24,7 +31,6 @@ const program = createProgram({
 })
 
 try {
-  checkNodeVersion(process.versions.node)
   const words = process.argv.slice(2)
   // `--json` is a flag of each command, and people also write it before the command.
   if (words[0] === '--json') words.unshift(...words.splice(1, 1))
@@ -32,9 +38,11 @@ try {
 } catch (error) {
   const json = wantsJson(program)
   const { code, sentence } = judgeError(error, json)
-  if (sentence !== undefined) {
-    const told = { message: sentence, event: 'error', exitCode: code }
-    process.stderr.write(json ? `${JSON.stringify(told)}\n` : `holdfast: ${sentence}\n`)
-  }
+  if (sentence !== undefined) tell(sentence, code, json)
   process.exitCode = code
+}
+
+function tell(message: string, exitCode: number, json: boolean): void {
+  const told = { message, event: 'error', exitCode }
+  process.stderr.write(json ? `${JSON.stringify(told)}\n` : `holdfast: ${message}\n`)
 }

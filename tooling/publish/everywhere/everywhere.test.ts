@@ -59,16 +59,24 @@ test('a program in a bundle that may block is told to leave the client out of it
   expect(said).toContain('tell your bundler that @holdfast/client is external')
 })
 
-test('an older Node.js is told so in a sentence', async ({ skip }) => {
-  skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
-  const sentence = 'Holdfast needs Node.js 22.12 or later, and this is 20.20.2'
-  const node = await nodeOf('20.20.2', consumer)
-  for (const file of ['import.mjs', 'require.cjs', 'node_modules/@holdfast/cli/dist/main.js']) {
-    const said = await consumer.run(node, [file])
-    expect(said).toContain(sentence)
-    expect(said).not.toMatch(/^ +at /m)
-  }
-})
+const command = 'node_modules/@holdfast/cli/dist/main.js'
+
+test.for([
+  ['20.20.2', ['import.mjs', 'require.cjs', command]],
+  ['18.20.5', [command]],
+] as const)(
+  'Node.js %s is told in a sentence that it is too old',
+  async ([version, files], { skip }) => {
+    skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
+    const sentence = `Holdfast needs Node.js 22.12 or later, and this is ${version}`
+    const node = await nodeOf(version, consumer)
+    for (const file of files) {
+      const said = await consumer.run(node, [file])
+      expect(said).toContain(sentence)
+      expect(said).not.toMatch(/^ +at /m)
+    }
+  },
+)
 
 test('the client weighs what the READMEs say', async () => {
   const client = await createConsumer(['@holdfast/client'])

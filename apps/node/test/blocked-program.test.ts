@@ -119,6 +119,8 @@ test('a program that `node` gets as a text has a thread, too', async ({ expect }
     console.log(cluster.node)
     await cluster.close()`
   const words = ['--conditions=@holdfast/source', '--input-type=module', '--eval', text]
-  const { stdout } = await promisify(execFile)(process.execPath, words, { cwd: import.meta.dirname })
+  const { stdout } = await promisify(execFile)(process.execPath, words, {
+    cwd: import.meta.dirname,
+  })
   expect(stdout).toBe('n1\n')
 })

@@ -44,12 +44,15 @@ function tellListeners(this: AbortSignal): void {
  */
 export function abortingWith(signals: readonly AbortSignal[]): AbortController {
   const controller = new AbortController()
-  for (const signal of signals) {
-    const abort = (): void => controller.abort(signal.reason)
-    if (signal.aborted) abort()
-    else onAbort(signal, abort)
-  }
+  for (const signal of signals) abortWith(controller, signal)
   return controller
+}
+
+/** Aborts the controller when that signal aborts, which must be short-lived. */
+export function abortWith(controller: AbortController, signal: AbortSignal): void {
+  const abort = (): void => controller.abort(signal.reason)
+  if (signal.aborted) abort()
+  else onAbort(signal, abort)
 }
 
 /**

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Cluster } from '../src/cluster.ts'
 import type { Lockspace } from '../src/lockspace.ts'
 import {
@@ -47,6 +47,14 @@ describe('requestAll', () => {
       code: 'lock-timed-out',
     })
     await expect.poll(() => node.busyCount).toBe(1)
+  })
+
+  test('does not look at all earlier locks for each further name', async () => {
+    const any = vi.spyOn(AbortSignal, 'any')
+    onTestFinished(() => any.mockRestore())
+    const names = Array.from({ length: 100 }, (_, at) => `name-${at}`)
+    await requestAll(here, names, () => undefined)
+    expect(any.mock.calls.flat(2).length).toBeLessThanOrEqual(names.length)
   })
 
   test('has one time limit for all of them', async () => {

@@ -12,7 +12,7 @@ import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-option
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
-import { abortingWith } from '../on-abort.ts'
+import { abortWith } from '../on-abort.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
@@ -49,11 +49,13 @@ export async function acquireAll(
   const timeLeft = deadline(options)
   const places = new Map(names.map((name) => [nameOf(name), name]))
   const held = new Map<string, Lock>()
+  const lost = new AbortController()
+  const end = signal === undefined ? lost.signal : AbortSignal.any([signal, lost.signal])
   try {
     for (const [place, name] of [...places].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      const signals = [...held.values()].map((lock) => lock.signal)
-      const end = AbortSignal.any(signal === undefined ? signals : [signal, ...signals])
-      held.set(place, await lockspace.acquire(name, { ...timeLeft(), mode, signal: end }))
+      const lock = await lockspace.acquire(name, { ...timeLeft(), mode, signal: end })
+      held.set(place, lock)
+      abortWith(lost, lock.signal)
     }
   } catch (error) {
     await unlockAll(held)
@@ -62,7 +64,7 @@ export async function acquireAll(
   const locks = names.flatMap((name) => held.get(nameOf(name)) ?? [])
   return {
     locks,
-    signal: abortingWith(locks.map((lock) => lock.signal)).signal,
+    signal: lost.signal,
     assertHeld() {
       for (const lock of locks) lock.assertHeld()
     },

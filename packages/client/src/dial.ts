@@ -62,11 +62,13 @@ export function createPortOpener(
     cluster: options.cluster ?? 'holdfast',
   }
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
+  let hasConnected = false
   return async (signal, tokens = new Map()) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
     turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
-    const { port, at } = await dial(turn, { ...dialing, tokens }, signal)
+    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: hasConnected }, signal)
+    hasConnected = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
   }
@@ -89,6 +91,8 @@ export interface Dialing extends DialOptions {
   readonly cluster: string
   /** The tokens of single addresses. */
   readonly tokens: ReadonlyMap<string, string>
+  /** True when locks may depend on the next session, so that the first pauses must be short. */
+  readonly isUrgent: boolean
 }
 
 /** Advice for the caller on errors of the transport. */
@@ -125,13 +129,16 @@ export const dialPatiently: Dial = async (addresses, dialing, signal) => {
     if (leftMs <= 0 || !outcome.some(({ mayPass }) => mayPass)) {
       throw new ConnectError(outcome)
     }
+    const isHurried = dialing.isUrgent && performance.now() - since < HURRY_MS
+    const waitMs = Math.min(leftMs, pauseMs(isHurried ? Math.min(round, 2) : round))
     // Only the signal ends the pause early, and the next line checks it.
-    await delay(Math.min(leftMs, pauseMs(round)), undefined, signal && { signal }).catch(
-      () => undefined,
-    )
+    await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
     signal?.throwIfAborted()
   }
 }
+
+/** A long pause within this time could outlast the program's trust in its locks, in ms. */
+const HURRY_MS = 3_000
 
 /** The pause is random, so that clients that were refused together do not come back together. */
 function pauseMs(round: number): Millis {

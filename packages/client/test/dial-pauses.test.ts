@@ -1,10 +1,11 @@
 import { expect, test, vi } from 'vitest'
-import { createPortOpener } from '../src/dial.ts'
+import { createPortOpener, type Dial, dialPatiently } from '../src/dial.ts'
 
 const delay = vi.hoisted(() => vi.fn<(ms: number) => Promise<void>>())
 vi.mock('@holdfast/transport/timers', async (original) => ({
   ...(await original<object>()),
   delay,
+  performance: { now: () => 0 },
 }))
 
 /** The first pauses of a client that finds no node, in ms. None of them takes any time. */
@@ -27,4 +28,19 @@ test('clients that were refused together come back at different times, and ever 
   for (const round of [0, 1, 2, 3]) {
     expect(new Set(clients.map((pauses) => pauses[round])).size).toBeGreaterThan(1)
   }
+})
+
+test('a client that has lost its connection makes short pauses while it may still trust its locks', async () => {
+  const pauses: number[] = []
+  const enough = new AbortController()
+  delay.mockImplementation(async (ms) => {
+    if (pauses.push(ms) === 6) enough.abort('enough')
+  })
+  const dial = vi.fn<Dial>(dialPatiently)
+  dial.mockResolvedValueOnce({ at: 0 } as Awaited<ReturnType<Dial>>)
+  const options = { token: 'the-token-of-all-clients', patienceMs: Number.POSITIVE_INFINITY }
+  const openPort = createPortOpener(['ws://127.0.0.1:9'], options, dial)
+  await openPort(undefined)
+  await expect(openPort(enough.signal)).rejects.toBe('enough')
+  expect(Math.max(...pauses)).toBeLessThan(400)
 })

@@ -78,7 +78,7 @@ async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Pr
 
 /** Without what no other thread can have. */
 function cloneable(dialing: Dialing): Dialing {
-  const { cluster, token, tokens, tls, patienceMs, outliveMs = OUTLIVE_MS } = dialing
+  const { cluster, token, tokens, isUrgent, tls, patienceMs, outliveMs = OUTLIVE_MS } = dialing
   // The thread could end, and the connection with it, while the program lives and trusts its locks.
-  return defined<Dialing>({ cluster, token, tokens, tls, patienceMs, outliveMs })
+  return defined<Dialing>({ cluster, token, tokens, isUrgent, tls, patienceMs, outliveMs })
 }

@@ -91,7 +91,7 @@ export interface Dialing extends DialOptions {
   readonly cluster: string
   /** The tokens of single addresses. */
   readonly tokens: ReadonlyMap<string, string>
-  /** True when locks may depend on the next session, so that a silent address must not hold the others up. */
+  /** True when locks may depend on the next session, so that the first pauses must be short. */
   readonly isUrgent: boolean
 }
 
@@ -129,20 +129,23 @@ export const dialPatiently: Dial = async (addresses, dialing, signal) => {
     if (leftMs <= 0 || !outcome.some(({ mayPass }) => mayPass)) {
       throw new ConnectError(outcome)
     }
+    const isHurried = dialing.isUrgent && performance.now() - since < HURRY_MS
+    const waitMs = Math.min(leftMs, pauseMs(isHurried ? Math.min(round, 2) : round))
     // Only the signal ends the pause early, and the next line checks it.
-    await delay(Math.min(leftMs, pauseMs(round)), undefined, signal && { signal }).catch(
-      () => undefined,
-    )
+    await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
     signal?.throwIfAborted()
   }
 }
+
+/** A long pause within this time could outlast the program's trust in its locks, in ms. */
+const HURRY_MS = 3_000
 
 /** The pause is random, so that clients that were refused together do not come back together. */
 function pauseMs(round: number): Millis {
   return randomInt(50, 100) * 2 ** Math.min(round, 4)
 }
 
-/** After this time an urgent dial tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
+/** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
 const HEAD_START_MS = 1_000
 
 async function dialFirst(
@@ -153,7 +156,7 @@ async function dialFirst(
   if (addresses.length === 0) return [fault('', 'no address was given')]
   return await firstToAnswer(
     addresses.map((address) => (over) => dialOne(address, dialing, over)),
-    dialing.isUrgent ? HEAD_START_MS : Number.POSITIVE_INFINITY,
+    HEAD_START_MS,
     signal,
   )
 }

@@ -172,7 +172,10 @@ export class SessionKeeper {
     })
     // An adrift session opens no lockspace. The next one continues it, with all that it has by now.
     const adrift = new Promise<void>((resolve) => session.onAdrift(resolve))
-    if (!this.#formers.has(session)) await Promise.race([this.openSpaces.reopenIn(session), adrift])
+    const isAdrift = this.#formers.has(session)
+    // This call waits in both cases. Otherwise it could end before `#opening` is set, and `#openAgain` would take its session
+    // for the next one.
+    await (isAdrift ? undefined : Promise.race([this.openSpaces.reopenIn(session), adrift]))
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
     if (this.#promoted === session) this.#promoted = undefined

@@ -29,6 +29,16 @@ test('a lock goes on in the second session', async () => {
   expect(nodes.lockCount).toBe(0)
 })
 
+test('a lock goes on in a third session when both connections break in one turn', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2', 'n3'])
+  nodes.outliveMs = 60_000
+  const { cluster, lock } = await backedUp(nodes)
+  for (const line of nodes.open) nodes.breakOff(line)
+  await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n3/3')
+  expect(lock.held).toBe(true)
+  await cluster.close()
+})
+
 describe('an unlock does not wait for a second node', () => {
   test('that may not act', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])

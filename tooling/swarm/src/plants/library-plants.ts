@@ -101,6 +101,14 @@ const bugs: readonly Bug[] = [
     schedule: 'one-node-fails',
   },
   {
+    name: 'no-session-after-two-breaks',
+    file: 'packages/client/src/session-keeper.ts',
+    find: 'await (isAdrift ? undefined :',
+    replace: 'if (!isAdrift) await (isAdrift ? undefined :',
+    note: 'a program opens no new session when both its connections break in one turn',
+    schedule: 'rolling-restarts',
+  },
+  {
     name: 'second-node-gets-the-blame',
     file: 'packages/session/src/machine/backed-locks.ts',
     find: 'until > (trusts[1] ?? until) + this.#pauseMs / 2',

@@ -126,11 +126,20 @@ export class Socket implements Channel {
     else this.process.after(silentMs, () => this.#end())
   }
 
-  #end(): void {
-    if (!this.#sockets.open.delete(this)) return
+  /** A device ends these connections of the same process, too. The program hears of all before any promise settles. */
+  cutWith(others: readonly Socket[], tellAfterMs: Millis | undefined): void {
+    for (const socket of [this, ...others]) socket.#connection.cut(tellAfterMs)
+    this.#end(others)
+  }
+
+  #end(others: readonly Socket[] = []): void {
+    const ended = [this, ...others].filter((socket) => this.#sockets.open.delete(socket))
+    if (ended.length === 0) return
     this.process.after(0, () => {
-      this.#read()
-      this.#events?.onClose('the connection has ended')
+      for (const socket of ended) {
+        socket.#read()
+        socket.#events?.onClose('the connection has ended')
+      }
     })
   }
 

@@ -39,6 +39,22 @@ test('a lock goes on in a third session when both connections break in one turn'
   await cluster.close()
 })
 
+test('a lock and a waiting request go on in a fourth session when the third one breaks during its move', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2', 'n3', 'n4'])
+  nodes.outliveMs = 60_000
+  const { cluster, lock } = await backedUp(nodes)
+  const next = cluster.lockspace('s').acquire('a')
+  await until(() => nodes.line(0).calls.filter(({ kind }) => kind === 'request').length === 2)
+  nodes.stalls = ({ node }, { kind }) => node === 'n3' && kind === 'inherited'
+  for (const line of nodes.open) nodes.breakOff(line)
+  await until(() => nodes.stalled.length > 0)
+  nodes.breakOff(nodes.line(2))
+  await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n4/4')
+  await lock.unlock()
+  expect(await inTime(next)).toMatchObject({ held: true })
+  await cluster.close()
+})
+
 describe('an unlock does not wait for a second node', () => {
   test('that may not act', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])

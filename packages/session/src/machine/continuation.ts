@@ -241,6 +241,8 @@ export class Continuation implements FormerSession {
     this.#services.put({ kind: 'room' })
   }
 
+  readonly has = (lock: number): boolean => this.#moving.has(lock)
+
   take(lock: number): MovedLock | undefined {
     const isOlder = this.#isAnswered && this.repeated.has(lock) && this.#services.held.has(lock)
     return isOlder || this.backups.has(lock) ? undefined : this.#moving.take(lock)

@@ -6,8 +6,11 @@
  * - The newer session had backups. Its message that it uses a backup (`took`) may still be on the way to the master. The heir
  *   could inherit the backup's partner from an older session, and the master would then free a backup that is in use. After the
  *   answer, the masters have got all messages of the newer session.
- * - The newer session has repeated a request that an older session still has. Then two locks have one number, and the newer
- *   lock is the program's. The heir refuses the older lock, unless the program still waits for the grant.
+ * - The newer session has repeated a request that an older session still has, and has got that lock. Then two locks have one
+ *   number, and the newer lock is the program's. The heir refuses the older lock.
+ *
+ * The heir waits in no other case. The newer session may have inherited a backup, and its node then answers only when the
+ * session of the backup's partner has been asked, too.
  */
 import type { SentCall } from './outgoing.ts'
 import type { FormerSession, MovedLock } from './session-words.ts'
@@ -46,8 +49,14 @@ export class FormerSessions {
       const call = this.#unsent.get(number)
       this.#unsent.delete(number)
       if (call !== undefined) this.#send(call)
-      if (former.hadBackups || former.repeated.size > 0) return
+      if (former.hadBackups || this.#mayComeTwice(former.repeated)) return
     }
+  }
+
+  /** True when the heir still has to get one of these locks. It has made the other requests again itself. */
+  #mayComeTwice(repeated: ReadonlySet<number>): boolean {
+    const { all } = this
+    return [...repeated].some((lock) => all.some((former) => former.has(lock)))
   }
 
   get all(): readonly FormerSession[] {

@@ -56,8 +56,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'lockspace-not-moved',
     file: keeper,
-    find: 'await Promise.race([this.openSpaces.reopenIn(session), adrift])',
-    replace: 'await undefined',
+    find: 'Promise.race([this.openSpaces.reopenIn(session), adrift])',
+    replace: 'undefined',
     note: 'the next session of a program does not open its lockspaces',
   },
   {
@@ -102,7 +102,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'no-session-after-two-breaks',
-    file: 'packages/client/src/session-keeper.ts',
+    file: keeper,
     find: 'await (isAdrift ? undefined :',
     replace: 'if (!isAdrift) await (isAdrift ? undefined :',
     note: 'a program opens no new session when both its connections break in one turn',

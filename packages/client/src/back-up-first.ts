@@ -4,12 +4,12 @@
  */
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
-import type { BackUpOptions } from './back-up.ts'
-import { BACK_UP_MS } from './back-up.ts'
+import { BACK_UP_MS, type BackUpOptions } from './back-up.ts'
 import type { ConvertOptions } from './options.ts'
 
 type Limits = Pick<ConvertOptions, 'signal' | 'timeoutMs'>
 
+/** The part of `Lock` that this file uses. */
 interface Granted {
   backUp(options: BackUpOptions): Promise<boolean>
   assertHeld(): void

@@ -31,7 +31,7 @@ export function backupWait({
   }
 }
 
-/** Hands a new lock to its program after that wait. Rejects with the signal's reason, and with `LockLostError`. */
+/** Hands a lock to its program after that wait, also after an abort: an unlock would end an adopted orphan. Rejects with `LockLostError`. */
 export async function withBackup<Lock extends Granted>(
   granting: Promise<Lock>,
   limits: Limits,
@@ -39,20 +39,17 @@ export async function withBackup<Lock extends Granted>(
   const wait = backupWait(limits)
   const lock = await granting
   await wait(lock)
-  if (limits.signal?.aborted === true) lock.release()
-  limits.signal?.throwIfAborted()
   lock.assertHeld()
   return lock
 }
 
-/** The same for an adopted orphan. The program gets it after an abort, too, because an unlock would be its end. */
-export async function adoptedWithBackup<Lock extends Granted>(
-  adopting: Promise<Lock>,
+/** The same for a new lock. After an abort the client gives it back, and the call rejects with the signal's reason. */
+export async function newWithBackup<Lock extends Granted>(
+  granting: Promise<Lock>,
   limits: Limits,
 ): Promise<Lock> {
-  const wait = backupWait(limits)
-  const lock = await adopting
-  await wait(lock)
-  lock.assertHeld()
-  return lock
+  const lock = await withBackup(granting, limits)
+  if (limits.signal?.aborted !== true) return lock
+  lock.release()
+  throw limits.signal.reason
 }

@@ -1,7 +1,7 @@
 import { textOfName } from '@holdfast/session'
 import { acquire, acquireOrphan } from './acquire.ts'
 import { inAny } from './ask-any.ts'
-import { adoptedWithBackup, withBackup } from './back-up-first.ts'
+import { newWithBackup, withBackup } from './back-up-first.ts'
 import { assertCallback, assertObject } from './check-options.ts'
 import { LockDeniedError, LockLostError } from './errors.ts'
 import { firstCall, newLock } from './first-call.ts'
@@ -95,7 +95,7 @@ export class NamedLockspace implements Lockspace {
 
   acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
     const granting = acquire(this.#context, name, options)
-    return this.#context.keeper.backUpFirst ? withBackup(granting, options) : granting
+    return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
   }
 
   async tryAcquire(
@@ -143,7 +143,7 @@ export class NamedLockspace implements Lockspace {
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
     const adopting = acquireOrphan(this.#context, name, options)
-    return this.#context.keeper.backUpFirst ? adoptedWithBackup(adopting, options) : adopting
+    return this.#context.keeper.backUpFirst ? withBackup(adopting, options) : adopting
   }
 
   enqueue(options: EnqueueOptions): LockHandle {

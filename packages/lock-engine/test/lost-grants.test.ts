@@ -80,15 +80,7 @@ test('a value that missed a write beside a range does not become valid with the 
 
 test('a conversion to a range does not write its value again over that of a later writer', () => {
   const world = new World({ nodes: 3, checksEachStep: true })
-  world.hold(world.session(1), 'a', 'NL')
-  const lock = world.hold(world.session(2), 'a', 'EX', { useValue })
-  const writer = world.request(world.session(3), 'a', 'EX', high)
-  world.settle()
-  world.convert(lock, 'EX', { ...low, useValue, value: bytesOf('old') })
-  world.cluster.settle(unheard)
-  world.unlock(writer, { value: bytesOf('new') })
-  world.cluster.settle(unheard)
-  expect(outcomes(writer)).toEqual(['granted EX', 'unlocked'])
+  const lock = writeUnheardAndOverwrite(world)
   world.halt(1, { mute: true })
   world.changeView()
   expect(lock.completions[1]).toMatchObject({ outcome: 'granted', value: { valid: false } })
@@ -110,14 +102,7 @@ test('a conversion that writes nothing leaves the value valid when the master ha
 
 test('a write in doubt stays in doubt when the next master hands the tree over', () => {
   const world = new World({ nodes: 4, checksEachStep: true })
-  world.hold(world.session(1), 'a', 'NL')
-  const lock = world.hold(world.session(2), 'a', 'EX', { useValue })
-  const writer = world.request(world.session(3), 'a', 'EX', high)
-  world.settle()
-  world.convert(lock, 'EX', { ...low, useValue, value: bytesOf('old') })
-  world.cluster.settle(unheard)
-  world.unlock(writer, { value: bytesOf('new') })
-  world.cluster.settle(unheard)
+  const lock = writeUnheardAndOverwrite(world)
   world.halt(1, { mute: true })
   const view = world.propose({ notes: [moveNote('a', 1, 4)] })
   world.installAll(view)
@@ -128,3 +113,17 @@ test('a write in doubt stays in doubt when the next master hands the tree over',
   world.changeView({ notes: [moveNote('a', 4, 3)] })
   expect(lock.completions[1]).toMatchObject({ outcome: 'granted', value: { valid: false } })
 })
+
+/** A lock writes a value in a conversion whose answer does not arrive. Then another lock writes a newer one. */
+function writeUnheardAndOverwrite(world: World) {
+  world.hold(world.session(1), 'a', 'NL')
+  const lock = world.hold(world.session(2), 'a', 'EX', { useValue })
+  const writer = world.request(world.session(3), 'a', 'EX', high)
+  world.settle()
+  world.convert(lock, 'EX', { ...low, useValue, value: bytesOf('old') })
+  world.cluster.settle(unheard)
+  world.unlock(writer, { value: bytesOf('new') })
+  world.cluster.settle(unheard)
+  expect(outcomes(writer)).toEqual(['granted EX', 'unlocked'])
+  return lock
+}

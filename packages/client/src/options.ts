@@ -14,12 +14,13 @@ export interface ConvertOptions {
   readonly queueFair?: boolean
   /**
    * How long the conversion may wait, in ms. Then it rejects with `LockTimeoutError`, and the lock keeps its
-   * mode.
+   * mode. While the node does not answer, that comes 250 ms later, and the client undoes a late grant. It cannot undo
+   * a conversion that gives something up (PR to CW) or writes a value, so such a call waits for the answer.
    */
   readonly timeoutMs?: number
   /** Hides this wait from the deadlock search. Default false. */
   readonly noDeadlockWait?: boolean
-  /** Ends the wait: the call rejects with the signal's reason, unless the conversion was granted before. */
+  /** Ends the wait as `timeoutMs` does: the call rejects with the signal's reason, unless the conversion was granted before. */
   readonly signal?: AbortSignal
 }
 

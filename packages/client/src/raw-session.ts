@@ -36,7 +36,16 @@ export type NumberlessCall = RawCall extends infer Call
 export type RawEvent = Exclude<
   SessionEvent,
   {
-    kind: 'opened' | 'pong' | 'closed' | 'inherited' | 'continued' | 'moving' | 'revoking' | 'saved'
+    kind:
+      | 'opened'
+      | 'pong'
+      | 'closed'
+      | 'inherited'
+      | 'continued'
+      | 'moving'
+      | 'revoking'
+      | 'saved'
+      | 'queued'
   }
 >
 
@@ -136,6 +145,7 @@ class ToolSession extends SessionDriver implements RawSession {
       case 'back-up':
       case 'drop-backups':
       case 'no-backups':
+      case 'backup-blocks':
       case 'room':
         // These outputs are ignored. The completion reports an unlock already, and a tool needs no `room`. No
         // session continues this one.

@@ -3,6 +3,7 @@
  * than a moment. So the program keeps those locks when the node of its first session dies.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { BackupState } from '@holdfast/session'
 import type { BackupNews, Session } from './session/session.ts'
 
 /** The pause after a failed attempt to open the second session, ms. It doubles up to the longest one. */
@@ -50,7 +51,7 @@ export class SecondSession {
 
   /** Passes the news of one session on to the other one. */
   hear(from: Session, news: BackupNews): void {
-    if (news.kind === 'no-backups') {
+    if (news.kind === 'no-backups' || news.kind === 'backup-blocks') {
       if (from === this.#second) this.#first?.hearBackups(news)
       this.#wake()
       return
@@ -75,10 +76,16 @@ export class SecondSession {
   async backUp(first: Session, lock: number): Promise<boolean> {
     if (first === this.#first && this.#second === undefined) await this.#open(first)
     if (first !== this.#first || this.#second === undefined) return false
+    // A conversion that has just been granted may have left a backup in the old mode.
+    if (isUnderWay(this.#second.backupOf(lock))) await this.#settled(lock)
     await this.#hurry(lock)
-    if (first !== this.#first) return false
+    return first === this.#first && (await this.#settled(lock))
+  }
+
+  /** Resolves when the second node has answered all calls for the backup, with true if the lock has one then. */
+  async #settled(lock: number): Promise<boolean> {
     const state = this.#second?.backupOf(lock)
-    if (state !== 'asked') return state === 'held'
+    if (!isUnderWay(state)) return state === 'held'
     return await new Promise((end) => this.#waiting.add({ lock, end }))
   }
 
@@ -93,7 +100,7 @@ export class SecondSession {
   #wake(): void {
     for (const waiting of this.#waiting) {
       const state = this.#second?.backupOf(waiting.lock)
-      if (state === 'asked') return
+      if (isUnderWay(state)) return
       this.#waiting.delete(waiting)
       waiting.end(state === 'held')
     }
@@ -164,4 +171,8 @@ export class SecondSession {
   close(): void {
     this.#second?.close()
   }
+}
+
+function isUnderWay(state: BackupState | undefined): boolean {
+  return state === 'asked' || state === 'going'
 }

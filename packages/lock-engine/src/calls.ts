@@ -213,8 +213,9 @@ export type EngineCall =
       readonly session: string
       readonly ticket: string
       /**
-       * At most 256 numbers. Persistent locks and those with a pending call are left out. So is a lock whose parent
-       * has no backup in this session. Unlock a backup only after the answers for all backups below it.
+       * At most 256 numbers. A lock with a pending call is left out, unless that is a conversion which was `queued`. So is a
+       * lock whose parent has no backup in this session. Unlock a backup only after the answers for all backups below it.
+       * The backup of a converting lock gets a `blocking` event when the conversion waits for nothing else.
        */
       readonly locks?: readonly number[]
     }

@@ -92,6 +92,8 @@ export type EngineEvent =
     }
   /** Another call waits for a mode that this lock blocks. */
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  /** This conversion waits in its queue, and its lock can have a backup meanwhile. Only a session with a ticket hears that. */
+  | { readonly kind: 'queued'; readonly call: number; readonly lock: number }
   /** The lock is gone without an unlock, because its lockspace was left with `discard`. */
   | { readonly kind: 'lost'; readonly lock: number }
   /**

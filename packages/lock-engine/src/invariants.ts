@@ -4,8 +4,9 @@ import type { HolderTable } from './holder/holder-table.ts'
 import { isSameLock } from './lock-id.ts'
 import { isCompatible, lockModes } from './lock-mode.ts'
 import type { Adoptions } from './master/adoptions.ts'
+import { backupInTheWay } from './master/backups.ts'
 import { haveSameOwner } from './master/claims.ts'
-import { grantableMode } from './master/grant-test.ts'
+import { grantableMode, isGrantableWithout } from './master/grant-test.ts'
 import type { MasterTable } from './master/master-table.ts'
 import type { MasterCopy, Resource } from './master/resource.ts'
 import { isOrphan, isStranded, partnerOf } from './master/survival.ts'
@@ -76,7 +77,11 @@ function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): vo
   if (passes.has(resource)) return
   for (const queue of [resource.converting, resource.waiting]) {
     for (const copy of queue) {
-      const isStuck = grantableMode(resource, copy, 'queued') !== undefined
+      const backup = backupInTheWay(copy)
+      const isStuck =
+        backup === undefined
+          ? grantableMode(resource, copy, 'queued') !== undefined
+          : isGrantableWithout(backup, copy) && backup.notified?.ofTry !== 'EX'
       invariant(!isStuck, 'nothing stays queued that the rules would grant')
     }
   }

@@ -70,7 +70,10 @@ export interface RequestFields extends Terms {
 export interface FormerLock extends LockId {
   /** The epoch that admitted its node. After a restart the node uses the numbers of its locks again. */
   readonly joined: Epoch
-  /** For a backup: the last ask of that lock. A down-conversion has no answer, so it may still be on its way. */
+  /**
+   * For a backup: the attempt of that lock whose outcome the backup gets. A down-conversion has no answer, so it may still be
+   * on its way. A queued conversion may have been granted since.
+   */
   readonly ask?: number
 }
 

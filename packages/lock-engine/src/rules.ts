@@ -1,5 +1,5 @@
 /** The rules of modes, ranges and conversions that the client needs too, without the engine. */
-export { type Claim, forgetsWhatItBlocks, isDown, waitingTerms } from './conversion.ts'
+export { type Claim, forgetsWhatItBlocks, givesUp, isDown, waitingTerms } from './conversion.ts'
 export { usesFrom } from './fencing-tokens.ts'
 export { canWrite, isCompatible } from './lock-mode.ts'
 export { isPlainCall } from './lone/plain-calls.ts'

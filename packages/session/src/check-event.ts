@@ -222,6 +222,7 @@ const check = isUnion<SessionEvent>({
     },
   ],
   blocking: [{ lock: isUint(), mode: isMode }, {}],
+  queued: [{ call: isUint(), lock: isUint() }, {}],
   lost: [{ lock: isUint() }, {}],
   inherited: [
     { lock: isUint(), mode: isMode },

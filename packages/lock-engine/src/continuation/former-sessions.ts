@@ -17,6 +17,7 @@
  */
 import { isSameSecret, type NodeId } from '@holdfast/primitives'
 import { flag, has } from '../flags.ts'
+import { canHaveBackup, lastSettledAsk } from '../holder/backups.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
@@ -96,7 +97,9 @@ export class FormerSessions {
     for (const number of locks) {
       this.#orders.unfold(to.former, number)
       const lock = entry.locks.get(number)
-      if (lock !== undefined && canHaveBackup(lock)) this.#offer(to, lock, flag.backup)
+      if (lock === undefined || !canHaveBackup(lock)) continue
+      // A new master may not know that the two are partners. Its ordinary notice then ends the backup.
+      this.#offer(to, lock, flag.backup | (lock.pending === undefined ? 0 : flag.notify))
     }
   }
 
@@ -168,7 +171,7 @@ export class FormerSessions {
       ...(owner === undefined ? {} : { owner }),
       ...(parent === undefined ? {} : { parent }),
       ...(partner === undefined ? {} : { partner }),
-      ...(has(more, flag.backup) ? { ask: lock.asks } : {}),
+      ...(has(more, flag.backup) ? { ask: lastSettledAsk(lock) } : {}),
     })
   }
 
@@ -206,10 +209,4 @@ export class FormerSessions {
       for (const continuation of all) if (lost.has(continuation.to)) all.delete(continuation)
     }
   }
-}
-
-/** The state of a lock with a pending call is not certain. */
-function canHaveBackup({ granted, pending, cancel, unlock }: HeldLock): boolean {
-  const isAtRest = pending === undefined && cancel === undefined && unlock === undefined
-  return granted !== undefined && isAtRest
 }

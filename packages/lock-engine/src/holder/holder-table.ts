@@ -30,6 +30,7 @@ import {
   onQueued,
   onUnlocked,
 } from './answers.ts'
+import { canHaveBackup } from './backups.ts'
 import { endUnsent } from './completions.ts'
 import {
   believe,
@@ -227,8 +228,7 @@ export class HolderTable {
           forgetLostHolders(lock, (node) => !isMemberSince(this.#engine.view, node, epoch))
         break
       case 'queued':
-        onQueued(this.#engine, lock, answer)
-        this.#clocks.start(lock, this.#engine.now)
+        this.#onQueued(lock, answer)
         break
       case 'denied':
         onDenied(this.#engine, lock, answer)
@@ -246,6 +246,15 @@ export class HolderTable {
         this.#onNotMaster(lock)
         break
     }
+  }
+
+  #onQueued(lock: HeldLock, answer: Extract<Answer, { readonly kind: 'queued' }>): void {
+    onQueued(this.#engine, lock, answer)
+    this.#clocks.start(lock, this.#engine.now)
+    const { session, sessionLock, pending } = lock
+    if (pending?.call === undefined || !canHaveBackup(lock)) return
+    if (this.registry.sessions.get(session)?.ticket === undefined) return
+    this.#engine.event(session, { kind: 'queued', call: pending.call, lock: sessionLock })
   }
 
   #onGranted(lock: HeldLock, answer: Extract<Answer, { readonly kind: 'granted' }>): void {

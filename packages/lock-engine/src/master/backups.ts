@@ -5,6 +5,7 @@
  *   the first lock ends, and nobody used the backup ──► the backup blocks like an ordinary lock, and leaves no orphan
  *   an heir gets the first lock, or its unlock writes a value ──► the backup only blocks until it ends, like a former lock
  *   the program goes on with the backup (`took`) ──► the backup adopts the first lock: see `adoptions.ts`
+ *   a queued conversion of the first lock waits only for the backup ──► the master notifies the backup, and grants after its end
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */
 import { flag, has } from '../flags.ts'
@@ -21,6 +22,18 @@ export function isBackup(copy: MasterCopy): boolean {
 export function isBackupInUse(copy: MasterCopy): boolean {
   const partner = partnerOf(copy)
   return partner !== undefined && !isBackup(copy) && !isBackup(partner)
+}
+
+/** The backup that a conversion of this lock waits for. One in NL cannot be notified, and blocks nothing. */
+export function backupInTheWay(lock: MasterCopy): MasterCopy | undefined {
+  const backup = partnerOf(lock)
+  const blocks = backup?.placed === true && backup.granted !== 'NL' && !isStranded(backup)
+  return blocks && isBackup(backup) ? backup : undefined
+}
+
+/** True for the backup of a lock whose conversion is queued. Like that lock, it gets no ordinary notices. */
+export function backsConversion(copy: MasterCopy): boolean {
+  return isBackup(copy) && partnerOf(copy)?.wanted !== undefined
 }
 
 export function pairUp(lock: MasterCopy, backup: MasterCopy): void {

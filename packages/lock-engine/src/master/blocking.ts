@@ -4,6 +4,7 @@ import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '.
 import type { Job } from '../long-work.ts'
 import { overlaps } from '../ranges/range.ts'
 import type { MasterServices } from '../services.ts'
+import { backsConversion } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
@@ -74,7 +75,7 @@ function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode 
 }
 
 function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
-  if (!has(copy.traits, flag.notify) || isStranded(copy)) return
+  if (!has(copy.traits, flag.notify) || isStranded(copy) || backsConversion(copy)) return
   const isNews = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
   noteWaiter(copy, mode)
   if (isNews) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
@@ -131,7 +132,12 @@ export function notifyBlockers(master: MasterServices, waiter: WantingCopy): voi
 }
 
 function notifyOfTry(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
-  if (isStranded(copy) || !isHigher(mode, copy.notified?.ofTry)) return
+  if (!isStranded(copy) && !backsConversion(copy)) notifyOnce(master, copy, mode)
+}
+
+/** Notifies a holder of a mode, unless an earlier call of this function has named one as high. */
+export function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
+  if (!isHigher(mode, copy.notified?.ofTry)) return
   copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofTry: mode }
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
 }

@@ -28,6 +28,15 @@ export function grantableMode(
   return canBeGranted(resource, copy, alternate, occasion) ? alternate : undefined
 }
 
+/** True when a queued call could be granted if that holder were not there. */
+export function isGrantableWithout(holder: MasterCopy, copy: MasterCopy): boolean {
+  const { resource, granted = 'NL', range } = holder
+  resource.held.remove(holder, granted, range)
+  const mode = grantableMode(resource, copy, 'queued')
+  resource.held.add(holder, granted, range)
+  return mode !== undefined
+}
+
 /**
  * True when the lock can have that mode now. The rules have the order of `_can_be_granted` of Linux fs/dlm,
  * which follows the algorithm published for VMS (Davis, VAXcluster Principles, chapter 6).

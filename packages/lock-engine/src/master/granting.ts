@@ -9,9 +9,9 @@ import { canWrite, type LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
-import { isBackupInUse } from './backups.ts'
-import { notifyHolders } from './blocking.ts'
-import { grantableMode } from './grant-test.ts'
+import { backupInTheWay, isBackupInUse } from './backups.ts'
+import { notifyHolders, notifyOnce } from './blocking.ts'
+import { grantableMode, isGrantableWithout } from './grant-test.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
 import { isStranded } from './survival.ts'
@@ -123,6 +123,8 @@ export function keepGranted(master: MasterServices, copy: MasterCopy): void {
   if (granted === undefined) return
   placeGranted(master, copy, granted, range)
   if (queue === 'granted') copy.since = since
+  const backup = backupInTheWay(copy)
+  if (backup !== undefined) copy.resource.notices.noteGranted(backup)
 }
 
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
@@ -263,6 +265,12 @@ function grantAnyOrder(
 }
 
 function grantIfPossible(master: MasterServices, copy: MasterCopy, freed: Freed[]): boolean {
+  const backup = backupInTheWay(copy)
+  if (backup !== undefined) {
+    // The program may go on with its backup until it has given that up. So the two keep the same mode.
+    if (isGrantableWithout(backup, copy)) notifyOnce(master, backup, 'EX')
+    return false
+  }
   const mode = grantableMode(copy.resource, copy, 'queued')
   if (mode === undefined) return false
   const { granted, range } = copy

@@ -345,9 +345,9 @@ export function inherit(
   copy: MasterCopy,
   held: MasterCopy | undefined,
 ): MasterCopy | undefined {
-  const isThere = held?.resource === copy.resource && held.wanted === undefined && !isStranded(held)
-  const hasBackup = has(copy.traits, flag.backup) && held?.survival?.partner !== undefined
-  if (held?.granted === undefined || !isThere || hasBackup || isBackupInUse(held)) {
+  const isThere = held?.resource === copy.resource && !isStranded(held)
+  const obstacle = has(copy.traits, flag.backup) ? held?.survival?.partner : held?.wanted
+  if (held?.granted === undefined || !isThere || obstacle !== undefined || isBackupInUse(held)) {
     deny(master, copy, { why: 'no-orphan' })
     return undefined
   }

@@ -17,7 +17,7 @@ import {
 import { inLineWords } from './line-words.ts'
 import { type Fields, named, type Word, wordsOf } from './word.ts'
 
-type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continued'>
+type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continued' | 'queued'>
 
 /** The fields that tell which lock or call an event is about, and its outcome. */
 type Address = 'kind' | 'call' | 'lock' | 'outcome'

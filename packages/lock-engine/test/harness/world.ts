@@ -72,6 +72,8 @@ export interface Session {
   readonly locks: Map<number, Held>
   /** The locks that the session has inherited from earlier sessions, by number. */
   readonly inherited: Map<number, Inherited>
+  /** All events, oldest first. */
+  readonly events: EngineEvent[]
   calls: number
   closed: boolean
 }
@@ -208,6 +210,7 @@ export class World {
       answers: new Map(),
       locks: new Map(),
       inherited: new Map(),
+      events: [],
       calls: 0,
       closed: false,
     }
@@ -344,6 +347,7 @@ export class World {
       throw new Error(`an event for session ${number}, which is not open on node ${process.id}`)
     }
     this.#referee?.onEvent(session, event)
+    session.events.push(event)
     if (event.kind === 'completion') {
       if (session.completions.has(event.call)) throw new Error(`call ${event.call} ended twice`)
       if (event.call > session.calls) throw new Error(`call ${event.call} ended before it was made`)
@@ -351,7 +355,7 @@ export class World {
       session.locks.get(event.lock)?.completions.push(event)
     } else if (event.kind === 'blocking') session.locks.get(event.lock)?.blocking.push(event.mode)
     else if (event.kind === 'inherited') session.inherited.set(event.lock, event)
-    else if ('call' in event) {
+    else if ('call' in event && event.kind !== 'queued') {
       if (session.answers.has(event.call)) throw new Error(`call ${event.call} was answered twice`)
       session.answers.set(event.call, event)
     }

@@ -5,6 +5,7 @@
  *
  *   held for a moment, or `back-up-now` ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
+ *   its conversion is `queued` ──► back-up ──► backup-blocks, or the grant ──► drop-backups ──► the program hears of the grant
  *
  * In a *look*, which comes with a ping, the session searches its locks for those without a backup. `young-locks.ts` finds a
  * few of these locks sooner. `backup-order.ts` has the rules for the calls that wait.
@@ -14,7 +15,7 @@ import type { ClientLimits } from '../limits.ts'
 import type { LockCall } from '../messages.ts'
 import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
 import { isOfLock } from './call-ends.ts'
-import type { Asked, LockListener, Trusted } from './session-words.ts'
+import type { Asked, CompletionEvent, Event, LockListener, Trusted } from './session-words.ts'
 import { YoungLocks } from './young-locks.ts'
 
 /** With more calls under way or more locks, a lock waits for a look, because an early backup would read them all. */
@@ -47,6 +48,8 @@ export class BackedLocks {
   readonly #backed: BackupOrder
   /** Locks that got no backup: how often, and for how many more looks each is left alone. */
   readonly #resting = new Map<number, { readonly refusals: number; looks: number }>()
+  /** The conversion of each lock that the node has last reported as queued. */
+  readonly #queued = new Map<number, number>()
   /** The locks without a backup at the last look. */
   #seen: ReadonlySet<number> = new Set()
   #lookAt: Instant = Number.NEGATIVE_INFINITY
@@ -150,7 +153,7 @@ export class BackedLocks {
   #choose(locks: readonly number[], most = ASKED_MAX): readonly number[] {
     if (locks.length === 0) return NONE
     const { held, pending } = this.#services
-    const busy = locksOf(pending.each())
+    const busy = locksOf(pending.each(), this.#queued)
     const due: number[] = []
     for (const lock of locks) {
       if (due.length === most) break
@@ -202,6 +205,25 @@ export class BackedLocks {
     return this.#backed.holdsBack(call, this.#above(listener), listener?.resource?.name)
   }
 
+  /** A conversion may wait for long, so its lock gets a backup again, as a new lock does. */
+  onQueued({ lock, call }: Event<'queued'>, now: Instant): void {
+    this.#queued.set(lock, call)
+    this.young.onGranted(lock, now)
+  }
+
+  /** A master notifies the backup of a converting lock only when the conversion waits for nothing else. */
+  onBlocks(lock: number): void {
+    const call = this.#queued.get(lock)
+    if (call !== undefined && this.#services.pending.has(call)) this.#backed.drop(lock)
+  }
+
+  /** Ends the backup of a lock that has been converted. True when the grant has to wait, because backups below go first (B2). */
+  holdsBackGrant({ lock, call }: CompletionEvent): boolean {
+    if (!this.#backed.has(lock) || !this.#services.pending.has(call)) return false
+    this.#backed.drop(lock)
+    return this.#backed.isDue(lock) // B1
+  }
+
   /** These locks have no backup now. */
   onNone(locks: readonly number[]): void {
     for (const lock of locks) {
@@ -215,8 +237,9 @@ export class BackedLocks {
    * value as not valid when the lock itself was lost.
    */
   left(lock: number): void {
-    if (this.isEmpty && this.#resting.size === 0) return
+    if (this.isEmpty && this.#resting.size + this.#queued.size === 0) return
     this.#resting.delete(lock)
+    this.#queued.delete(lock)
     this.#backed.drop(lock)
   }
 
@@ -229,6 +252,11 @@ export class BackedLocks {
 
 const NONE: readonly number[] = []
 
-function locksOf(calls: readonly Asked[]): ReadonlySet<number> {
-  return new Set(calls.flatMap(({ call }) => ('lock' in call ? [call.lock] : [])))
+/** The locks that have a pending call other than their queued conversion. */
+function locksOf(calls: readonly Asked[], queued: ReadonlyMap<number, number>): Set<number> {
+  return new Set(
+    calls.flatMap(({ call }) =>
+      'lock' in call && queued.get(call.lock) !== call.call ? [call.lock] : [],
+    ),
+  )
 }

@@ -38,8 +38,8 @@ interface Fate {
   readonly isLost: boolean
 }
 
-/** Whether a second session has the backup of a lock, or waits for it. */
-export type BackupState = 'held' | 'asked' | 'none'
+/** Whether a second session has the backup of a lock, waits for it, or gives it back. */
+export type BackupState = 'held' | 'asked' | 'going' | 'none'
 
 /** With so many calls for backups under way, further locks wait and share a call. Each answer costs a look at all calls. */
 const CALLS_MAX = 64
@@ -124,7 +124,9 @@ export class Backups {
 
   onBlocking(lock: number, blocked: LockMode): void {
     const backup = this.#mine.get(lock)
-    if (backup !== undefined) backup.blocked = blocked
+    if (backup === undefined) return
+    backup.blocked = blocked
+    this.#services.put({ kind: 'backup-blocks', lock })
   }
 
   /** Gives backups back. The first session hears when they have gone, also those that are still on their way. */
@@ -145,6 +147,7 @@ export class Backups {
   stateOf(lock: number): BackupState {
     if (this.#queued.has(lock)) return 'asked'
     if ([...this.#asked.values()].some((locks) => locks.has(lock))) return 'asked'
+    if (this.#dropping.has(lock)) return 'going'
     return this.#mine.has(lock) ? 'held' : 'none'
   }
 

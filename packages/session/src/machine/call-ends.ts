@@ -6,7 +6,7 @@
 import { callFault } from '../check-call.ts'
 import type { SessionEnd } from '../ends.ts'
 import type { ClientLimits } from '../limits.ts'
-import { type LockCall, type PlainCall, refusalOf } from '../messages.ts'
+import { type LockCall, type PlainCall, refusalOf, type SessionEvent } from '../messages.ts'
 import type {
   Answer,
   AnswerKinds,
@@ -59,6 +59,10 @@ const answerKinds: AnswerKinds = {
  */
 export function answersTo(call: PlainCall, { kind }: Answer): boolean {
   return kind === 'refused' || kind === answerKinds[call.kind]
+}
+
+export function isGranted(event: SessionEvent): event is CompletionEvent & { outcome: 'granted' } {
+  return event.kind === 'completion' && event.outcome === 'granted'
 }
 
 export function isOfLock(asked: AskedOfLock | AskedOfNode): asked is AskedOfLock {

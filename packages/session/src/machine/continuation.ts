@@ -39,7 +39,6 @@ import type {
 } from './session-words.ts'
 import { UnwantedLocks } from './unwanted-locks.ts'
 import { Withdrawals } from './withdrawals.ts'
-import type { YoungLocks } from './young-locks.ts'
 
 export class Continuation implements FormerSession {
   isAdrift = false
@@ -52,7 +51,7 @@ export class Continuation implements FormerSession {
   freedBy: SessionEnd | undefined
   readonly #services: ContinuationServices
   readonly #survival: SurvivalOptions | undefined
-  readonly #backed: BackedLocks | undefined
+  readonly backed: BackedLocks | undefined
   readonly backups: Backups
   readonly #moving: MovingLocks
   readonly #unwanted: UnwantedLocks
@@ -74,7 +73,7 @@ export class Continuation implements FormerSession {
     const { survival, backups, mayBreak } = options
     this.#services = services
     this.#survival = survival
-    if (backups !== undefined) this.#backed = new BackedLocks(services, backups)
+    if (backups !== undefined) this.backed = new BackedLocks(services, backups)
     this.backups = new Backups(services)
     this.saved = new SavedLocks(services, survival?.outliveMs === 0 && !mayBreak)
     this.#unwanted = new UnwantedLocks(services)
@@ -84,12 +83,13 @@ export class Continuation implements FormerSession {
   handle(input: SessionInput, now: Instant): void {
     if (input.kind === 'disconnected') this.onDisconnected(input, now)
     else if (input.kind === 'continue') this.#continue(input.former, now)
-    else if (input.kind === 'second') this.#backed?.onSecond(input.isOpen, now)
-    else if (input.kind === 'tick') this.#backed?.backUpYoung(this.#backable === undefined, now)
+    else if (input.kind === 'second') this.backed?.onSecond(input.isOpen, now)
+    else if (input.kind === 'tick') this.backed?.backUpYoung(this.#backable === undefined, now)
     else if (input.kind === 'back-up-now') this.#backable?.hurry(input.locks)
     else if (input.kind === 'back-up') this.backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.backups.drop(input.locks, input)
-    else if (input.kind === 'no-backups') this.#backed?.onNone(input.locks)
+    else if (input.kind === 'no-backups') this.backed?.onNone(input.locks)
+    else if (input.kind === 'backup-blocks') this.backed?.onBlocks(input.lock)
     else if (input.kind === 'abandoned') this.#onAbandoned(input.reason)
   }
 
@@ -127,26 +127,22 @@ export class Continuation implements FormerSession {
     this.#backable?.look(now)
   }
 
-  get young(): YoungLocks | undefined {
-    return this.#backed?.young
-  }
-
   /** Absent while locks move. A call that has waited for the end of a backup goes out at once, and would skip `#early`. */
   get #backable(): BackedLocks | undefined {
     const isMoving = this.isLeaving || this.isAdrift || this.#early.fresh.size > 0
-    return isMoving ? undefined : this.#backed
+    return isMoving ? undefined : this.backed
   }
 
   /** The session does not have this lock any more. */
   left(lock: number): void {
-    this.#backed?.left(lock)
+    this.backed?.left(lock)
     this.backups.left(lock)
     this.saved.left(lock)
   }
 
   /** The session has ended. */
   end(): void {
-    this.#backed?.end()
+    this.backed?.end()
     this.#services.trust.forget(Number.POSITIVE_INFINITY)
     for (const former of this.#formers.all) this.#services.put({ kind: 'continued', former }) // S1
   }
@@ -172,7 +168,7 @@ export class Continuation implements FormerSession {
   holdsBack(asked: Asked): boolean {
     this.#moving.add(asked)
     if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true
-    if (this.#backed?.holdsBack(asked) === true) return true
+    if (this.backed?.holdsBack(asked) === true) return true
     return isOfLock(asked) && this.#early.holdsBack(asked)
   }
 
@@ -222,7 +218,7 @@ export class Continuation implements FormerSession {
    * there is no backup, or when an operator has ended the session.
    */
   useBackups(end: SessionEnd, now: Instant): boolean {
-    if (this.isAdrift || this.#backed?.isEmpty !== false || end.reason === 'revoked') return false
+    if (this.isAdrift || this.backed?.isEmpty !== false || end.reason === 'revoked') return false
     this.freedBy = end
     this.#services.trust.forget(now)
     this.#drift(end.detail ?? end.reason)

@@ -19,7 +19,7 @@ import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
 import type { BackupState } from './backups.ts'
-import { answersTo, endedLost, endedRefused, isOfLock, whyRefused } from './call-ends.ts'
+import { answersTo, endedLost, endedRefused, isGranted, isOfLock, whyRefused } from './call-ends.ts'
 import { Completions } from './completions.ts'
 import { Continuation } from './continuation.ts'
 import type { ContinuationServices } from './continuation-services.ts'
@@ -39,7 +39,7 @@ import type {
 } from './session-words.ts'
 import { Trust } from './trust.ts'
 
-/** Events that keep their order behind a grant that waits for trust. */
+/** Events that keep their order behind a grant that waits for trust, or for the end of a backup. */
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continued'>
 
 /** How many regular pings may have no answer before the client takes the node for cut off. */
@@ -124,7 +124,10 @@ class OwnedSession implements SessionMachine {
     if (input.kind === 'event') this.#onEvent(input.event, now)
     else if (input.kind === 'clock-jumped') this.#onClockJumped(now)
     else if (input.kind === 'close') this.#stop({ reason: 'asked' })
-    else if (input.kind !== 'call') this.#continuation.handle(input, now)
+    else if (input.kind !== 'call') {
+      this.#continuation.handle(input, now)
+      this.#passParked(now)
+    }
   }
 
   drain(): readonly SessionOutput[] {
@@ -137,11 +140,11 @@ class OwnedSession implements SessionMachine {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
     const { leaseUntil } = this.#trust
-    const { pings, young } = this.#continuation
+    const { pings, backed } = this.#continuation
     const next = Math.min(
       leaseUntil,
       pings ? this.#pingAt : leaseUntil,
-      young?.deadline ?? leaseUntil,
+      backed?.young.deadline ?? leaseUntil,
     )
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
@@ -258,6 +261,9 @@ class OwnedSession implements SessionMachine {
       case 'continued':
         this.#onLockEvent(event, now)
         break
+      case 'queued':
+        this.#continuation.backed?.onQueued(event, now)
+        break
       case 'pong':
         this.#onPong(event, now)
         break
@@ -329,25 +335,30 @@ class OwnedSession implements SessionMachine {
     }
     this.#continuation.onTrusted(now)
     if (this.canGrant) this.#continuation.saved.renew(this.#limits.pingMsMax, now)
-    const waiting = this.#parked
-    this.#parked = []
-    for (const waited of waiting) this.#pass(waited, now)
+    this.#passParked(now)
   }
 
   #onLockEvent(event: Parked, now: Instant): void {
-    const isGranted = event.kind === 'completion' && event.outcome === 'granted'
-    const isGrant = isGranted || event.kind === 'inherited'
-    if (isGranted) this.#continuation.young?.onGranted(event.lock, now)
-    const mustWait = this.#parked.length > 0 || (isGrant && now >= this.#trust.until)
-    if (!mustWait) {
-      this.#pass(event, now)
-      return
-    }
-    this.#parked.push(event)
-    if (this.#parked.length === 1) this.#ping(now)
+    if (this.#parked.length === 0 && !this.#mustWait(event, now)) this.#pass(event, now)
+    else if (this.#parked.push(event) === 1 && now >= this.#trust.until) this.#ping(now)
+  }
+
+  #mustWait(event: Parked, now: Instant): boolean {
+    const isGrant = isGranted(event) || event.kind === 'inherited'
+    if (isGrant && now >= this.#trust.until) return true
+    return isGranted(event) && this.#continuation.backed?.holdsBackGrant(event) === true
+  }
+
+  #passParked(now: Instant): void {
+    const waiting = this.#parked
+    const first = waiting[0]
+    if (first === undefined || this.#mustWait(first, now)) return
+    this.#parked = []
+    for (const waited of waiting) this.#onLockEvent(waited, now)
   }
 
   #pass(event: Parked, now: Instant): void {
+    if (isGranted(event)) this.#continuation.backed?.young.onGranted(event.lock, now)
     if (event.kind === 'completion') this.#completions.take(event)
     else if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
     else if (event.kind === 'continued') this.#continuation.onEvent(event, now)

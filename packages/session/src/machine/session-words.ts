@@ -127,6 +127,12 @@ interface DropBackups {
   readonly isLost: boolean
 }
 
+/** From the second session, for the first one: some call waits for the backup of this lock. */
+interface BackupBlocks {
+  readonly kind: 'backup-blocks'
+  readonly lock: number
+}
+
 /** What the program of a session tells the machine. */
 export type SessionInput =
   | { readonly kind: 'tick' }
@@ -152,6 +158,7 @@ export type SessionInput =
   | DropBackups
   /** The second session has no backups of these locks. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
+  | BackupBlocks
   /**
    * No other node can be reached. An adrift session then ends. A session whose node leaves gives up its places in
    * queues.
@@ -180,6 +187,7 @@ export type SessionOutput =
   | DropBackups
   /** From the second session, for the first one. It follows each answer about backups, also without locks. */
   | { readonly kind: 'no-backups'; readonly locks: readonly number[] }
+  | BackupBlocks
   /** This session takes nothing more from the former one. Give that one a tick, so that its program hears the rest. */
   | { readonly kind: 'continued'; readonly former: FormerSession }
   /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */

@@ -4,11 +4,13 @@ import type { VirtualSession } from './session.ts'
 
 type BackupNews = Extract<
   SessionOutput,
-  { readonly kind: 'second-session' | 'back-up' | 'drop-backups' | 'no-backups' }
+  { readonly kind: 'second-session' | 'back-up' | 'drop-backups' | 'no-backups' | 'backup-blocks' }
 >
 
 export function isOfBackups(output: SessionOutput): output is BackupNews {
-  return ['second-session', 'back-up', 'drop-backups', 'no-backups'].includes(output.kind)
+  return ['second-session', 'back-up', 'drop-backups', 'no-backups', 'backup-blocks'].includes(
+    output.kind,
+  )
 }
 
 export class Second {
@@ -31,15 +33,15 @@ export class Second {
 
   /** Passes the news of one session on to the other one. */
   hearOfBackups(from: VirtualSession, news: BackupNews): void {
-    if (news.kind === 'no-backups') {
+    if (news.kind === 'no-backups' || news.kind === 'backup-blocks') {
       if (from === this.#session) this.#first?.put(news)
-    } else if (news.kind === 'drop-backups') {
-      const second = from === this.#first && this.#isReady ? this.#session : undefined
-      if (second === undefined) from.put({ kind: 'no-backups', locks: news.locks })
-      else second.put(news)
-    } else if (news.kind === 'back-up') {
-      if (from === this.#first && this.#isReady) this.#session?.backUp(from, news.locks)
-    } else this.#onWish(from, news.wish)
+      return
+    }
+    const second = from === this.#first && this.#isReady ? this.#session : undefined
+    if (news.kind === 'second-session') this.#onWish(from, news.wish)
+    else if (news.kind === 'back-up') second?.backUp(from, news.locks)
+    else if (second === undefined) from.put({ kind: 'no-backups', locks: news.locks })
+    else second.put(news)
   }
 
   #onWish(first: VirtualSession, wish: 'open' | 'close' | 'find'): void {

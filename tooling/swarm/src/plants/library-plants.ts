@@ -1,6 +1,7 @@
 import type { Bug } from './plant.ts'
 
 const keeper = 'packages/client/src/session-keeper.ts'
+const backedLocks = 'packages/session/src/machine/backed-locks.ts'
 
 const bugs: readonly Bug[] = [
   {
@@ -98,6 +99,29 @@ const bugs: readonly Bug[] = [
     find: 'await this.#hurry(lock)',
     replace: 'if (lock > 0) return true',
     note: '`backUp` resolves with true although the lock has no backup',
+    schedule: 'one-node-fails',
+  },
+  {
+    name: 'no-backup-while-converting',
+    file: backedLocks,
+    find: 'this.#queued.set(lock, call)',
+    replace: '',
+    note: 'a lock whose conversion waits is lost with its node',
+    schedule: 'one-node-fails',
+  },
+  {
+    name: 'conversion-waits-for-its-backup',
+    file: backedLocks,
+    find: 'call !== undefined && this.#services.pending.has(call)',
+    replace: 'false',
+    note: 'a conversion waits for ever, because the program keeps the backup of the old mode',
+  },
+  {
+    name: 'old-backup-after-a-conversion',
+    file: backedLocks,
+    find: '!this.#backed.has(lock) || !this.#services.pending.has(call)',
+    replace: 'true',
+    note: 'a program goes on with a backup in NL, and believes that it has the mode of its conversion',
     schedule: 'one-node-fails',
   },
   {

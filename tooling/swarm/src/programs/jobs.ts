@@ -51,6 +51,21 @@ export function drawLimit(
   return way === 2 ? { signal: drawSignal(random) } : {}
 }
 
+/** Checks that a call which has just begun keeps its time limit. */
+function inTime<Value>(
+  process: Process,
+  timeoutMs: Millis | undefined,
+  call: Promise<Value>,
+): Promise<Value> {
+  const since = performance.now() - process.stoodMs
+  return call.finally(() => {
+    const tookMs = performance.now() - process.stoodMs - since
+    if (timeoutMs === undefined || tookMs <= timeoutMs + LATE_MS) return
+    const text = `a call of ${process.program} took ${tookMs} ms of ${timeoutMs}`
+    throw new Violation('programs', text)
+  })
+}
+
 export async function take(
   desk: Desk,
   space: Lockspace,
@@ -60,14 +75,10 @@ export async function take(
   const { process, ledger, random } = desk
   const { program } = process
   const options = { ...drawLimit(random), ...given }
-  const { mode, timeoutMs = Number.POSITIVE_INFINITY } = options
-  const since = performance.now() - process.stoodMs
+  const { mode, timeoutMs } = options
   ledger.note(program, 'asks', { key, mode, timeoutMs })
-  const lock = await space.acquire(key.slice(key.lastIndexOf('/') + 1), options).finally(() => {
-    const tookMs = performance.now() - process.stoodMs - since
-    if (tookMs <= timeoutMs + LATE_MS) return
-    throw new Violation('programs', `a call of ${program} took ${tookMs} ms of ${timeoutMs}`)
-  })
+  const name = key.slice(key.lastIndexOf('/') + 1)
+  const lock = await inTime(process, timeoutMs, space.acquire(name, options))
   const entry = { process, key, lock, isSteady: key.startsWith('steady/') }
   ledger.enter(entry)
   if (mode === 'EX') ledger.assertNewest(entry)
@@ -96,20 +107,21 @@ function mayWrite({ mode, value }: Lock): boolean {
   return value !== undefined && mode === 'EX'
 }
 
-async function convert(
-  { ledger, process: { program }, random }: Desk,
-  entry: Entry<Lock>,
-): Promise<void> {
+async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): Promise<void> {
   const { key, lock } = entry
+  const { program } = process
   const mode = random.pick(MODES)
   // A conversion that never waits must not have a limit for its wait.
   const mayWait = MODES.some(
     (other) => areCompatible(lock.mode, other) && !areCompatible(mode, other),
   )
+  const givesUp = MODES.some(
+    (other) => !areCompatible(lock.mode, other) && areCompatible(mode, other),
+  )
   const limit = mayWait ? drawLimit(random) : {}
   ledger.note(program, 'converts', { key, mode })
   if (mayWrite(lock)) await ledger.write(key, (value) => lock.convert(mode, { value }))
-  else await lock.convert(mode, limit)
+  else await inTime(process, givesUp ? undefined : limit.timeoutMs, lock.convert(mode, limit))
   ledger.granted(entry)
   if (!lock.held || lock.mode === mode) return
   throw new Violation('programs', `${program} converted ${key} to ${mode}, and has ${lock.mode}`)
@@ -147,6 +159,32 @@ const steady: Job = async (desk) => {
     })
   }
   await hold(`steady/${process.program}-${random.pick(NAMES)}`)
+}
+
+/** Lets a conversion wait for long, behind another lock of the same program. Both locks must survive a failure meanwhile. */
+const upgrader: Job = async (desk) => {
+  const { cluster, ledger, process, random } = desk
+  const [space, key] = [cluster.lockspace('steady'), `steady/${ledger.newOwner(process.program)}`]
+  const blocker = await take(desk, space, key, { mode: 'PR' })
+  const mayUnlock = Promise.withResolvers<void>()
+  const blocking = holding(desk, blocker, () => mayUnlock.promise).catch(desk.judge)
+  try {
+    const mode = random.pick<LockMode>(['NL', 'CR', 'PR'])
+    const entry = await take(desk, space, key, { mode, useValue: true })
+    await holding(desk, entry, async () => {
+      const upgrading = entry.lock.convert('EX', { noDeadlockWait: true })
+      await Promise.race([upgrading, delay(random.below(20_000))])
+      // The grant ends the backup.
+      entry.isSteady = false
+      mayUnlock.resolve()
+      await upgrading
+      ledger.granted(entry)
+      await delay(drawHoldMs(random))
+    })
+  } finally {
+    mayUnlock.resolve()
+    await blocking
+  }
 }
 
 /** Waits behind the requests that a list shows, for a lock or for one below it. */
@@ -244,6 +282,7 @@ export const jobs: readonly Job[] = [
   queuer,
   queuer,
   steady,
+  upgrader,
   kept,
   spaceUser,
   recipe,

@@ -17,7 +17,7 @@ export interface Entry<Kind extends Held = Held> {
   readonly lock: Kind
   readonly owner?: string | undefined
   /** True for a lock that the program leaves as it is, so that its backup stays. */
-  readonly isSteady?: boolean
+  isSteady?: boolean
   /** True when `backUp` has said that the lock has its backup. */
   isBackedUp?: boolean
 }

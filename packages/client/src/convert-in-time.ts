@@ -1,0 +1,69 @@
+/**
+ * Keeps the limits of `Lock.convert` in real time, also while the node hangs or cannot grant.
+ *
+ *     `timeoutMs` has passed, or the signal aborts ──► cancel ──► no answer ──► the call ends ──► a late grant is undone
+ *
+ * The client can undo only a conversion that gives nothing up and writes no value. Any other one waits for its answer.
+ */
+import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
+import type { Instant } from '@holdfast/primitives'
+import type { LockMode } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import { performance } from '@holdfast/transport/timers'
+import type { EnqueuedLock } from './handle.ts'
+import type { Completion } from './lock-handle.ts'
+import { rangeOf } from './name.ts'
+import { untilAbort } from './on-abort.ts'
+import type { ConvertFlags, ConvertOptions } from './options.ts'
+
+/** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
+const LATER_MS = 100
+/** How long the client waits for the answer to its cancel, in ms. */
+const ANSWER_MS = 150
+
+/** For each lock, the end of a conversion that the program no longer waits for. */
+const abandoned = new WeakMap<EnqueuedLock, Promise<true>>()
+
+/** Resolves with `undefined` when the node has not answered in time. */
+export async function convertInTime(
+  lock: EnqueuedLock,
+  mode: LockMode,
+  { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
+): Promise<Completion | undefined> {
+  const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + LATER_MS
+  const earlier = abandoned.get(lock)
+  if (earlier !== undefined && (await before(endsAt, earlier, signal)) === undefined) return
+  const from = { mode: lock.mode ?? 'NL', range: lock.range }
+  const converting = lock.convert(mode, flags)
+  const answer = await before(endsAt, converting, signal)
+  if (answer !== undefined) return answer
+  void lock.cancel()
+  const range = flags.range === undefined ? from.range : rangeOf(flags.range)
+  const canUndo = flags.value === undefined && !givesUp(from, { mode, range })
+  const late = await before(canUndo ? performance.now() + ANSWER_MS : Infinity, converting)
+  if (late === undefined) abandoned.set(lock, undo(lock, converting, from))
+  const isTimedOut = late?.outcome === 'cancelled' && signal?.aborted !== true
+  return isTimedOut ? { ...late, outcome: 'timed-out' } : late
+}
+
+async function undo(lock: EnqueuedLock, late: Promise<Completion>, to: Claim): Promise<true> {
+  const { outcome } = await late
+  if (outcome === 'granted' && lock.held)
+    await lock.convert(to.mode, to.range && { range: to.range })
+  abandoned.delete(lock)
+  return true
+}
+
+/** The value of the promise, or `undefined` when that instant or the abort comes first. */
+function before<Value>(
+  endsAt: Instant,
+  promise: Promise<Value>,
+  signal?: AbortSignal,
+): Promise<Value | undefined> {
+  if (endsAt === Infinity && signal === undefined) return promise
+  const limit = untilAbort([signal], (end) => {
+    void promise.then(end)
+    return endsAt === Infinity ? () => undefined : waitByTimer(endsAt - performance.now(), end)
+  })
+  return Promise.race([promise, limit.then(() => undefined)])
+}

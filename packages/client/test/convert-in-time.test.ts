@@ -1,0 +1,49 @@
+/** A conversion keeps its limits while its node does not answer. */
+import { expect, test } from 'vitest'
+import { LockTimeoutError } from '../src/index.ts'
+import { pause, SeveralNodes, until } from './several-nodes.ts'
+
+/** The node grants the next conversion, and its answer is late. */
+async function slowNode() {
+  const nodes = new SeveralNodes(['n1'])
+  const cluster = await nodes.connect({ portsMax: 1 })
+  const space = cluster.lockspace('s')
+  const lock = await space.acquire('a', { mode: 'PR' })
+  nodes.stalls = (_, { kind }) => kind === 'completion'
+  return { nodes, space, lock, [Symbol.asyncDispose]: () => cluster.close() }
+}
+
+test('the call ends at its time limit, and the client undoes the late grant', async () => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  await expect(lock.convert('EX', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
+  nodes.goOn()
+  await space.acquire('a', { mode: 'PR' })
+  expect([lock.held, lock.mode]).toEqual([true, 'PR'])
+})
+
+test('the call ends with its signal, and the next conversion comes after the undoing', async () => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  const impatience = new AbortController()
+  const converting = lock.convert('EX', { signal: impatience.signal })
+  impatience.abort('enough')
+  await expect(converting).rejects.toBe('enough')
+  await expect(lock.convert('PW', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
+  const next = lock.convert('PW')
+  nodes.goOn()
+  await next
+  expect(await space.tryAcquire('a', { mode: 'PR' })).toBe(undefined)
+  expect(lock.mode).toBe('PW')
+})
+
+test('a conversion that gives something up waits for its answer', async () => {
+  await using play = await slowNode()
+  const { nodes, lock } = play
+  const converting = lock.convert('CW', { timeoutMs: 1 })
+  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'cancel'), 'the cancel')
+  await pause(200)
+  nodes.goOn()
+  await converting
+  expect(lock.mode).toBe('CW')
+})

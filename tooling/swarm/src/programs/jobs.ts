@@ -179,7 +179,10 @@ const upgrader: Job = async (desk) => {
       mayUnlock.resolve()
       await upgrading
       ledger.granted(entry)
-      await delay(drawHoldMs(random))
+      await delay(random.below(10_000))
+      // The ledger objects if this reader gets in, as after a move with a backup in the old mode.
+      const reader = await take(desk, space, key, { mode: 'PR', noQueue: true })
+      await holding(desk, reader, () => Promise.resolve())
     })
   } finally {
     mayUnlock.resolve()

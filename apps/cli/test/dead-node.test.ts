@@ -8,12 +8,15 @@ import { startPlayCluster } from './play-cluster.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 
-test('a lock survives the death of one node after the other, and nobody else gets it', async () => {
+test('locks and a waiting conversion survive the death of one node after the other', async () => {
   await using program = await cluster.connect()
   await using rival = await cluster.connect(1)
   const locks = program.lockspace('test')
   const lock = await locks.acquire('long', { mode: 'EX' })
   const { token } = lock
+  const reader = await locks.acquire('read', { mode: 'PR' })
+  const upgrader = await locks.acquire('read', { mode: 'PR' })
+  const upgrading = upgrader.convert('EX', { noDeadlockWait: true }).catch((error) => error)
   let losses = 0
   lock.signal.addEventListener('abort', () => {
     losses += 1
@@ -29,6 +32,9 @@ test('a lock survives the death of one node after the other, and nobody else get
     expect(await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })).toBe(undefined)
     expect([name, losses, lock.held, lock.token]).toEqual([name, 0, true, token])
   }
+  expect([upgrader.held, upgrader.mode]).toEqual([true, 'PR'])
+  await reader.unlock()
+  expect([await upgrading, upgrader.mode]).toEqual([undefined, 'EX'])
   await lock.unlock()
   await using next = await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })
   expect(next?.token ?? 0n).toBeGreaterThan(token ?? 0n)

@@ -107,7 +107,8 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
 
 /**
  * A backup of a broken session may have lost its partner, while the program's lock goes on under another name. That lock
- * has the backup's token. Or it has gone down to a mode without a token, and this master has granted it nothing.
+ * has the backup's token. Or it has gone down to a mode without a token. Then this master has granted it nothing,
+ * or its heir has just dismissed the backup.
  */
 function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions): boolean {
   const isBackup = has(backup.traits, flag.backup) || adoptions.lacksAdopter(backup)
@@ -115,7 +116,7 @@ function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions):
   const { sessionLock, token, done } = lock
   return (
     sessionLock === backup.sessionLock &&
-    (token === undefined ? done === 0 : token === backup.token)
+    (token === undefined ? done === 0 || adoptions.isAdopted(lock) : token === backup.token)
   )
 }
 

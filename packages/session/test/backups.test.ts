@@ -153,7 +153,7 @@ test('when the connection ends, the lock goes on in the second session, and othe
   expect([second.trusts(800 + worth - 1), second.trusts(800 + worth)]).toEqual([true, false])
 })
 
-test('a late answer about backups does not end the move, so an unlock still waits for the locks below it', () => {
+test('no answer to another call ends the move, so an unlock still waits for the locks below it', () => {
   backUp()
   const { former } = first.machine
   const late = call(give(second, { kind: 'back-up', former, locks: [99] }, 803), 'continue')
@@ -162,7 +162,7 @@ test('a late answer about backups does not end the move, so an unlock still wait
   give(second, { kind: 'call', call: unlock(second, held) }, 806)
   const answer = (number: number) =>
     kinds(second.event({ kind: 'continued', call: number, isKnown: true }, 807))
-  expect(answer(late)).not.toContain('send unlock')
+  expect([...answer(late), ...answer(0)]).not.toContain('send unlock')
   expect(answer(move)).toContain('send unlock')
 })
 

@@ -313,6 +313,7 @@ export class Continuation implements FormerSession {
     else {
       // The former session's requests go first, too: the node may not have freed their locks yet.
       this.#leave(former, false, now)
+      this.#early.awaited.add(call.call)
       this.#services.send(call)
     }
   }
@@ -378,6 +379,7 @@ export class Continuation implements FormerSession {
   /** `isKnown`: the node of the former session has answered for all its locks. */
   #onContinued(call: number, isKnown: boolean, now: Instant): void {
     if (this.backups.onAnswer(call)) return
+    this.#early.awaited.delete(call)
     const answered = this.#formers.answer(call, isKnown)
     if (this.#formers.isWaiting) return
     for (const { former } of answered) this.#takeAll(former.takeBelow(this.#services.held), now)
@@ -396,7 +398,7 @@ export class Continuation implements FormerSession {
 
   #sendEarly(): void {
     // The calls move to the heir, together with their locks.
-    if (this.isAdrift) return
+    if (this.isAdrift || this.#early.awaited.size > 0) return
     this.#unwanted.giveUpTogether()
     for (const asked of this.#early.takeAll()) {
       if (this.#services.pending.get(asked.call.call) === asked) this.#services.send(asked.call)

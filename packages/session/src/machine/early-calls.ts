@@ -8,6 +8,8 @@ import type { AskedOfLock } from './session-words.ts'
 export class EarlyCalls {
   /** Locks that came from former sessions, and new locks below them. */
   readonly fresh: Set<number> = new Set()
+  /** The calls `continue` for sessions that have ended already. Their nodes may still offer locks until the answer. */
+  readonly awaited: Set<number> = new Set()
   #calls: AskedOfLock[] = []
 
   /** True when the call has to wait. */

@@ -15,7 +15,21 @@ async function upgrading(mode: LockMode, options = {}) {
   const converting = lock.convert('EX')
   await until(() => nodes.inherited === 4, 'the second backups')
   const close = () => Promise.all([cluster.close(), other.close()]).then(() => undefined)
-  return { nodes, reader, lock, below, converting, [Symbol.asyncDispose]: close }
+  return { nodes, space, reader, lock, below, converting, [Symbol.asyncDispose]: close }
+}
+
+/** A lock in NL on n1 waits for EX behind a reader on n3. Its next backup is still to come. */
+async function upgradingAlone() {
+  const nodes = new SeveralNodes(['n3', 'n1', 'n2', 'n4'])
+  const other = await nodes.connect({ portsMax: 1 })
+  const reader = await other.lockspace('s').acquire('a', { mode: 'PR' })
+  const cluster = await nodes.connect({ backUpFirst: true })
+  const lock = await cluster.lockspace('s').acquire('a', { mode: 'NL', useValue: true })
+  const converting = lock.convert('EX')
+  const isFree = async () =>
+    (await other.lockspace('s').tryAcquire('a', { mode: 'CR' })) !== undefined
+  const close = () => Promise.all([cluster.close(), other.close()]).then(() => undefined)
+  return { nodes, reader, lock, converting, isFree, [Symbol.asyncDispose]: close }
 }
 
 describe.each<LockMode>(['NL', 'PR'])('a lock in %s', (mode) => {
@@ -50,4 +64,45 @@ test('the program hears of no grant while it could go on with a backup in the ol
   nodes.goOn()
   await converting
   expect(lock.mode).toBe('EX')
+})
+
+test('the grant and the end of its node come together', async () => {
+  await using play = await upgradingAlone()
+  const { nodes, reader, lock, converting, isFree } = play
+  await until(() => nodes.inherited === 2, 'the second backup')
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'completion'
+  await reader.unlock()
+  const events = nodes.stalled.splice(0).map(([, event]) => event)
+  nodes.end(nodes.line(1))
+  nodes.line(1).client.onEvents([...events, { kind: 'closed', reason: 'node-stopped' }])
+  await converting
+  expect([lock.held, lock.mode, await isFree()]).toEqual([true, 'EX', false])
+})
+
+test('the grant comes during a move, while the backup in the old mode is on its way', async () => {
+  await using play = await upgradingAlone()
+  const { nodes, reader, lock, converting, isFree } = play
+  const [first, second] = [nodes.line(1), nodes.line(2)]
+  nodes.stalls = (line, { kind }) => line === second && kind === 'inherited'
+  await until(() => nodes.stalled.length > 0, 'the second backup')
+  nodes.stalls = (line, { kind }) => line === first && kind === 'completion'
+  await reader.unlock()
+  const grant = nodes.stalled.find(([line]) => line === first)?.[1]
+  first.client.onEvents([{ kind: 'leaving', forMs: 5_000 }])
+  first.client.onEvents(grant === undefined ? [] : [grant])
+  nodes.goOn()
+  await converting
+  await until(() => !first.isOpen, 'the move')
+  expect([lock.held, lock.mode, await isFree()]).toEqual([true, 'EX', false])
+})
+
+test('a grant that waits for a slow second node holds up no other lock', async () => {
+  await using play = await upgrading('NL')
+  const { nodes, space, reader, lock } = play
+  play.converting.catch(() => undefined)
+  nodes.stalls = ({ node }, { kind }) => node === 'n2' && kind === 'completion'
+  await reader.unlock()
+  await until(() => nodes.stalled.length > 0, 'the end of the backup below')
+  const { outcome } = await space.enqueue({ name: 'other', mode: 'EX' }).completion
+  expect([outcome, lock.mode]).toEqual(['granted', 'NL'])
 })

@@ -5,7 +5,7 @@
  *
  *   held for a moment, or `back-up-now` ──► back-up ──► the second session gets a backup
  *   a call on such a lock ──► drop-backups ──► no-backups ──► the call is sent
- *   its conversion is `queued` ──► back-up ──► backup-blocks, or the grant ──► drop-backups ──► the program hears of the grant
+ *   its conversion is `queued` ──► back-up ──► backup-blocks, or the grant ──► drop-backups ──► no-backups ──► the grant
  *
  * In a *look*, which comes with a ping, the session searches its locks for those without a backup. `young-locks.ts` finds a
  * few of these locks sooner. `backup-order.ts` has the rules for the calls that wait.
@@ -14,8 +14,8 @@ import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'
 import type { LockCall } from '../messages.ts'
 import { BackupOrder, type BackupOrderServices } from './backup-order.ts'
-import { isOfLock } from './call-ends.ts'
-import type { Asked, CompletionEvent, Event, LockListener, Trusted } from './session-words.ts'
+import { isGranted, isOfLock } from './call-ends.ts'
+import type { Asked, Event, LockListener, Trusted } from './session-words.ts'
 import { YoungLocks } from './young-locks.ts'
 
 /** With more calls under way or more locks, a lock waits for a look, because an early backup would read them all. */
@@ -38,6 +38,8 @@ export interface BackedLocksServices extends BackupOrderServices {
   readonly trust: Trusted
 }
 
+type LockEvent = Event<'completion' | 'blocking' | 'lost'>
+
 export type BackupLimits = Pick<ClientLimits, 'backUpAfterMs' | 'backupsMax' | 'pingMsMax'>
 
 export class BackedLocks {
@@ -50,6 +52,10 @@ export class BackedLocks {
   readonly #resting = new Map<number, { readonly refusals: number; looks: number }>()
   /** The conversion of each lock that the node has last reported as queued. */
   readonly #queued = new Map<number, number>()
+  /** For each converted lock that still has its old backup: the grant, and the later events of that lock. */
+  readonly #grants = new Map<number, LockEvent[]>()
+  /** Such events whose wait is over. */
+  readonly #freed: LockEvent[] = []
   /** The locks without a backup at the last look. */
   #seen: ReadonlySet<number> = new Set()
   #lookAt: Instant = Number.NEGATIVE_INFINITY
@@ -194,6 +200,7 @@ export class BackedLocks {
     }
     // The next second session gets the quick tries anew.
     this.#resting.clear()
+    for (const lock of this.#grants.keys()) this.#free(lock)
     for (const call of this.#backed.clear().calls) this.#services.send(call)
   }
 
@@ -217,11 +224,26 @@ export class BackedLocks {
     if (call !== undefined && this.#services.pending.has(call)) this.#backed.drop(lock)
   }
 
-  /** Ends the backup of a lock that has been converted. True when the grant has to wait, because backups below go first (B2). */
-  holdsBackGrant({ lock, call }: CompletionEvent): boolean {
-    if (!this.#backed.has(lock) || !this.#services.pending.has(call)) return false
+  /** Ends the backup of a lock that has been converted. True when the event has to wait until that backup has gone (B1). */
+  holdsBackEvent(event: LockEvent): boolean {
+    const { lock } = event
+    if (!this.#backed.has(lock)) return false
+    const isConverted = isGranted(event) && this.#services.pending.has(event.call)
+    const events = this.#grants.get(lock) ?? (isConverted ? [] : undefined)
+    if (events === undefined) return false
+    this.#grants.set(lock, [...events, event])
     this.#backed.drop(lock)
-    return this.#backed.isDue(lock) // B1
+    return true
+  }
+
+  #free(lock: number): void {
+    this.#freed.push(...(this.#grants.get(lock) ?? []))
+    this.#grants.delete(lock)
+  }
+
+  /** The events that `holdsBackEvent` has kept, and that need not wait any more. */
+  takeFreed(): readonly LockEvent[] {
+    return this.#freed.splice(0)
   }
 
   /** These locks have no backup now. */
@@ -229,6 +251,7 @@ export class BackedLocks {
     for (const lock of locks) {
       if (this.#backed.keeps(lock)) this.#rest(lock)
       this.#backed.remove(lock)
+      this.#free(lock)
     }
   }
 

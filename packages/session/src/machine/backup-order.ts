@@ -6,7 +6,7 @@
  *
  * - B1: The program's call on a lock waits until the backups of that lock and of all below it have gone. So two locks of
  *   one program never have different modes, and after an unlock others find the lock free. A lock gets a backup again while
- *   its conversion is queued. The program hears of the grant only when the second session has given that backup up.
+ *   its conversion is queued. The program hears of the grant only when that backup has gone, too.
  * - B2: The second session unlocks the backups of children first, because its node would refuse to unlock their parent.
  * - B3: The calls on one tree keep their order. Otherwise the unlock of a parent could pass that of its child.
  * - B4: A request with `noQueue` does not pass a call on a lock of its name. Otherwise the program's old lock would deny it.
@@ -63,11 +63,6 @@ export class BackupOrder {
   /** True when the lock may have a backup, and no call waits for the end of that. */
   keeps(lock: number): boolean {
     return this.#backed.get(lock)?.state === 'kept'
-  }
-
-  /** True when the backup has to go, and the second session has not heard that yet. */
-  isDue(lock: number): boolean {
-    return this.#backed.get(lock)?.state === 'due'
   }
 
   add(lock: number, above: readonly number[]): void {

@@ -88,7 +88,8 @@ export class Continuation implements FormerSession {
     else if (input.kind === 'back-up-now') this.#backable?.hurry(input.locks)
     else if (input.kind === 'back-up') this.backups.ask(input.former, input.locks)
     else if (input.kind === 'drop-backups') this.backups.drop(input.locks, input)
-    else if (input.kind === 'no-backups') this.backed?.onNone(input.locks)
+    // The heir of an adrift session may use a backup, whatever this input says.
+    else if (input.kind === 'no-backups' && !this.isAdrift) this.backed?.onNone(input.locks)
     else if (input.kind === 'backup-blocks') this.backed?.onBlocks(input.lock)
     else if (input.kind === 'abandoned') this.#onAbandoned(input.reason)
   }

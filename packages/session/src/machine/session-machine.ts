@@ -39,7 +39,7 @@ import type {
 } from './session-words.ts'
 import { Trust } from './trust.ts'
 
-/** Events that keep their order behind a grant that waits for trust, or for the end of a backup. */
+/** Events that keep their order behind a grant that waits for trust. */
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continued'>
 
 /** How many regular pings may have no answer before the client takes the node for cut off. */
@@ -126,7 +126,7 @@ class OwnedSession implements SessionMachine {
     else if (input.kind === 'close') this.#stop({ reason: 'asked' })
     else if (input.kind !== 'call') {
       this.#continuation.handle(input, now)
-      this.#passParked(now)
+      this.#passParked(now, this.#continuation.backed?.takeFreed())
     }
   }
 
@@ -340,29 +340,28 @@ class OwnedSession implements SessionMachine {
 
   #onLockEvent(event: Parked, now: Instant): void {
     if (this.#parked.length === 0 && !this.#mustWait(event, now)) this.#pass(event, now)
-    else if (this.#parked.push(event) === 1 && now >= this.#trust.until) this.#ping(now)
+    else if (this.#parked.push(event) === 1) this.#ping(now)
   }
 
   #mustWait(event: Parked, now: Instant): boolean {
-    const isGrant = isGranted(event) || event.kind === 'inherited'
-    if (isGrant && now >= this.#trust.until) return true
-    return isGranted(event) && this.#continuation.backed?.holdsBackGrant(event) === true
+    return (isGranted(event) || event.kind === 'inherited') && now >= this.#trust.until
   }
 
-  #passParked(now: Instant): void {
-    const waiting = this.#parked
-    const first = waiting[0]
-    if (first === undefined || this.#mustWait(first, now)) return
-    this.#parked = []
-    for (const waited of waiting) this.#onLockEvent(waited, now)
+  /** `older`: events that have waited for the end of a backup. */
+  #passParked(now: Instant, older: readonly Parked[] = []): void {
+    if (older.length > 0) this.#parked = [...older, ...this.#parked]
+    if (this.#parked.length === 0 || now >= this.#trust.until) return
+    for (const waited of this.#parked.splice(0)) this.#pass(waited, now)
   }
 
   #pass(event: Parked, now: Instant): void {
-    if (isGranted(event)) this.#continuation.backed?.young.onGranted(event.lock, now)
-    if (event.kind === 'completion') this.#completions.take(event)
-    else if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
+    const { backed } = this.#continuation
+    if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
     else if (event.kind === 'continued') this.#continuation.onEvent(event, now)
+    else if (backed?.holdsBackEvent(event) === true) return
+    else if (event.kind === 'completion') this.#completions.take(event)
     else this.#tellHolder(event)
+    if (isGranted(event)) backed?.young.onGranted(event.lock, now)
   }
 
   #tellHolder(event: Event<'lost' | 'blocking'>): void {

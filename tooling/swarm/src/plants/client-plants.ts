@@ -63,8 +63,8 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'grant-without-trust',
     file: machine,
-    find: 'if (isGrant && now >= this.#trust.until) return true',
-    replace: 'if (isGrant && false) return true',
+    find: ' && !this.#mustWait(event, now)',
+    replace: '',
     note: 'a grant that waited in the socket of a process that hung is passed on',
   },
   {

@@ -119,8 +119,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'old-backup-after-a-conversion',
     file: backedLocks,
-    find: '!this.#backed.has(lock) || !this.#services.pending.has(call)',
-    replace: 'true',
+    find: 'isGranted(event) && this.#services.pending.has(event.call)',
+    replace: 'false',
     note: 'a program goes on with a backup in NL, and believes that it has the mode of its conversion',
     schedule: 'one-node-fails',
   },

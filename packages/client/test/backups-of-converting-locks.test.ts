@@ -106,3 +106,15 @@ test('a grant that waits for a slow second node holds up no other lock', async (
   const { outcome } = await space.enqueue({ name: 'other', mode: 'EX' }).completion
   expect([outcome, lock.mode]).toEqual(['granted', 'NL'])
 })
+
+test('the grant is lost with its node, and the backup has the new mode already', async () => {
+  await using play = await upgradingAlone()
+  const { nodes, reader, lock, converting, isFree } = play
+  await until(() => nodes.line(1).calls.some(({ kind }) => kind === 'convert'), 'the conversion')
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'completion'
+  await reader.unlock()
+  await until(() => nodes.inherited === 2, 'the second backup')
+  nodes.cut(nodes.line(1))
+  await converting
+  expect([lock.held, lock.mode, await isFree()]).toEqual([true, 'EX', false])
+})

@@ -9,6 +9,7 @@ import type { SentCall } from './outgoing.ts'
 import type {
   Asked,
   Credentials,
+  Event,
   FormerSession,
   LockListener,
   MovedLock,
@@ -23,12 +24,12 @@ export interface BackupsServices {
   readonly pending: NumberMap<Asked>
 }
 
-/** A backup whose listener has come, and the mode that another program waits for because of it. */
-export interface UsedBackup extends MovedLock {
-  readonly blocked: LockMode | undefined
-}
+/** A backup whose listener has come. */
+export interface UsedBackup extends MovedLock, Backup {}
 
 interface Backup {
+  /** What the backup has. A queued conversion may have been granted before, and the program may not have heard of that. */
+  readonly state: Event<'inherited'>
   /** The mode that another program waits for because of the backup. */
   blocked: LockMode | undefined
 }
@@ -85,10 +86,11 @@ export class Backups {
   }
 
   /** Returns true for a lock that is a backup. */
-  onInherited(lock: number): boolean {
+  onInherited(state: Event<'inherited'>): boolean {
+    const { lock } = state
     if (![...this.#asked.values()].some((locks) => locks.delete(lock))) return false
     this.#services.held.set(lock, undefined)
-    this.#mine.set(lock, { blocked: undefined })
+    this.#mine.set(lock, { state, blocked: undefined })
     const fate = this.#unwanted.get(lock)
     this.#unwanted.delete(lock)
     if (fate !== undefined) this.#giveBack(lock, fate)
@@ -172,11 +174,11 @@ export class Backups {
     for (const locks of this.#asked.values()) locks.clear()
     this.#queued.clear()
     this.#unwanted.clear()
-    return mine.flatMap(([lock, { blocked }]) => {
+    return mine.flatMap(([lock, backup]) => {
       const moved = former.take(lock)
       if (moved === undefined) this.#giveBack(lock, { isLost: true })
       this.#mine.delete(lock)
-      return moved === undefined ? [] : [{ ...moved, blocked }]
+      return moved === undefined ? [] : [{ ...moved, ...backup }]
     })
   }
 }

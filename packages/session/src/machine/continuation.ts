@@ -22,7 +22,7 @@ import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
 import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
-import { resumed } from './lost-answers.ts'
+import { byCall, type Resumed, resumed } from './lost-answers.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import { addLocksBelow } from './revocation.ts'
@@ -330,10 +330,15 @@ export class Continuation implements FormerSession {
       }
     }
     // The unlock of a parent must not pass that of its child.
-    const calls = backups
-      .flatMap((backup) => backup.calls)
-      .sort((a, b) => a.call.call - b.call.call)
-    for (const asked of calls) this.#services.call(asked, now)
+    const steps = backups.flatMap(({ calls, state }) => resumed(calls, state))
+    this.#resume(steps.sort(byCall), now)
+  }
+
+  #resume(steps: readonly Resumed[], now: Instant): void {
+    for (const next of steps) {
+      if (next.kind === 'completed') this.#services.put(next)
+      else this.#services.call(next, now)
+    }
   }
 
   #takeAll(locks: readonly MovedLock[], now: Instant): void {
@@ -350,7 +355,7 @@ export class Continuation implements FormerSession {
 
   onInherited(event: Event<'inherited'>, now: Instant): void {
     const { lock } = event
-    if (this.backups.onInherited(lock)) return
+    if (this.backups.onInherited(event)) return
     this.#early.fresh.add(lock)
     const moved = this.#formers.take(lock)
     if (moved === undefined) {
@@ -364,10 +369,7 @@ export class Continuation implements FormerSession {
     this.#services.held.set(lock, listener)
     this.saved.onChanged(lock)
     this.#services.put({ kind: 'moved', lock, listener })
-    for (const next of resumed(calls, event)) {
-      if (next.kind === 'completed') this.#services.put(next)
-      else this.#services.call(next, now)
-    }
+    this.#resume(resumed(calls, event), now)
   }
 
   /** See `RevocationServices`. */

@@ -10,11 +10,22 @@ import type { AskedOfLock, CompletionEvent, Event, SessionOutput } from './sessi
 type Completed = Extract<SessionOutput, { readonly kind: 'completed' }>
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
-/** For each call its end, or the call to make again. */
+/** The end of a call, or the call to make again. */
+export type Resumed = Completed | AskedOfLock
+
+/** The order in which the program made the calls. */
+export function byCall(a: Resumed, b: Resumed): number {
+  return numberOf(a) - numberOf(b)
+}
+
+function numberOf(step: Resumed): number {
+  return (step.kind === 'completed' ? step.asked : step).call.call
+}
+
 export function resumed(
   calls: readonly AskedOfLock[],
   state: Event<'inherited'>,
-): readonly (Completed | AskedOfLock)[] {
+): readonly Resumed[] {
   const first = calls.find(({ call }) => call.kind === 'convert')
   const before = calls.map(({ call }) => call).find(isNewLock) ?? first?.listener?.claim
   return calls.map((asked) => {

@@ -95,3 +95,15 @@ test('a lock that its master may demote gets no backup', () => {
   world.settle()
   expect([main.events.at(-1)?.kind, second.inherited.size]).toEqual(['completion', 0])
 })
+
+test('the master repeats a notice that a change of view has lost', () => {
+  const { world, reader, backUp, notices } = upgrade(3)
+  const isNotFrom3To2 = (from: { id: number }, to: { id: number }) => from.id !== 3 || to.id !== 2
+  backUp()
+  world.cluster.settle(isNotFrom3To2)
+  world.unlock(reader)
+  world.cluster.settle(isNotFrom3To2)
+  world.boot(5)
+  world.changeView()
+  expect(notices()).toBe(1)
+})

@@ -8,7 +8,7 @@ import { wholeMs } from '../lock-times.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
-import { notifyBlockers, notifyHolders, notifyKeepers } from './blocking.ts'
+import { notifyBlockers, notifyKeepers } from './blocking.ts'
 import { beginCall } from './copy-fields.ts'
 import {
   grantableMode,
@@ -111,10 +111,10 @@ export function repeatAnswer(
   }
   const isAlternate = copy.granted !== fields.mode
   master.send(copy.holder, grantedMessage(copy, has(fields.flags, flag.useValue), isAlternate))
-  // A notice that followed the lost answer is lost too.
+  // A notice that followed the lost answer is lost too. Only a pass notifies the backup of a converting lock.
   forgetNotified(copy)
   copy.resource.notices.noteGranted(copy)
-  notifyHolders(master, copy.resource)
+  pass(master, copy.resource, [copy.range])
 }
 
 export function convert(master: MasterServices, copy: MasterCopy, message: Convert): void {

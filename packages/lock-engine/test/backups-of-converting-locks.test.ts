@@ -107,3 +107,14 @@ test('the master repeats a notice that a change of view has lost', () => {
   world.changeView()
   expect(notices()).toBe(1)
 })
+
+test('a reader that gives way does not get its mode back before the conversion has had its turn', () => {
+  const { world, lock, reader, backUp, giveBack } = upgrade(3)
+  backUp()
+  world.settle()
+  world.convert(reader, 'NL')
+  world.convert(reader, 'PR')
+  world.settle()
+  giveBack()
+  expect([outcomes(lock).at(-1), outcomes(reader).at(-1)]).toEqual(['granted EX', 'granted NL'])
+})

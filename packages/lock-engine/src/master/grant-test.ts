@@ -4,6 +4,7 @@ import { flag, has } from '../flags.ts'
 import { isCompatible, type LockMode } from '../lock-mode.ts'
 import { overlaps } from '../ranges/range.ts'
 import { showKey } from '../resource-key.ts'
+import { backupInTheWay } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
@@ -57,6 +58,7 @@ function canBeGranted(
   const isConversion = copy.granted !== undefined
   // In place: a conversion without conflicts overtakes other conversions, unless it has `queueFair`.
   if (isConversion && occasion === 'new') {
+    if (overtakesGrant(copy, mode)) return false
     return !has(flags, flag.queueFair) || resource.converting.size === 0 || hasAlready(copy, mode)
   }
   if (has(flags, flag.anyOrder)) return true
@@ -66,6 +68,17 @@ function canBeGranted(
   if (resource.converting.size > 0) return false
   if (occasion === 'new') return resource.waiting.size === 0
   return resource.waiting.first === copy
+}
+
+/** True when the mode conflicts with a conversion that waits only for its backup. That conversion counts as granted. */
+function overtakesGrant(copy: WantingCopy, mode: LockMode): boolean {
+  const head = copy.resource.converting.first
+  const backup = head && backupInTheWay(head)
+  if (head === undefined || backup === undefined || haveSameOwner(copy, head)) return false
+  const { wanted } = head
+  if (isCompatible(mode, wanted.mode) || !overlaps(copy.wanted.range, wanted.range)) return false
+  // A new conversion is in no queue, so the resource does not count its granted mode.
+  return !isBlocking(copy, head) && isGrantableWithout(backup, head)
 }
 
 /** True when a holder repeats a conversion that a former master has granted. That call has had its turn. */

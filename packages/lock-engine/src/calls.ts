@@ -215,7 +215,7 @@ export type EngineCall =
       /**
        * At most 256 numbers. A lock with a pending call is left out, unless that is a conversion which was `queued`. So is a
        * lock whose parent has no backup in this session. Unlock a backup only after the answers for all backups below it.
-       * The backup of a converting lock gets a `blocking` event when the conversion waits for nothing else.
+       * A backup whose mode conflicts with the conversion gets a `blocking` event when the conversion waits for nothing else.
        */
       readonly locks?: readonly number[]
     }

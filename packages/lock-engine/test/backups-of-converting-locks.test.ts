@@ -118,3 +118,18 @@ test('a reader that gives way does not get its mode back before the conversion h
   giveBack()
   expect([outcomes(lock).at(-1), outcomes(reader).at(-1)]).toEqual(['granted EX', 'granted NL'])
 })
+
+test('a conversion that its backup does not block holds up nobody', () => {
+  const world = new World({ nodes: 3 })
+  const writer = world.hold(world.session(3), 'a', 'PW')
+  const main = ticketed(world, 1)
+  const lock = world.hold(main, 'a', 'CR')
+  world.convert(lock, 'PR')
+  const reader = world.request(world.session(3), 'a', 'PR')
+  world.settle()
+  world.continue(world.session(2), main, TICKET, [lock.number])
+  world.settle()
+  world.unlock(writer)
+  world.settle()
+  expect(outcomes(reader)).toEqual(['granted PR'])
+})

@@ -9,6 +9,7 @@
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */
 import { flag, has } from '../flags.ts'
+import { isCompatible } from '../lock-mode.ts'
 import { isSame } from '../ranges/range.ts'
 import type { MasterCopy } from './resource.ts'
 import { isOrphan, isStranded, noteSurvival, partnerOf } from './survival.ts'
@@ -24,11 +25,11 @@ export function isBackupInUse(copy: MasterCopy): boolean {
   return partner !== undefined && !isBackup(copy) && !isBackup(partner)
 }
 
-/** The backup that a conversion of this lock waits for. One in NL cannot be notified, and blocks nothing. */
+/** The backup that a conversion of this lock waits for. A program gives a compatible backup up after the grant. */
 export function backupInTheWay(lock: MasterCopy): MasterCopy | undefined {
   const backup = partnerOf(lock)
-  const blocks = backup?.placed === true && backup.granted !== 'NL' && !isStranded(backup)
-  return blocks && isBackup(backup) ? backup : undefined
+  if (backup?.placed !== true || !isBackup(backup) || isStranded(backup)) return undefined
+  return isCompatible(backup.granted ?? 'NL', lock.wanted?.mode ?? 'NL') ? undefined : backup
 }
 
 /** True for the backup of a lock whose conversion is queued. Like that lock, it gets no ordinary notices. */

@@ -9,12 +9,12 @@ import { canWrite, type LockMode } from '../lock-mode.ts'
 import type { LockRange } from '../messages.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
-import { backupInTheWay, isBackupInUse } from './backups.ts'
+import { backupInTheWay, isBackup, isBackupInUse } from './backups.ts'
 import { notifyHolders, notifyOnce } from './blocking.ts'
 import { grantableMode, isGrantableWithout } from './grant-test.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
-import { isStranded } from './survival.ts'
+import { isStranded, partnerOf } from './survival.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
 export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
@@ -123,8 +123,8 @@ export function keepGranted(master: MasterServices, copy: MasterCopy): void {
   if (granted === undefined) return
   placeGranted(master, copy, granted, range)
   if (queue === 'granted') copy.since = since
-  const backup = backupInTheWay(copy)
-  if (backup !== undefined) copy.resource.notices.noteGranted(backup)
+  const backup = partnerOf(copy)
+  if (backup !== undefined && isBackup(backup)) copy.resource.notices.noteGranted(backup)
 }
 
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
@@ -267,7 +267,7 @@ function grantAnyOrder(
 function grantIfPossible(master: MasterServices, copy: MasterCopy, freed: Freed[]): boolean {
   const backup = backupInTheWay(copy)
   if (backup !== undefined) {
-    // The program may go on with its backup until it has given that up. So the two keep the same mode.
+    // The program may go on with its backup until it has given that up.
     if (isGrantableWithout(backup, copy)) notifyOnce(master, backup, 'EX')
     return false
   }

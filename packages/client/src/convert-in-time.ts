@@ -32,7 +32,10 @@ export async function convertInTime(
 ): Promise<Completion | undefined> {
   const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + LATER_MS
   const earlier = abandoned.get(lock)
-  if (earlier !== undefined && (await before(endsAt, earlier, signal)) === undefined) return
+  if (earlier !== undefined) {
+    if ((await before(endsAt, earlier, signal)) === undefined) return
+    lock.assertHeld()
+  }
   const from = { mode: lock.mode ?? 'NL', range: lock.range }
   const converting = lock.convert(mode, flags)
   const answer = await before(endsAt, converting, signal)
@@ -48,8 +51,8 @@ export async function convertInTime(
 
 async function undo(lock: EnqueuedLock, late: Promise<Completion>, to: Claim): Promise<true> {
   const { outcome } = await late
-  if (outcome === 'granted' && lock.held)
-    await lock.convert(to.mode, to.range && { range: to.range })
+  // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
+  if (outcome === 'granted') await lock.convert(to.mode, to.range && { range: to.range })
   abandoned.delete(lock)
   return true
 }

@@ -1,6 +1,6 @@
 /** A conversion keeps its limits while its node does not answer. */
 import { expect, test } from 'vitest'
-import { LockTimeoutError } from '../src/index.ts'
+import { LockHasChildrenError, LockTimeoutError, LockUnlockedError } from '../src/index.ts'
 import { pause, SeveralNodes, until } from './several-nodes.ts'
 
 /** The node grants the next conversion, and its answer is late. */
@@ -46,4 +46,26 @@ test('a conversion that gives something up waits for its answer', async () => {
   nodes.goOn()
   await converting
   expect(lock.mode).toBe('CW')
+})
+
+test('the client undoes the late grant also behind an unlock that the node refuses', async () => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  const below = space.acquire('b', { parent: lock })
+  await expect(lock.convert('EX', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
+  const unlocking = lock.unlock()
+  nodes.goOn()
+  await expect(unlocking).rejects.toThrow(LockHasChildrenError)
+  await below
+  expect(lock.mode).toBe('PR')
+})
+
+test('an unlock ends a conversion that waits for the undoing', async () => {
+  await using play = await slowNode()
+  const { nodes, lock } = play
+  await expect(lock.convert('EX', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
+  const next = lock.convert('NL')
+  lock.release()
+  nodes.goOn()
+  await expect(next).rejects.toThrow(LockUnlockedError)
 })

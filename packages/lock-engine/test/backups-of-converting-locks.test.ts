@@ -1,6 +1,6 @@
 /** A lock has a backup while its conversion waits. The master grants the conversion only after the end of that backup. */
 import { describe, expect, test } from 'vitest'
-import { TICKET, ticketed } from './harness/tickets.ts'
+import { read, TICKET, ticketed } from './harness/tickets.ts'
 import { outcomes, World } from './harness/world.ts'
 
 /** A lock on node 1 waits for EX behind a reader on node 4. */
@@ -132,4 +132,23 @@ test('a conversion that its backup does not block holds up nobody', () => {
   world.unlock(writer)
   world.settle()
   expect(outcomes(reader)).toEqual(['granted PR'])
+})
+
+test('the value stays valid when the master leaves while a writer with an owner waits for its backup', () => {
+  const world = new World({ nodes: 4 })
+  const reader = world.hold(world.session(3), 'a', 'CR')
+  world.hold(world.session(4), 'a', 'NL')
+  const [main, second] = [ticketed(world, 1), world.session(2)]
+  const lock = world.hold(main, 'a', 'PW', { owner: 'us' })
+  world.convert(lock, 'EX')
+  world.settle()
+  world.continue(second, main, TICKET, [lock.number])
+  world.settle()
+  world.unlock(reader)
+  world.settle()
+  world.changeView({ leaving: [3] })
+  world.call(second, { kind: 'unlock', lock: lock.number })
+  world.settle()
+  world.unlock(lock)
+  expect([outcomes(lock).at(1), read(world, 4)]).toMatchObject(['granted EX', { valid: true }])
 })

@@ -3,6 +3,7 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { alternateOf } from '../conversion.ts'
 import { isSameLock, type LockId, lockKey } from '../lock-id.ts'
 import { canWriteValue } from '../lock-mode.ts'
+import { backupInTheWay } from '../master/backups.ts'
 import { grant, pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { newCopy } from '../master/new-copy.ts'
@@ -96,6 +97,7 @@ export function finishRebuild(
  * every case, and a wrong order could block all conversions for ever.
  */
 function grantOutOfTurn(master: MasterServices, copy: WantingCopy): void {
+  if (backupInTheWay(copy) !== undefined) return
   const { resource, wanted } = copy
   const mode = [wanted.mode, alternateOf(wanted)].find(
     (one) => one !== undefined && !resource.isBlocked(copy, one, wanted.range),

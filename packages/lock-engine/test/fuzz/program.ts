@@ -97,7 +97,7 @@ export class Program {
 
   onEvent(session: Session, event: EngineEvent): void {
     const calls = this.open.get(session)
-    if (calls === undefined || event.kind === 'blocking') return
+    if (calls === undefined || event.kind === 'blocking' || event.kind === 'queued') return
     this.#town.weather.trace.push(`    s${session.number} ${inWords(event)}`)
     if (event.kind === 'inherited') this.#onInherited(session, event)
     if (!('call' in event)) return

@@ -239,7 +239,7 @@ const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'give-up',
 ])
 
-/** True for the one event that ends a call. Pongs and the end of the session do not count. */
+/** True for the one event that ends a call. Pongs, `queued` and the end of the session do not count. */
 function endsCall(event: SessionEvent): boolean {
-  return 'call' in event && event.kind !== 'pong'
+  return 'call' in event && event.kind !== 'pong' && event.kind !== 'queued'
 }

@@ -173,7 +173,7 @@ const upgrader: Job = async (desk) => {
     const entry = await take(desk, space, key, { mode, useValue: true })
     await holding(desk, entry, async () => {
       const upgrading = entry.lock.convert('EX', { noDeadlockWait: true })
-      await Promise.race([upgrading, delay(random.below(20_000))])
+      await Promise.race([upgrading, delay(random.below(20_000), undefined, { ref: false })])
       // The grant ends the backup.
       entry.isSteady = false
       mayUnlock.resolve()

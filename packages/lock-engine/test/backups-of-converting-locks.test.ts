@@ -1,6 +1,6 @@
 /** A lock has a backup while its conversion waits. The master grants the conversion only after the end of that backup. */
 import { describe, expect, test } from 'vitest'
-import { TICKET, ticketed } from './harness/tickets.ts'
+import { read, TICKET, ticketed } from './harness/tickets.ts'
 import { outcomes, World } from './harness/world.ts'
 
 /** A lock on node 1 waits for EX behind a reader on node 4. */
@@ -94,4 +94,61 @@ test('a lock that its master may demote gets no backup', () => {
   backUp()
   world.settle()
   expect([main.events.at(-1)?.kind, second.inherited.size]).toEqual(['completion', 0])
+})
+
+test('the master repeats a notice that a change of view has lost', () => {
+  const { world, reader, backUp, notices } = upgrade(3)
+  const isNotFrom3To2 = (from: { id: number }, to: { id: number }) => from.id !== 3 || to.id !== 2
+  backUp()
+  world.cluster.settle(isNotFrom3To2)
+  world.unlock(reader)
+  world.cluster.settle(isNotFrom3To2)
+  world.boot(5)
+  world.changeView()
+  expect(notices()).toBe(1)
+})
+
+test('a reader that gives way does not get its mode back before the conversion has had its turn', () => {
+  const { world, lock, reader, backUp, giveBack } = upgrade(3)
+  backUp()
+  world.settle()
+  world.convert(reader, 'NL')
+  world.convert(reader, 'PR')
+  world.settle()
+  giveBack()
+  expect([outcomes(lock).at(-1), outcomes(reader).at(-1)]).toEqual(['granted EX', 'granted NL'])
+})
+
+test('a conversion that its backup does not block holds up nobody', () => {
+  const world = new World({ nodes: 3 })
+  const writer = world.hold(world.session(3), 'a', 'PW')
+  const main = ticketed(world, 1)
+  const lock = world.hold(main, 'a', 'CR')
+  world.convert(lock, 'PR')
+  const reader = world.request(world.session(3), 'a', 'PR')
+  world.settle()
+  world.continue(world.session(2), main, TICKET, [lock.number])
+  world.settle()
+  world.unlock(writer)
+  world.settle()
+  expect(outcomes(reader)).toEqual(['granted PR'])
+})
+
+test('the value stays valid when the master leaves while a writer with an owner waits for its backup', () => {
+  const world = new World({ nodes: 4 })
+  const reader = world.hold(world.session(3), 'a', 'CR')
+  world.hold(world.session(4), 'a', 'NL')
+  const [main, second] = [ticketed(world, 1), world.session(2)]
+  const lock = world.hold(main, 'a', 'PW', { owner: 'us' })
+  world.convert(lock, 'EX')
+  world.settle()
+  world.continue(second, main, TICKET, [lock.number])
+  world.settle()
+  world.unlock(reader)
+  world.settle()
+  world.changeView({ leaving: [3] })
+  world.call(second, { kind: 'unlock', lock: lock.number })
+  world.settle()
+  world.unlock(lock)
+  expect([outcomes(lock).at(1), read(world, 4)]).toMatchObject(['granted EX', { valid: true }])
 })

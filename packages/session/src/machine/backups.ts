@@ -2,7 +2,8 @@
  * The backups that a second session holds. The program has each of these locks in its first session, too, and listens
  * to the lock there. When the first session ends, the listeners move here, and the backups become ordinary locks.
  */
-import type { NumberMap } from '@holdfast/primitives'
+import { givesUp } from '@holdfast/lock-engine/rules'
+import { invariant, type NumberMap } from '@holdfast/primitives'
 import { BACKUPS_MAX } from '../limits.ts'
 import type { LockMode } from '../messages.ts'
 import type { SentCall } from './outgoing.ts'
@@ -178,6 +179,8 @@ export class Backups {
       const moved = former.take(lock)
       if (moved === undefined) this.#giveBack(lock, { isLost: true })
       this.#mine.delete(lock)
+      const claim = moved?.listener?.claim ?? backup.state
+      invariant(!givesUp(claim, backup.state), 'a backup has all that its program relies on') // B1
       return moved === undefined ? [] : [{ ...moved, ...backup }]
     })
   }

@@ -1,7 +1,13 @@
 /** Revokes the locks of programs that hang: a whole session, or one lock. */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Cluster, LockQueryFilter, LockReport, SessionReport } from '@holdfast/client'
+import {
+  CallRefusedError,
+  type Cluster,
+  type LockQueryFilter,
+  type LockReport,
+  type SessionReport,
+} from '@holdfast/client'
 import { confirm } from '../confirm.ts'
 import { EXIT, usageError } from '../exit-code.ts'
 import { writeResource } from '../lock-words.ts'
@@ -25,6 +31,8 @@ export interface ReleaseFlags extends RevokeFlags {
 
 /** How long a program that does not answer may trust its locks, in ms. */
 const PATIENCE_MS = 30_000
+/** How long `release` waits for an answer, in ms. A program that sends no pings has lost its session by then, as a rule. */
+const ANSWER_MS = 4_000
 /** How many locks are named before the operator is asked. */
 const NAMED_MAX = 10
 
@@ -52,10 +60,14 @@ export async function endSession(
       ? 'and its locks are free'
       : `but the program keeps the locks and requests of ${sessions.join(', ')}`
   const done = `session ${session} has ended, ${rest}`
-  return await untilFree(cluster, { filter, taken: locks, terminal, done, fields: { sessions } })
+  const left = await stillHeld(cluster, filter, locks, PATIENCE_MS)
+  if (left.length === 0) return tellFree(terminal, done, { sessions })
+  const sentence = `session ${session} still holds ${namesOf(left)}: see holdfast status`
+  terminal.tell(sentence, { event: 'held' })
+  return EXIT.busy
 }
 
-function sessionId({ node, session }: SessionReport): string {
+function sessionId({ node, session }: Pick<SessionReport, 'node' | 'session'>): string {
   return `${node}/${session}`
 }
 
@@ -96,8 +108,50 @@ export async function release(
     else await cluster.revoke(idOf(lock), why)
   }
   const { filter } = readLocksFlags({ resource: named.names, space: named.space })
-  const done = `the holders have lost ${namesOf(holders.slice(0, 1))}`
-  return await untilFree(cluster, { filter, taken: holders, terminal, done })
+  const name = namesOf(holders.slice(0, 1))
+  const silent = await stillHeld(cluster, filter, holders, ANSWER_MS)
+  for (const taken of Map.groupBy(silent, sessionId).values()) {
+    await passSilent(cluster, taken, why, terminal)
+  }
+  const left = await stillHeld(cluster, filter, silent, PATIENCE_MS - ANSWER_MS)
+  if (left.length === 0) return tellFree(terminal, `the holders have lost ${name}`)
+  const sessions = [...new Set(left.map(sessionId))]
+  const ways = sessions.map((session) => `holdfast end-session ${session}`).join('; ')
+  const sentence = `${name} stays held until its program answers. To take it now: ${ways}`
+  terminal.tell(sentence, { event: 'held', sessions })
+  return EXIT.busy
+}
+
+/**
+ * A program that blocks with `mayBlockMs` cannot answer, and its session lives on. Only the end of that session frees the
+ * locks. The operator has agreed to that only when the program loses nothing else.
+ */
+async function passSilent(
+  cluster: Cluster,
+  taken: readonly LockReport[],
+  why: string | undefined,
+  terminal: Terminal,
+): Promise<void> {
+  const [lock] = taken
+  if (lock === undefined) return
+  const session = sessionId(lock)
+  const all = await findLocks(cluster, { session })
+  const rest = all.filter((one) => !taken.some((gone) => gone.lock === one.lock))
+  if (rest.length === all.length) return
+  const below = `${writeResource(lock.resource)} > `
+  const others = rest.filter(({ resource }) => !writeResource(resource).startsWith(below))
+  const silence = `${whose(lock)} does not answer. Its session ${session}`
+  const fields = { event: 'no-answer', sessions: [session] }
+  if (others.length > 0) {
+    const way = `This command waits. To take all these locks now: holdfast end-session ${session}`
+    terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${way}`, fields)
+    return
+  }
+  terminal.tell(`${silence} has no other lock, so this command ends it.`, fields)
+  await cluster.revoke(session, why).catch((error: unknown) => {
+    // The session may have ended by itself meanwhile.
+    if (!CallRefusedError.is(error)) throw error
+  })
 }
 
 async function ask(sentence: string, yes: boolean | undefined, terminal: Terminal): Promise<void> {
@@ -117,36 +171,26 @@ async function freeOrphan(cluster: Cluster, { resource, granted }: LockReport): 
   await lock.unlock()
 }
 
-interface Taken {
-  readonly filter: LockQueryFilter
-  readonly taken: readonly LockReport[]
-  readonly terminal: Terminal
-  /** What the operator reads when the locks are free, and the fields of that message in JSON. */
-  readonly done: string
-  readonly fields?: Readonly<Record<string, unknown>>
-}
-
-async function untilFree(
+/** Waits until the locks are free, for at most `forMs`. Returns those that are not. */
+async function stillHeld(
   cluster: Cluster,
-  { filter, taken, terminal, done, fields }: Taken,
-): Promise<number> {
+  filter: LockQueryFilter,
+  taken: readonly LockReport[],
+  forMs: number,
+): Promise<readonly LockReport[]> {
   const ids = new Set(taken.map(idOf))
-  const since = performance.now()
-  for (
-    let pauseMs = 20;
-    performance.now() - since < PATIENCE_MS;
-    pauseMs = Math.min(500, pauseMs * 2)
-  ) {
+  const until = performance.now() + forMs
+  for (let pauseMs = 20; ; pauseMs = Math.min(500, pauseMs * 2)) {
     const locks = await findLocks(cluster, filter)
     const left = locks.filter((lock) => lock.granted !== undefined && ids.has(idOf(lock)))
-    if (left.length === 0) {
-      terminal.tell(`done: ${done}`, { event: 'free', ...fields })
-      return EXIT.ok
-    }
+    if (left.length === 0 || performance.now() >= until) return left
     await delay(pauseMs)
   }
-  terminal.tell('the program does not give up the lock: end its session', { event: 'held' })
-  return EXIT.busy
+}
+
+function tellFree(terminal: Terminal, done: string, fields = {}): number {
+  terminal.tell(`done: ${done}`, { event: 'free', ...fields })
+  return EXIT.ok
 }
 
 function namesOf(locks: readonly LockReport[]): string {

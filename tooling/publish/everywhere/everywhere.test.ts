@@ -38,6 +38,11 @@ describe.each(['22.12.0', '22', '24', '26'])('Node.js %s', (version) => {
   })
 })
 
+test('Jest requires the packages on a Node.js that allows it', async () => {
+  const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'require.test.cjs']
+  expect(await consumer.run(process.execPath, jest)).toMatch(/Tests: +1 passed/)
+})
+
 test.each([
   ['require.cjs', 'cjs', ''],
   [
@@ -63,7 +68,7 @@ const command = 'node_modules/@holdfast/cli/dist/main.js'
 
 test.for([
   ['20.20.2', ['import.mjs', 'require.cjs', command]],
-  ['18.20.5', [command]],
+  ['18.20.5', ['require.cjs', command]],
 ] as const)(
   'Node.js %s is told in a sentence that it is too old',
   async ([version, files], { skip }) => {

@@ -8,6 +8,8 @@ export interface PackageUnderReview {
 }
 
 const conditions = ['@holdfast/source', 'types', 'default']
+/** `require` may lead to a small CommonJS file, which tells an older Node.js that it is too old. */
+const orders = [conditions.join(), conditions.toSpliced(-1, 0, 'require').join()]
 
 /** Faults of one published package's shape, one sentence each. */
 export function findShapeFaults(reviewed: PackageUnderReview): readonly string[] {
@@ -55,12 +57,14 @@ function findExportFaults(manifest: Manifest): readonly string[] {
   for (const [subpath, target] of entries) {
     if (subpath === './package.json') continue
     if (subpath.includes('*')) faults.push(`must not export by the wildcard ${subpath}`)
-    if (typeof target === 'string' || Object.keys(target).join() !== conditions.join()) {
+    if (typeof target === 'string' || !orders.includes(Object.keys(target).join())) {
       faults.push(`export ${subpath} must have the conditions ${conditions.join(', ')} in order`)
       continue
     }
     const stem = target['@holdfast/source']?.replace(/^\.\/src\//, '').replace(/\.ts$/, '')
-    if (target['types'] !== `./dist/${stem}.d.ts` || target['default'] !== `./dist/${stem}.js`) {
+    const { types, require: required = `./dist/${stem}.cjs`, default: imported } = target
+    const built = ['d.ts', 'cjs', 'js'].map((ending) => `./dist/${stem}.${ending}`)
+    if ([types, required, imported].join() !== built.join()) {
       faults.push(`export ${subpath} must name the same module in src and in dist`)
     }
   }

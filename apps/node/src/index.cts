@@ -1,0 +1,3 @@
+/** `require` of the package leads here. The client tells an older Node.js that it is too old. */
+require('@holdfast/client')
+module.exports = require('./index.js')

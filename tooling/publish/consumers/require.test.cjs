@@ -1,0 +1,6 @@
+// Jest has a `require` of its own, which reads ES modules from Node.js 24.9 on.
+test('require and import give the same classes', async () => {
+  const { LockLostError } = require('@holdfast/client')
+  expect(require('@holdfast/node').createNode).toBeInstanceOf(Function)
+  expect(LockLostError).toBe((await import('@holdfast/client')).LockLostError)
+})

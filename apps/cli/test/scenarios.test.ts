@@ -1,7 +1,10 @@
 /** Plays the scenarios of the lock engine and the examples of the shell on real nodes. `pnpm scenarios` plays more. */
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { globSync, readFileSync } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { basename } from 'node:path'
+import { pipeline } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test, vi } from 'vitest'
 import { launchPlayCluster } from './play-cluster.ts'
@@ -67,5 +70,31 @@ if (process.env['MODE'] === 'on-demand') {
       expect((await Promise.all(played)).filter((fault) => fault !== undefined)).toEqual([])
     })
     test.each(alone.map((one) => [one.file, one] as const))('%s', (_file, one) => playAlone(one))
+
+    test('release takes a lock and its backup from a program that blocks', async () => {
+      await using cluster = await launchPlayCluster({ nodes: 3 })
+      const holder = cluster.script(new URL('holder.ts', import.meta.url), ['job', 'EX', '600000'])
+      await holder.said('held')
+      const job = ['--space', 'test', 'job']
+      expect((await cluster.holdfast(['release', ...job, '--force', '--yes']).ended).code).toBe(0)
+      await holder.said('lost revoked held=false')
+      expect((await cluster.holdfast(['run', '-w', '5s', ...job, 'true']).ended).code).toBe(0)
+    })
+
+    test('a command behind a tunnel keeps its lock over a crash of the only node', async () => {
+      await using cluster = await launchPlayCluster({ nodes: 1 })
+      const port = Number(new URL(cluster.addressOf('n1')).port)
+      const tunnel = createServer((one) =>
+        pipeline(one, connect(port, '127.0.0.1'), one, () => one.destroy()),
+      )
+      await once(tunnel.listen(0, '127.0.0.1').unref(), 'listening')
+      const address = `--address=127.0.0.1:${(tunnel.address() as AddressInfo).port}`
+      const running = cluster.holdfast(['run', address, 'job', 'sh', '-c', 'echo begun; read line'])
+      await running.said('begun')
+      await cluster.restartNode('n1', 'SIGKILL')
+      expect((await cluster.holdfast(['run', '-w', '10s', 'job', 'true']).ended).code).toBe(75)
+      running.child.stdin?.end('go on\n')
+      expect(await running.ended).toMatchObject({ code: 0, stderr: '' })
+    })
   })
 }

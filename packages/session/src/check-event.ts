@@ -231,7 +231,7 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
-  saved: [{ call: isUint(), keptMs: isMillis }, {}],
+  saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   moving: [{}, {}],
   revoking: [{ locks: isListOf(isUint(), REVOKED_MAX), detail: isReason }, {}],
   space: [

@@ -163,7 +163,13 @@ export type SessionEvent =
    * The disk has the session's locks. If the node dies within half of `keptMs`, its next start keeps them for `keptMs`.
    * They then get new tokens, and their values are not valid.
    */
-  | { readonly kind: 'saved'; readonly call: number; readonly keptMs: Millis }
+  | {
+      readonly kind: 'saved'
+      readonly call: number
+      readonly keptMs: Millis
+      /** The node or its next start keeps the locks for `keptMs`, whatever becomes of the connection. Needs an `outliveMs` of that length. */
+      readonly outlives?: boolean
+    }
   /** The newest view has the ordered change. */
   | { readonly kind: 'ordered'; readonly call: number }
   | {

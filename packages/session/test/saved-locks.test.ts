@@ -1,4 +1,4 @@
-/** Locks survive the crash of a node that is alone. The names V1 to V4 are those of `saved-locks.ts`. */
+/** Locks survive the crash of a node that is alone. The names V1 to V5 are those of `saved-locks.ts`. */
 import { expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/limits.ts'
 import { type Bench, bench, kinds } from './session-bench.ts'
@@ -20,10 +20,10 @@ function take(session: Bench): number {
 }
 
 /** Asks for a save. The returned function gives the node's answer. */
-function save(session: Bench, forMs = keptMs): () => unknown {
+function save(session: Bench, terms: { keptMs?: number; outlives?: true } = {}): () => unknown {
   const call = session.machine.nextNumber()
   session.put({ kind: 'save', call })
-  return () => session.event({ kind: 'saved', call, keptMs: forMs }, 3)
+  return () => session.event({ kind: 'saved', call, keptMs, ...terms }, 3)
 }
 
 test('V1: a crash costs the locks that were granted or converted after the save began', () => {
@@ -65,6 +65,36 @@ test.each([
   expect([session.machine.canSave, session.trusts(7_000)]).toEqual([false, false])
 })
 
+test.each([false, true])(
+  'V5: after any break the trust counts from the save; own end: %s',
+  (isOwn) => {
+    const session = opened(keptMs, true)
+    take(session)
+    save(session, { outlives: true })()
+    session.tick(400)
+    session.pong(400)
+    session.machine.handle({ kind: 'disconnected', reason: 'cut', isOwn }, 500)
+    expect([session.trusts(9_700), session.trusts(9_800)]).toEqual([true, false])
+  },
+)
+
+test.each([false, true])(
+  'V5: after a break, a lock that is not saved stays until its last moment; an heir waits: %s',
+  (hasHeir) => {
+    const [session, heir] = [opened(keptMs, true), opened(keptMs, true)]
+    const kept = take(session)
+    save(session, { outlives: true })()
+    const late = take(session)
+    expect(kinds(session.disconnect(100))).not.toContain('lost')
+    if (hasHeir) heir.continue(session, 200)
+    const lastAt = session.machine.deadline() ?? 0
+    expect(lastAt).toBeCloseTo(session.machine.trustedUntil - 300)
+    const lost = session.tick(lastAt).flatMap((one) => (one.kind === 'lost' ? [one.lock] : []))
+    expect([lost, session.machine.backupOf(kept)]).toEqual([[late], 'held'])
+    expect(session.trusts(9_700)).toBe(!hasHeir)
+  },
+)
+
 test('the session renews the save by itself, and so does its heir', () => {
   const [former, heir] = [opened(), opened()]
   const lock = take(former)
@@ -84,7 +114,7 @@ test('the session renews the save by itself, and so does its heir', () => {
 test('the session renews a short promise before it expires', () => {
   const session = opened()
   take(session)
-  save(session, 2_000)()
+  save(session, { keptMs: 2_000 })()
   session.tick(400)
   expect(kinds(session.pong(400))).toContain('send save')
 })

@@ -100,8 +100,8 @@ export interface SwarmOptions {
   readonly calm: boolean
   /** What the faults of a script may cost a program. Default: any lock and any call. */
   readonly mayLose?: 'nothing' | 'locks without a backup'
-  /** True when most clients run on the machine of the node, and each hears of its crash at once. */
-  readonly isOneMachine?: true
+  /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
+  readonly crashesAlone?: 'near' | 'afar'
   /** The hand-written script that runs instead of the drawn faults. */
   readonly schedule: string | undefined
   /** The time within which the service must come back after the faults have ended. */

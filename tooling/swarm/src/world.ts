@@ -274,7 +274,7 @@ export class World {
     const { opened, terms } = this.options.workload
     if (opened !== undefined || terms.persistent > 0) return undefined
     // The connections of such a client are cut at random, and in a calm world nothing fails.
-    const long = this.options.calm || this.options.isOneMachine ? 0 : 10_000
+    const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])
   }
 
@@ -306,7 +306,7 @@ export class World {
       if (connection.incarnation !== node.incarnation) continue
       this.#connections.delete(key)
       // When only the process dies, its host resets the connections. When the host dies, nothing is sent.
-      const isReset = this.options.isOneMachine ?? this.#chance.chance(2, 3)
+      const isReset = this.options.crashesAlone !== undefined || this.#chance.chance(2, 3)
       connection.lose(isReset ? this.#chance.below(20) : undefined)
     }
     if (why === 'stop') {

@@ -19,6 +19,8 @@ export interface KnownSession {
   readonly isEmbedded: boolean
   /** The instant at which the node last heard the session. */
   readonly at: Instant
+  /** How long the locks may outlive the connection. */
+  readonly outliveMs: Millis
 }
 
 interface Heard extends KnownSession, Queued<Heard> {

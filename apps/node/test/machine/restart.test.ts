@@ -1,4 +1,4 @@
-/** A node that is alone saves locks for its next start. The names K1 to K7 and W1 to W5 are those of `restart/`. */
+/** A node that is alone saves locks for its next start. The names K1 to K7 and W1 to W6 are those of `restart/`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -377,6 +377,35 @@ test.each(['open', 'revoked'])(
     expect(cluster.machine('n1').engine.holds(holder)).toBe(false)
   },
 )
+
+test.each([
+  [10_000, true],
+  [9_999, undefined],
+])(
+  'W6: with outliveMs %i the node keeps the saved locks of a silent program: %s',
+  (outliveMs, outlives) => {
+    const { cluster, holder } = held()
+    cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs })
+    cluster.ping('n1', holder)
+    save(cluster, holder)
+    const saved = cluster.heard('n1', holder).find((event) => event.kind === 'saved')
+    cluster.run(9_900)
+    const isKept = cluster.machine('n1').engine.holds(holder) && hasSaved(cluster)
+    expect([saved?.outlives, isKept]).toEqual([outlives, outlives === true])
+    cluster.run(200)
+    expect(cluster.machine('n1').engine.holds(holder)).toBe(false)
+  },
+)
+
+test('W6: a stop does not wait for a saved program that is gone, because the next start does', () => {
+  const { cluster, holder } = held()
+  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
+  save(cluster, holder)
+  cluster.give('n1', { kind: 'session-gone', session: holder })
+  const since = cluster.now
+  stop(cluster)
+  expect([cluster.now - since < 2_500, hasSaved(cluster)]).toEqual([true, true])
+})
 
 test('the node refuses to save a persistent lock, too many locks, and any lock while another node knocks', () => {
   const [persistent, many, knocked] = [held(), held(), held()]

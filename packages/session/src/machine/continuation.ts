@@ -71,12 +71,12 @@ export class Continuation implements FormerSession {
   #isAnswered = false
 
   constructor(services: ContinuationServices, options: ContinuationOptions) {
-    const { survival, backups, mayBreak } = options
+    const { survival, backups } = options
     this.#services = services
     this.#survival = survival
     if (backups !== undefined) this.#backed = new BackedLocks(services, backups)
     this.backups = new Backups(services)
-    this.saved = new SavedLocks(services, survival?.outliveMs === 0 && !mayBreak)
+    this.saved = new SavedLocks(services, options)
     this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
@@ -206,7 +206,7 @@ export class Continuation implements FormerSession {
     const { held, pending } = this.#services
     const end = { reason: 'connection-lost', detail: reason } as const
     const isMoving = this.isAdrift || this.#isMoving || this.#formers.isWaiting
-    const isSaved = isOwn !== true && !isMoving && this.saved.outlast(end, now)
+    const isSaved = !isMoving && this.saved.outlast(end, isOwn === true, now)
     const mayHaveLocks = held.size + pending.size > 0 || this.#formers.isWaiting
     this.isSaved ||= isSaved
     if (isSaved || (this.outlives && mayHaveLocks)) this.#drift(reason)

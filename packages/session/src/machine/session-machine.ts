@@ -137,11 +137,12 @@ class OwnedSession implements SessionMachine {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
     const { leaseUntil } = this.#trust
-    const { pings, young } = this.#continuation
+    const { pings, young, saved } = this.#continuation
     const next = Math.min(
       leaseUntil,
       pings ? this.#pingAt : leaseUntil,
       young?.deadline ?? leaseUntil,
+      saved.deadline ?? leaseUntil,
     )
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
@@ -203,6 +204,7 @@ class OwnedSession implements SessionMachine {
 
   #judge(now: Instant): void {
     if (this.#ended !== undefined || this.#opened === undefined) return
+    this.#continuation.saved.pass(now)
     const isTooLate = this.#held.size > 0 && now >= this.#trust.until
     if (isTooLate || now >= this.#trust.leaseUntil) {
       const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)

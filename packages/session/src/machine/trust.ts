@@ -106,17 +106,17 @@ export class Trust {
     return ping
   }
 
-  /** The next start of the node keeps the locks for so long. It begins after each ping that was answered. */
-  outlast(keptMs: Millis, now: Instant): boolean {
+  /** The next start of the node keeps the locks for so long. It begins after each ping that was answered, or after `since`. */
+  outlast(keptMs: Millis, now: Instant, since?: Instant): boolean {
     if (now >= this.#until) return false
-    this.#keepFor(keptMs)
+    this.#keepFor(keptMs, since)
     return true
   }
 
-  #keepFor(keptMs: Millis): void {
+  #keepFor(keptMs: Millis, since = this.#confirmedAt): void {
     // Without an answered ping that counts, the program does not know how long ago the next start began.
     if (this.#until === Number.NEGATIVE_INFINITY) return
-    this.#confirm(this.#confirmedAt, trustUntil(this.#confirmedAt, keptMs, this.#leaseMs))
+    this.#confirm(since, trustUntil(since, keptMs, this.#leaseMs))
   }
 
   heard(news: StandInNews): void {

@@ -81,8 +81,8 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'own-cut-counts-as-crash',
-    file: 'packages/session/src/machine/continuation.ts',
-    find: 'isOwn !== true && ',
+    file: saved,
+    find: 'if (isOwn && !this.#outlives) return false // V3',
     replace: '',
     note: 'a program ends its connection, and trusts its saved locks while the node frees them',
     schedule: 'crashes-alone',
@@ -117,6 +117,14 @@ export const restartPlants: readonly Bug[] = [
     find: 'if (!this.#promises.has(session)) return',
     replace: 'return',
     note: 'the node ends a connection, and frees the locks while their program waits for the next start',
+    schedule: 'crashes-alone',
+  },
+  {
+    name: 'break-frees-saved',
+    file: ahead,
+    find: 'if (this.#outlives(session)) this.#keepWhole(session, now) // W6',
+    replace: '',
+    note: 'a connection breaks, and the node frees the locks while their program waits for the next start',
     schedule: 'crashes-alone',
   },
   {

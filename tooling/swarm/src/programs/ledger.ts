@@ -79,11 +79,11 @@ export class Ledger {
       lock,
     } = entry
     const heldMs = ageMs - stoodMs
-    const { mayLose, isOneMachine, timing } = this.#world.options
+    const { mayLose, crashesAlone, timing } = this.#world.options
     const apartMs = FAILURES_APART * timing.promiseMs
     // A program that blocks for so long may meet two failures, and gets no new backup between them.
     if (stoodMs >= apartMs) return
-    const isOnRequest = isOneMachine === true || this.withFewBackups.has(program)
+    const isOnRequest = crashesAlone !== undefined || this.withFewBackups.has(program)
     const mayHaveNone = heldMs < BACKED_UP_MS + timing.promiseMs || isOnRequest
     // An earlier failure may have taken the backup that `backUp` has promised.
     const isPromised = entry.isBackedUp === true && ageMs < apartMs

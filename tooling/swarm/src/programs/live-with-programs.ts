@@ -104,7 +104,7 @@ function createPrograms(
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
-    const isNear = world.options.isOneMachine ?? random.chance(1, 4)
+    const isNear = world.options.crashesAlone === 'near' || random.chance(1, 4)
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
     const setup: ProgramSetup = {
       name,

@@ -67,20 +67,22 @@ export const restoredAlone: Schedule = inRounds({
   prepare(options) {
     const world = alone(options)
     // The time of day stays ahead of the views only while there are fewer than eight a second.
-    return { ...world, tokensPerView: 2_000, faultMs: 4 * world.nodeLimits.restartMs }
+    return { ...world, tokensPerView: 2_000, faultMs: 5 * world.nodeLimits.restartMs }
   },
   promises: 100,
   round(stage, node) {
     const { world } = stage
     const restore = (backup: unknown): void =>
       stage.after(2 * world.options.nodeLimits.restartMs, () => {
-        stage.restart(node)
+        node.crash()
         node.disk.record = backup
         world.forgetEpochs()
+        // These nodes have no marks. So the operator waits until no client trusts a saved lock any more.
+        stage.after(world.options.nodeLimits.restartMs, () => node.start())
       })
     node.give({ kind: 'leave', timeOfDay: world.simulation.now })
     stage.when(
-      () => hasSaved(node),
+      () => hasSaved(node) && Object(node.disk.record).saved.isStale !== true,
       () => restore(node.disk.record),
     )
   },
@@ -92,7 +94,7 @@ export const killedAlone: Schedule = inRounds({
   prepare: (options) => ({
     ...alone(options, [], 10_000),
     mayLose: 'locks without a backup',
-    isOneMachine: true,
+    crashesAlone: whereClientsRun(options),
     connectionMs: 3_600_000,
   }),
   promises: 3 * KEPT,
@@ -109,7 +111,12 @@ export const crashesAlone: Schedule = inRounds({
   prepare(options) {
     const world = alone(options)
     const workload = hasWriters(options) ? ofWriters(world) : world.workload
-    return { ...world, workload, isOneMachine: true, faultMs: 3 * world.faultMs }
+    return {
+      ...world,
+      workload,
+      crashesAlone: whereClientsRun(options),
+      faultMs: 3 * world.faultMs,
+    }
   },
   promises: 3 * KEPT,
   round(stage, node) {
@@ -140,6 +147,9 @@ export const crashesAlone: Schedule = inRounds({
     })
   },
 })
+
+const whereClientsRun = ({ seed }: SwarmOptions): 'near' | 'afar' =>
+  createRandom(`${seed}/afar`).chance(1, 3) ? 'afar' : 'near'
 
 const hasWriters = ({ seed }: SwarmOptions): boolean => createRandom(`${seed}/writers`).chance(1, 3)
 

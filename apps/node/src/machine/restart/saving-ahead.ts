@@ -13,6 +13,8 @@
  *   Otherwise a program that missed the grant of that lock would inherit a lock that is not persistent.
  * - W4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
  * - W5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
+ * - W6: A program with `outliveMs` cannot tell a crash from a broken connection. So the node and its record keep such locks for the
+ *   whole `keptMs` after each save, unless the program gives them up. `outliveMs` must allow that.
  */
 import type { SavedSession } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
@@ -81,6 +83,10 @@ export class SavingAhead {
   /** The node has ended the connection of a session (W4). */
   onAbandoned(session: SessionNumber, now: Instant): void {
     if (!this.#promises.has(session)) return
+    this.#keepWhole(session, now)
+  }
+
+  #keepWhole(session: SessionNumber, now: Instant): void {
     const until = now + this.#node.keptMs
     this.#promises.set(session, until)
     this.#node.desk.promise(session, until)
@@ -137,10 +143,15 @@ export class SavingAhead {
       const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // W1
       this.#promises.delete(session)
       this.#promises.set(session, until)
+      if (this.#outlives(session)) this.#keepWhole(session, now) // W6
     }
     const kept = [...saved].filter(([session]) => comesBack(session))
     this.#writer.write(WRITE_AHEAD, kept, { keptMs, isStale: true }, now) // W3
     return renewed
+  }
+
+  #outlives(session: SessionNumber): boolean {
+    return (this.#node.desk.get(session)?.outliveMs ?? 0) >= this.#node.keptMs
   }
 
   /** Takes the sessions in their order, while there is room for their locks. Sets the pause before the next write. */
@@ -165,7 +176,8 @@ export class SavingAhead {
     const saved = { kind: 'saved', keptMs: desk.forClients(keptMs) } as const
     for (const ask of this.#writing ?? []) {
       const isKept = input.kind === 'stored' && this.#promises.has(ask.session) // W1
-      if (isKept) desk.tell(ask.session, { ...saved, call: ask.call.call }, now)
+      const outlives = this.#outlives(ask.session) ? { outlives: true } : {}
+      if (isKept) desk.tell(ask.session, { ...saved, ...outlives, call: ask.call.call }, now)
       else this.#refuse(ask, now)
     }
     this.#writing = undefined

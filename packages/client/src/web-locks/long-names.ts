@@ -14,7 +14,10 @@ const PREFIX = '-piece:'
 const NUMBER_AT = PREFIX.length + 32
 const TEXT_AT = NUMBER_AT + 2
 const PIECE_BYTES = NAME_BYTES_MAX - TEXT_AT
-/** A longer name would cost more than 4,900 locks. Other programs see only its hash. */
+/**
+ * Other programs see only the hash of a longer name. This length costs 4,900 locks, which is half of `backupsMax`. Beyond
+ * `backupsMax` no new lock of the program gets a backup.
+ */
 const SHOWN_BYTES_MAX = 1_048_576
 
 /** The locks that spell one name below one root, and how many requests need them. */

@@ -27,7 +27,7 @@ export const restartPlants: readonly Bug[] = [
     name: 'saved-locks-kept-briefly',
     file: restart,
     find: '.keptMs // K2',
-    replace: '.keptMs / 2',
+    replace: '.keptMs / 3',
     note: 'the next start frees saved locks while their programs trust them',
     schedule,
   },

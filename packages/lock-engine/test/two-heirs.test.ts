@@ -52,3 +52,25 @@ test('a child stays when the older heir is offered it without its parent', () =>
   loseMaster()
   expect(third.inherited.size).toBe(2)
 })
+
+test('a session with backups gets its answer although the older heir has the lock above one of them', () => {
+  const { world, first, second, third, lock } = play()
+  const child = world.hold(first, 'b', 'EX', { parent: lock })
+  const backups = ticketed(world, 5)
+  for (const { number } of [lock, child]) {
+    world.continue(backups, first, TICKET, [number])
+    world.settle()
+  }
+  world.continue(second, backups, TICKET)
+  world.cluster.settle(allBut('4>2'))
+  for (const former of [second, backups]) world.continue(third, former, TICKET)
+  world.cluster.settle(allBut('4>2'))
+  world.settle()
+  // The node of the older heir answers only after the first session has ended. The program asks for that one last.
+  expect(third.answers.size).toBe(1)
+  world.continue(third, first, TICKET)
+  world.settle()
+  expect([third.answers.size, third.inherited.size]).toEqual([3, 2])
+  for (const { process, number } of [first, second, backups])
+    expect(process.engine.knows(number)).toBe(false)
+})

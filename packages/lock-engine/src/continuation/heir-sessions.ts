@@ -32,6 +32,9 @@ export interface HeirOrders {
   unfoldRoot(key: ResourceKey): void
 }
 
+/** An offer that waits, and the continuation that has brought it. */
+type Postponed = readonly [source: Continuation, offer: OfferedLock]
+
 interface Continuation {
   readonly session: number
   /** The former session goes on, and this one gets backups. */
@@ -52,7 +55,7 @@ interface Continuation {
    * had got already. So a lock may come before the lock above it, or from both at once. The key is the number
    * of the lock whose adoption they wait for.
    */
-  readonly postponed: Map<number, OfferedLock[]>
+  readonly postponed: Map<number, Postponed[]>
   /**
    * The numbers of offered locks that this session did not get. Another heir may be adopting them, and may not have
    * heard of its grant. So the former session has to keep them (A1), and gets no `session-taken`.
@@ -136,7 +139,8 @@ export class HeirSessions {
 
   onLock(from: NodeId, offer: OfferedLock): void {
     const continuation = this.#of(from, offer)
-    if (continuation !== undefined && !continuation.isObsolete) this.#onOffer(continuation, offer)
+    if (continuation !== undefined && !continuation.isObsolete)
+      this.#onOffer(continuation, [continuation, offer])
   }
 
   onWait(from: NodeId, offer: OfferedPlace | OfferedLock): void {
@@ -191,14 +195,17 @@ export class HeirSessions {
       for (const awaited of [...one.postponed.keys()]) this.#retryOffers(one, awaited)
     }
     const isLast = all.every(isAnswered)
+    const untold = all.find(({ isKnown, backups }) => isKnown === undefined && !backups)
     for (const continuation of all) {
+      if (untold !== undefined) passPostponed(continuation, untold)
       if (isLast) dropPostponed(continuation)
       this.#endIfDone(continuation)
     }
   }
 
   /** Adopts the lock, or keeps it until that is possible. */
-  #onOffer({ session, node, adopting, postponed }: Continuation, offer: OfferedLock): void {
+  #onOffer({ session, adopting, postponed }: Continuation, offered: Postponed): void {
+    const [{ node }, offer] = offered
     const { sessionLock, parent = sessionLock } = offer
     const all = [...(this.#underWay.get(session) ?? [])]
     const isAdopting = all.some((one) => one.adopting.has(sessionLock))
@@ -210,10 +217,7 @@ export class HeirSessions {
     if (backup !== undefined) adopting.set(sessionLock, backup)
     const isUnderWay = isAdopting || backup !== undefined
     if (isUnderWay || !this.#hasParent(session, offer)) {
-      const awaited = isUnderWay ? sessionLock : parent
-      const waiting = postponed.get(awaited) ?? []
-      waiting.push(offer)
-      postponed.set(awaited, waiting)
+      postpone(postponed, isUnderWay ? sessionLock : parent, offered)
       return
     }
     // The offered lock may have ended long ago, and its name may have a lone lock here by now (L1).
@@ -233,7 +237,7 @@ export class HeirSessions {
     const waiting = continuation.postponed.get(awaited) ?? []
     continuation.postponed.delete(awaited)
     if (continuation.isObsolete) return
-    for (const offer of waiting) this.#onOffer(continuation, offer)
+    for (const offered of waiting) this.#onOffer(continuation, offered)
   }
 
   #tell({ session, sessionLock, granted: mode, token, range, value }: HeldLock): void {
@@ -266,6 +270,8 @@ export class HeirSessions {
     const { session, call, node, former, isKnown, backups, missing } = continuation
     const all = this.#underWay.get(session)
     all?.delete(continuation)
+    // `install` does not find this continuation any more, so its postponed offers must not count.
+    continuation.node = undefined
     if (all?.size === 0) this.#underWay.delete(session)
     if (!isKnown || node === undefined || backups || missing.size > 0) return
     this.#engine.send(node, { kind: 'session-taken', former, heir: session, call })
@@ -296,9 +302,26 @@ function isAnswered({ isKnown, adopting }: Continuation): boolean {
   return isKnown !== undefined && adopting.size === 0
 }
 
+function postpone(postponed: Continuation['postponed'], awaited: number, offered: Postponed): void {
+  const waiting = postponed.get(awaited) ?? []
+  waiting.push(offered)
+  postponed.set(awaited, waiting)
+}
+
+/**
+ * Lets the offers of an answered continuation wait in one whose node has not answered, so that the program hears the first
+ * answer. The program may ask for an older session only then, and the other node may answer only after that.
+ */
+function passPostponed(from: Continuation, to: Continuation): void {
+  if (from.backups || !isAnswered(from)) return
+  for (const [awaited, offers] of from.postponed)
+    for (const offered of offers) postpone(to.postponed, awaited, offered)
+  dropPostponed(from)
+}
+
 /** The lock above these locks is lost, or another heir has it. */
 function dropPostponed({ postponed, missing }: Continuation): void {
   for (const offers of postponed.values())
-    for (const { sessionLock } of offers) missing.add(sessionLock)
+    for (const [, { sessionLock }] of offers) missing.add(sessionLock)
   postponed.clear()
 }

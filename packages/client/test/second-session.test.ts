@@ -55,6 +55,29 @@ test('a lock and a waiting request go on in a fourth session when the third one 
   await cluster.close()
 })
 
+test.each(['holds', 'unlocks'])(
+  'a lock goes on in a fourth session when the program %s a lock that the third one has granted',
+  async (deed) => {
+    const nodes = new SeveralNodes(['n1', 'n2', 'n3', 'n4'])
+    nodes.outliveMs = 60_000
+    const cluster = await nodes.connect({ limits: { backUpAfterMs: 60_000 } })
+    const lock = await cluster.lockspace('s').acquire('a')
+    expect(await lock.backUp()).toBe(true)
+    nodes.stalls = ({ node }, { kind }) =>
+      (node === 'n1' && kind === 'completion') || (node === 'n3' && kind === 'inherited')
+    const asked = cluster.lockspace('s').acquire('b', { mode: 'PR' })
+    await until(() => nodes.stalled.length > 0)
+    for (const line of nodes.open) nodes.breakOff(line)
+    const repeated = await asked
+    const unlocked = deed === 'unlocks' ? repeated.unlock() : undefined
+    await pause(20)
+    nodes.breakOff(nodes.line(2))
+    await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n4/4')
+    await Promise.all([lock.unlock(), unlocked ?? repeated.unlock()])
+    await cluster.close()
+  },
+)
+
 describe('an unlock does not wait for a second node', () => {
   test('that may not act', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])

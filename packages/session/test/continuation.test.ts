@@ -376,6 +376,40 @@ describe('with three sessions, each of which continues the one before', () => {
     expect(kinds(third.event(inherited(request.lock), 60))).toEqual(['send give-up'])
   })
 
+  test('that copy goes back when only the answer to a cancel of the request is missing', () => {
+    const { former: first, next: second } = pair()
+    const request = { ...first.request(3), alone: true } as LockCall
+    const { call, lock } = request
+    first.put(request)
+    first.disconnect(10)
+    second.continue(first, 20)
+    second.put({ kind: 'cancel', call: 50, lock })
+    second.event({ kind: 'completion', call, lock, outcome: 'cancelled' }, 30)
+    const survival = { ticket, outliveMs: 1_000 }
+    const third = readyBench(undefined, { survival, numbers: { last: 99 } })
+    third.continue(second, 40)
+    expect.soft(kinds(third.continue(first, 40))).toContain('send continue')
+    expect(kinds(third.event(inherited(lock), 60))).toEqual(['send give-up'])
+  })
+
+  test('the third wants no second session until it has asked for both', () => {
+    const { former: first, next: second, held } = pair()
+    second.machine.handle({ kind: 'back-up', former: first.machine.former, locks: [held.lock] }, 5)
+    const survival = { ticket, outliveMs: 1_000 }
+    const third = readyBench(undefined, { survival, numbers: { last: 99 }, backups: true })
+    const call = callOf(third.continue(second, 10), 'continue')
+    third.continue(first, 10)
+    const request = third.request(11)
+    third.grant(request, 12)
+    const wish = (now: number): readonly string[] => {
+      third.machine.handle({ kind: 'back-up-now', locks: [request.lock] }, now)
+      return kinds(third.machine.drain())
+    }
+    expect(wish(13)).toEqual([])
+    third.event({ kind: 'continued', call, isKnown: true }, 14)
+    expect(wish(15)).toEqual(['second-session'])
+  })
+
   test('that copy answers a request that still waits, because the node would refuse its number again', () => {
     const { former: first, next: second } = pair()
     const request = { ...first.request(3), alone: true } as LockCall

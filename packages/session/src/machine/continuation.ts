@@ -134,7 +134,7 @@ export class Continuation implements FormerSession {
   /** Absent while locks move. A call that has waited for the end of a backup goes out at once, and would skip `#early`. */
   get #backable(): BackedLocks | undefined {
     const isMoving = this.isLeaving || this.isAdrift || this.#early.fresh.size > 0
-    return isMoving ? undefined : this.#backed
+    return isMoving || this.#formers.hasUnasked ? undefined : this.#backed
   }
 
   /** The session does not have this lock any more. */
@@ -173,6 +173,9 @@ export class Continuation implements FormerSession {
     this.#moving.add(asked)
     if (this.isAdrift || this.#withdrawals?.holdsBack(asked.call) === true) return true
     if (this.#backed?.holdsBack(asked) === true) return true
+    const { call } = asked
+    if (call.kind === 'unlock' && this.#formers.hasUnasked && this.repeated.has(call.lock))
+      this.#early.fresh.add(call.lock)
     return isOfLock(asked) && this.#early.holdsBack(asked)
   }
 
@@ -241,10 +244,10 @@ export class Continuation implements FormerSession {
     this.#services.put({ kind: 'room' })
   }
 
-  readonly has = (lock: number): boolean => this.#moving.has(lock)
+  readonly holds = (lock: number): boolean => this.#services.held.has(lock)
 
   take(lock: number): MovedLock | undefined {
-    const isOlder = this.#isAnswered && this.repeated.has(lock) && this.#services.held.has(lock)
+    const isOlder = this.#isAnswered && this.repeated.has(lock) && this.holds(lock)
     return isOlder || this.backups.has(lock) ? undefined : this.#moving.take(lock)
   }
 

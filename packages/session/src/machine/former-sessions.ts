@@ -1,16 +1,18 @@
 /**
  * The former sessions that this heir continues, until the node has answered `continue` for each of them. Several broken
- * connections leave several former sessions. The heir asks for the newest one first. In two cases the heir waits for that
- * answer before it asks for the older ones:
+ * connections leave several former sessions. The heir asks for the newest one first. In two cases the heir waits before it
+ * asks for the older ones:
  *
  * - The newer session had backups. Its message that it uses a backup (`took`) may still be on the way to the master. The heir
- *   could inherit the backup's partner from an older session, and the master would then free a backup that is in use. After the
- *   answer, the masters have got all messages of the newer session.
- * - The newer session has repeated a request that an older session still has, and has got that lock. Then two locks have one
- *   number, and the newer lock is the program's. The heir refuses the older lock.
+ *   could inherit the backup's partner from an older session, and the master would then free a backup that is in use. So the
+ *   heir waits for the answer. After that, the masters have got all messages of the newer session.
+ * - The newer session has repeated a request that an older session still has, and holds that lock. Then two locks have one
+ *   number, and the newer lock is the program's. So the heir waits until that lock has come, or the answer without it. The
+ *   heir refuses the older lock.
  *
- * The heir waits in no other case. The newer session may have inherited a backup, and its node then answers only when the
- * session of the backup's partner has been asked, too.
+ * An heir that has not asked for all sessions may have inherited a backup. Its node then answers only when the session of the
+ * backup's partner has been asked, too. So the next heir must never need that answer. That is why such an heir gets no second
+ * session, and does not unlock a lock that it has asked for again.
  */
 import type { SentCall } from './outgoing.ts'
 import type { FormerSession, MovedLock } from './session-words.ts'
@@ -26,6 +28,8 @@ export class FormerSessions {
   readonly #answered: Answered[] = []
   /** The calls that wait for the answer to an earlier one, by their numbers. */
   readonly #unsent = new Map<number, SentCall>()
+  /** The locks that must come before the next call is sent. */
+  #awaited = new Set<number>()
   readonly #send: (call: SentCall) => void
 
   constructor(send: (call: SentCall) => void) {
@@ -35,6 +39,11 @@ export class FormerSessions {
   /** True until the node has answered for all of them. */
   get isWaiting(): boolean {
     return this.#waiting.size > 0
+  }
+
+  /** True until the heir has asked for all of them. */
+  get hasUnasked(): boolean {
+    return this.#unsent.size > 0
   }
 
   /** `call` asks for the locks of `former`. Add the newest session first. */
@@ -49,14 +58,11 @@ export class FormerSessions {
       const call = this.#unsent.get(number)
       this.#unsent.delete(number)
       if (call !== undefined) this.#send(call)
-      if (former.hadBackups || this.#mayComeTwice(former.repeated)) return
+      const { all } = this
+      const isHeld = (lock: number): boolean => all.some((one) => one.holds(lock))
+      this.#awaited = new Set([...former.repeated].filter(isHeld))
+      if (former.hadBackups || this.#awaited.size > 0) return
     }
-  }
-
-  /** True when the heir still has to get one of these locks. It has made the other requests again itself. */
-  #mayComeTwice(repeated: ReadonlySet<number>): boolean {
-    const { all } = this
-    return [...repeated].some((lock) => all.some((former) => former.has(lock)))
   }
 
   get all(): readonly FormerSession[] {
@@ -67,7 +73,9 @@ export class FormerSessions {
   take(lock: number): MovedLock | undefined {
     for (const former of this.all) {
       const moved = former.take(lock)
-      if (moved !== undefined) return moved
+      if (moved === undefined) continue
+      if (this.#awaited.delete(lock) && this.#awaited.size === 0) this.#sendDue()
+      return moved
     }
     return undefined
   }

@@ -10,7 +10,7 @@ import type { Asked, AskedOfLock, LockListener, MovedLock } from './session-word
 export class MovingLocks {
   readonly #held: NumberMap<LockListener | undefined>
   readonly #pending: NumberMap<Asked>
-  /** The calls of each lock. Absent until an heir asks for a lock. */
+  /** The calls of each lock. Absent until the first lock is taken. */
   #byLock: Map<number, AskedOfLock[]> | undefined
 
   /** `held` and `pending` are the maps of the session itself, which shrink as locks are taken. */
@@ -24,29 +24,22 @@ export class MovingLocks {
     if (this.#byLock !== undefined) index(this.#byLock, asked)
   }
 
-  #indexed(): Map<number, AskedOfLock[]> {
+  /**
+   * Takes a lock that is held or asked for, with its calls. `undefined` when there is no lock of that
+   * number. A cancel that has outlasted its request is no lock.
+   */
+  take(lock: number): MovedLock | undefined {
     if (this.#byLock === undefined) {
       this.#byLock = new Map()
       for (const asked of this.#pending.values()) index(this.#byLock, asked)
     }
-    return this.#byLock
-  }
-
-  /** True for a lock that is held or asked for, and that no heir has taken. */
-  has(lock: number): boolean {
-    return this.#held.has(lock) || this.#indexed().has(lock)
-  }
-
-  /**
-   * Takes a lock that is held or asked for, with its calls. `undefined` when there is no lock of that
-   * number.
-   */
-  take(lock: number): MovedLock | undefined {
-    const byLock = this.#indexed()
-    const calls = (byLock.get(lock) ?? []).filter(({ call }) => this.#pending.delete(call.call))
-    byLock.delete(lock)
+    const calls = (this.#byLock.get(lock) ?? []).filter(({ call }) => this.#pending.has(call.call))
+    if (!this.#held.has(lock) && calls.every(({ call }) => call.kind === 'cancel')) return undefined
     const listener = this.#held.get(lock) ?? calls[0]?.listener
-    return this.#held.delete(lock) || calls.length > 0 ? { lock, listener, calls } : undefined
+    for (const { call } of calls) this.#pending.delete(call.call)
+    this.#byLock.delete(lock)
+    this.#held.delete(lock)
+    return { lock, listener, calls }
   }
 
   /**

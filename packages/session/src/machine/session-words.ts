@@ -87,8 +87,8 @@ export interface FormerSession {
   readonly freedBy: SessionEnd | undefined
   /** Stops the session: it sends only pings, and keeps its calls for the heir, which has that trust. */
   release(heir: Trusted): void
-  /** True for a lock that this session holds or asks for, until the heir takes it. */
-  readonly has: (lock: number) => boolean
+  /** True for a lock that this session holds, until the heir takes it. */
+  readonly holds: (lock: number) => boolean
   /** Gives a lock to the heir. `undefined` when this session has no lock of that number. */
   take(lock: number): MovedLock | undefined
   /** The node has offered all locks of this session. A repeated one that comes later is that of an older session. */

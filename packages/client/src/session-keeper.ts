@@ -157,32 +157,34 @@ export class SessionKeeper {
     return await abortable(this.#opening, signal)
   }
 
+  /** Chooses the next session, opens the lockspaces there, and makes it the present one. */
   async #openNext(): Promise<Session> {
     const promoted = this.#promoted?.ended === undefined ? this.#promoted : undefined
     const session = promoted ?? (await this.#find())
-    this.#newest = session
-    if (this.#opener.isClosed) session.close()
-    if (session.ended !== undefined) throw new SessionClosedError(session.ended)
-    const openedAt = this.#opener.clock.now()
-    session.onEnd((end) => {
-      // A node that stops in order would have ended any session, so that does not count as a failure.
-      const isPlanned = end.reason === 'node-stopped' || end.reason === 'continued'
-      if (!isPlanned) this.#opener.pace.ended(this.#opener.clock.now() - openedAt)
-      this.#onEnd(session, end)
-    })
-    // An adrift session opens no lockspace. The next one continues it, with all that it has by now.
-    const adrift = new Promise<void>((resolve) => session.onAdrift(resolve))
-    const isAdrift = this.#formers.has(session)
-    // This call waits in both cases. Otherwise it could end before `#opening` is set, and `#openAgain` would take its session
-    // for the next one.
-    await (isAdrift ? undefined : Promise.race([this.openSpaces.reopenIn(session), adrift]))
+    // This call always waits here. So `#opening` is set before `#replace` below looks at it.
+    await this.#prepare(session)
     if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     this.#current = session
     if (this.#promoted === session) this.#promoted = undefined
     this.#second.follow(session)
+    // A promoted session continues the former ones already.
     if (session !== promoted && !this.#formers.has(session)) this.#continueIn(session)
+    // The connection may have broken meanwhile, or the node may have begun to leave.
     if (!session.canGrant) this.#replace(session)
     return session
+  }
+
+  /** Listens for the end of the session, and opens the lockspaces in it. */
+  async #prepare(session: Session): Promise<void> {
+    this.#newest = session
+    if (this.#opener.isClosed) session.close()
+    if (session.ended !== undefined) return
+    const openedAt = this.#opener.clock.now()
+    session.onEnd((end) => this.#onEnd(session, end, this.#opener.clock.now() - openedAt))
+    // An adrift session opens no lockspace. The next one continues it, with all that it has by now.
+    if (this.#formers.has(session)) return
+    const adrift = new Promise<void>((resolve) => session.onAdrift(resolve))
+    await Promise.race([this.openSpaces.reopenIn(session), adrift])
   }
 
   /** The present session, when it has all locks of the former ones. */
@@ -285,7 +287,7 @@ export class SessionKeeper {
     this.#openAgain(session).catch((error: unknown) => session.abandon(String(error)))
   }
 
-  /** The session may have been lost while the client still moved to it. */
+  /** Gets a session that continues this one. An opening that is under way may yield this very session, so it has to end first. */
   async #openAgain(former: Session): Promise<void> {
     await this.#opening?.catch(() => undefined)
     for (let tries = 1; ; tries += 1) {
@@ -302,9 +304,11 @@ export class SessionKeeper {
     }
   }
 
-  #onEnd(session: Session, end: SessionEnd): void {
+  #onEnd(session: Session, end: SessionEnd, lastedMs: Millis): void {
     if (this.#current === session) this.#current = undefined
     if (end.reason === 'continued') return
+    // A node that stops in order would have ended any session, so that does not count as a failure.
+    if (end.reason !== 'node-stopped') this.#opener.pace.ended(lastedMs)
     for (const callback of this.#closedCallbacks) {
       tellCallback(() => callback(end), this.onCallbackError)
     }

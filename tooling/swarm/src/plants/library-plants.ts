@@ -103,9 +103,25 @@ const bugs: readonly Bug[] = [
   {
     name: 'no-session-after-two-breaks',
     file: keeper,
-    find: 'await (isAdrift ? undefined :',
-    replace: 'if (!isAdrift) await (isAdrift ? undefined :',
+    find: 'await this.#prepare(session)',
+    replace: 'if (!this.#formers.has(session)) await this.#prepare(session)',
     note: 'a program opens no new session when both its connections break in one turn',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'heir-waits-for-a-repeat',
+    file: 'packages/session/src/machine/former-sessions.ts',
+    find: '[...former.repeated].filter(isHeld)',
+    replace: 'former.repeated',
+    note: 'a program with a waiting request loses its locks when a third connection breaks during the move',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'answer-waits-for-a-parent',
+    file: 'packages/lock-engine/src/continuation/heir-sessions.ts',
+    find: 'if (untold !== undefined) passPostponed(continuation, untold)',
+    replace: '',
+    note: 'a program with a tree of locks loses them when a third connection breaks during the move',
     schedule: 'rolling-restarts',
   },
   {

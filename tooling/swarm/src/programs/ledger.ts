@@ -30,6 +30,8 @@ export class Ledger {
   readonly bequests: string[] = []
   /** The programs with a tiny `backupsMax`. Only `backUp` tells them whether a lock has its backup. */
   readonly withFewBackups = new Set<string>()
+  /** True once connections break during moves. A request may then lose its place in the queue, and a call its answer. */
+  hasBrokenMoves = false
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -144,7 +146,7 @@ export class Ledger {
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
   assertInTurn(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
-    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
+    if (later !== undefined && !this.hasBrokenMoves && this.#world.options.mayLose === 'nothing') {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
     }
     for (const other of earlier) this.#passed.set(other, request)
@@ -172,7 +174,10 @@ export class Ledger {
     const isInDoubt = connectionMs !== undefined && LockLostError.is(error) && error.mayHaveWritten
     // The node may go while the answer to an unlock waits for a program that blocks. The unlock then reports a loss.
     const isUnread = what === 'failed' && stoodMs > 0 && LockLostError.is(error)
-    if (mayLose !== 'nothing' || isInDoubt || isUnread) return
+    // A session that an earlier heir has ended cannot confirm its last calls. Each other loss names its cause after the reason.
+    const isUnconfirmed =
+      what === 'failed' && this.hasBrokenMoves && String(error).endsWith('connection-lost')
+    if (mayLose !== 'nothing' || isInDoubt || isUnread || isUnconfirmed) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

@@ -5,11 +5,11 @@
 import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
-import { drawExponential } from '@holdfast/simulator'
 import { Violation } from '../checkers/checker.ts'
 import { leftInTables, missingView } from '../conditions.ts'
 import { runFaults } from '../run-faults.ts'
 import type { World } from '../world.ts'
+import { cutConnections, cutOffPrograms } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
@@ -49,7 +49,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   for (const node of world.nodes) node.start()
   world.reconnectPeers()
   await loop.until('all nodes, healed', options.boundMs, () => missingView(world, world.nodes))
-  await cutOffPrograms(world, sockets, loop)
+  await cutOffPrograms(world, sockets, ledger, (ms) => loop.run(simulation.now + ms))
 
   for (const program of programs) program.end()
   await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
@@ -154,51 +154,6 @@ function leftOfPrograms(world: World): string | undefined {
   if (away !== undefined) return away
   const node = nodes.find(({ machine }) => machine?.engine.held().some(({ orphan }) => !orphan))
   return node && `${node.name} still has a lock that is no orphan`
-}
-
-function cutConnections(world: World, sockets: Sockets, until: Instant): void {
-  const { simulation, options } = world
-  const { connectionMs, mayLose, timing } = options
-  const random = simulation.random('cuts')
-  const tunnels = simulation.random('tunnels')
-  const outages = simulation.random('outages')
-  if (connectionMs === undefined) return
-  const hasTunnels = mayLose === undefined && tunnels.chance(1, 2)
-  // Several cuts within one promise may take all the time that a program has for its move.
-  const gapMs = mayLose === undefined ? 0 : timing.promiseMs
-  const isOutage = (): boolean => mayLose === undefined && outages.chance(1, 3)
-  const cutLater = (): void =>
-    simulation.after(gapMs + drawExponential(random, connectionMs), () => {
-      if (simulation.now >= until) return
-      cutLater()
-      const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-      if (remote.length === 0) return
-      const socket = random.pick(remote)
-      simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
-      // A tunnel passes nothing on any more, and later ends each side by itself.
-      if (hasTunnels) return socket.cut(tunnels.below(1_000), tunnels.below(5_000))
-      const others = remote.filter((one) => one !== socket && one.process === socket.process)
-      const tellAfterMs = random.chance(1, 2) ? random.below(50) : undefined
-      socket.cutWith(isOutage() ? others : [], tellAfterMs)
-    })
-  cutLater()
-}
-
-/**
- * All connections of each program break at once. That must cost nothing, so it happens while no node leaves: the two together
- * could use up the time for a move.
- */
-async function cutOffPrograms(world: World, sockets: Sockets, loop: Loop): Promise<void> {
-  const { simulation, options } = world
-  if (options.connectionMs === undefined || options.mayLose !== 'nothing') return
-  const calmMs = 3 * options.timing.promiseMs
-  await loop.run(simulation.now + calmMs)
-  const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-  for (const [socket, ...others] of Map.groupBy(remote, ({ process }) => process).values()) {
-    simulation.trace.add(simulation.now, socket?.process.program ?? '', 'cut from', 'all nodes')
-    socket?.cutWith(others, undefined)
-  }
-  await loop.run(simulation.now + calmMs)
 }
 
 function unfinished(all: readonly Program[], running: ReadonlySet<Program>): string | undefined {

@@ -26,6 +26,8 @@ let worlds = 0
 
 export class Sockets {
   readonly open = new Set<Socket>()
+  /** The next connections of a process that break during their moves. Each gets so many frames after its `continue`. */
+  readonly fragile = new Map<Process, number[]>()
   readonly #world: World
   readonly #random: Random
   readonly #domain: string
@@ -81,6 +83,8 @@ export class Socket implements Channel {
   readonly #reader = createCallReader(FRAME)
   readonly #writer = createEventWriter(FRAME)
   #events: ChannelEvents | undefined
+  /** How many more frames the program gets before this connection breaks. */
+  #framesLeft: number | undefined
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -104,6 +108,8 @@ export class Socket implements Channel {
     const read = this.#reader.decode(frame)
     if (!read.ok) throw new Violation('programs', `a node refuses a frame: ${read.reason}`)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
+    if (!this.isDirect && this.#sockets.open.has(this) && read.items.some(beginsMove))
+      this.#framesLeft ??= this.#sockets.fragile.get(this.process)?.shift()
     return 'sent'
   }
 
@@ -153,6 +159,11 @@ export class Socket implements Channel {
   #read(): void {
     const events = this.#unread.splice(0)
     if (events.length === 0) return
+    if (this.#framesLeft === 0) {
+      this.cut(undefined)
+      return
+    }
+    if (this.#framesLeft !== undefined) this.#framesLeft -= 1
     for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
     if (events.some(({ kind }) => kind === 'closed') && this.#sockets.open.has(this))
       this.process.after(CLOSING_MS, () => this.cut(undefined))
@@ -164,6 +175,10 @@ export class Socket implements Channel {
     const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
     return { ...event, status: { ...event.status, members } }
   }
+}
+
+function beginsMove(call: SessionCall): boolean {
+  return call.kind === 'continue' && call.locks === undefined
 }
 
 /** A run must not depend on the process that plays it. */

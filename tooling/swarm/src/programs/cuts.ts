@@ -1,0 +1,79 @@
+/** Breaks the connections of programs: one alone, all of a program at once, and the next ones during the move. */
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { drawExponential } from '@holdfast/simulator'
+import type { World } from '../world.ts'
+import type { Ledger } from './ledger.ts'
+import type { Process } from './process.ts'
+import type { Sockets } from './sockets.ts'
+
+/** How often the moves of all programs break at the end of a world. */
+const BROKEN_MOVES = 3
+
+export function cutConnections(world: World, sockets: Sockets, until: Instant): void {
+  const { simulation, options } = world
+  const { connectionMs, mayLose, timing } = options
+  const random = simulation.random('cuts')
+  const tunnels = simulation.random('tunnels')
+  const outages = simulation.random('outages')
+  if (connectionMs === undefined) return
+  const hasTunnels = mayLose === undefined && tunnels.chance(1, 2)
+  // Several cuts within one promise may take all the time that a program has for its move.
+  const gapMs = mayLose === undefined ? 0 : timing.promiseMs
+  const isOutage = (): boolean => mayLose === undefined && outages.chance(1, 3)
+  const cutLater = (): void =>
+    simulation.after(gapMs + drawExponential(random, connectionMs), () => {
+      if (simulation.now >= until) return
+      cutLater()
+      const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
+      if (remote.length === 0) return
+      const socket = random.pick(remote)
+      simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
+      // A tunnel passes nothing on any more, and later ends each side by itself.
+      if (hasTunnels) return socket.cut(tunnels.below(1_000), tunnels.below(5_000))
+      const others = remote.filter((one) => one !== socket && one.process === socket.process)
+      const tellAfterMs = random.chance(1, 2) ? random.below(50) : undefined
+      if (!isOutage()) return socket.cutWith([], tellAfterMs)
+      breakMoves(world, sockets, socket.process)
+      socket.cutWith(others, tellAfterMs)
+    })
+  cutLater()
+}
+
+/**
+ * All connections of each program break at once. That must cost no lock, so it happens while no node leaves: the two together
+ * could use up the time for a move.
+ */
+export async function cutOffPrograms(
+  world: World,
+  sockets: Sockets,
+  ledger: Ledger,
+  pass: (ms: Millis) => Promise<void>,
+): Promise<void> {
+  const { simulation, options } = world
+  const { promiseMs } = options.timing
+  if (options.connectionMs === undefined || options.mayLose !== 'nothing') return
+  // A shorter promise has no time for several moves.
+  const brokenMoves = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_MOVES
+  await pass(3 * promiseMs)
+  for (let outage = 0; outage <= brokenMoves; outage += 1) {
+    ledger.hasBrokenMoves = outage > 0
+    const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
+    // In the last outage a program hears of its second connection first.
+    if (outage === BROKEN_MOVES) remote.reverse()
+    for (const [process, [socket, ...others]] of Map.groupBy(remote, (one) => one.process)) {
+      simulation.trace.add(simulation.now, process.program, 'cut from', 'all nodes')
+      if (outage > 0) breakMoves(world, sockets, process)
+      socket?.cutWith(others, undefined)
+    }
+    await pass(1.5 * promiseMs)
+  }
+}
+
+/** The next one or two connections of the process break while they take its locks over. */
+function breakMoves({ simulation }: World, sockets: Sockets, process: Process): void {
+  const random = simulation.random(`moves of ${process.program} at ${simulation.now}`)
+  const frames = Array.from({ length: random.pick([1, 1, 2]) }, () => random.below(5))
+  simulation.trace.add(simulation.now, process.program, 'moves break after frames', frames)
+  sockets.fragile.set(process, frames)
+}

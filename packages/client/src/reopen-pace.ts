@@ -28,7 +28,7 @@ export class ReopenPace {
 
   /** The pause before a session that continues another one, in ms. */
   get movePauseMs(): Millis {
-    return this.#moves > QUICK_MOVES ? MOVE_PAUSE_MS : 0
+    return Math.max(this.#moves, this.#short) > QUICK_MOVES ? MOVE_PAUSE_MS : 0
   }
 
   /** The pause before the next session, in ms. */

@@ -284,7 +284,11 @@ export class SessionKeeper {
       this.#promoted = second
       this.#continueIn(second)
     }
-    this.#openAgain(session).catch((error: unknown) => session.abandon(String(error)))
+    this.#findHeir(session)
+  }
+
+  #findHeir(former: Session): void {
+    this.#openAgain(former).catch((error: unknown) => former.abandon(String(error)))
   }
 
   /** Gets a session that continues this one. An opening that is under way may yield this very session, so it has to end first. */
@@ -307,6 +311,8 @@ export class SessionKeeper {
   #onEnd(session: Session, end: SessionEnd, lastedMs: Millis): void {
     if (this.#current === session) this.#current = undefined
     if (end.reason === 'continued') return
+    // The session may have ended during its move. The calls that it has not taken over still need an heir.
+    for (const former of this.#formers) this.#findHeir(former)
     // A node that stops in order would have ended any session, so that does not count as a failure.
     if (end.reason !== 'node-stopped') this.#opener.pace.ended(lastedMs)
     for (const callback of this.#closedCallbacks) {

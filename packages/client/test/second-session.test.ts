@@ -78,6 +78,24 @@ test.each(['holds', 'unlocks'])(
   },
 )
 
+test('a request that waits on a leaving node moves to a third session when the second one ends during the move', async () => {
+  const nodes = new SeveralNodes(['n0', 'n1', 'n2', 'n3'])
+  const other = await nodes.connect({ portsMax: 1 })
+  const held = await other.lockspace('s').acquire('a')
+  const cluster = await nodes.connect()
+  const asked = cluster.lockspace('s').acquire('a')
+  await until(() => nodes.line(1).calls.some(({ kind }) => kind === 'request'))
+  nodes.refuses = (line, { kind }) => {
+    if (line.node === 'n2' && kind === 'continue') nodes.cut(line)
+    return !line.isOpen
+  }
+  nodes.leave('n1')
+  await expect.poll(() => nodes.lines.length, { timeout: 10_000 }).toBe(4)
+  await held.unlock()
+  expect(await inTime(asked)).toMatchObject({ held: true })
+  await Promise.all([cluster.close(), other.close()])
+})
+
 describe('an unlock does not wait for a second node', () => {
   test('that may not act', async () => {
     const nodes = new SeveralNodes(['n1', 'n2'])

@@ -117,14 +117,6 @@ const bugs: readonly Bug[] = [
     schedule: 'rolling-restarts',
   },
   {
-    name: 'answer-waits-for-a-parent',
-    file: 'packages/lock-engine/src/continuation/heir-sessions.ts',
-    find: 'if (untold !== undefined) passPostponed(continuation, untold)',
-    replace: '',
-    note: 'a program with a tree of locks loses them when a third connection breaks during the move',
-    schedule: 'rolling-restarts',
-  },
-  {
     name: 'second-node-gets-the-blame',
     file: 'packages/session/src/machine/backed-locks.ts',
     find: 'until > (trusts[1] ?? until) + this.#pauseMs / 2',

@@ -1,4 +1,4 @@
-/** Locks survive the crash of a node that is alone. The names V1 to V5 are those of `saved-locks.ts`. */
+/** Locks survive the crash of a node that is alone. The names V1 to V6 are those of `saved-locks.ts`. */
 import { expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/limits.ts'
 import { type Bench, bench, kinds } from './session-bench.ts'
@@ -130,4 +130,14 @@ test('V4: the heir does not write a value again, because the crashed node may ha
   const continued = heir.event({ kind: 'continued', call: sent?.call ?? 0, isKnown: true }, 200)
   expect(kinds(continued)).toContain('continued')
   expect(kinds(continued)).not.toContain('send unlock')
+})
+
+test('V6: the program gets no grant that arrives after the session has given up its connection', () => {
+  const session = opened(keptMs, true)
+  take(session)
+  save(session, { outlives: true })()
+  const request = session.request(3)
+  for (const now of [400, 800, 1_200]) session.tick(now)
+  expect(kinds(session.grant(request, 1_600))).toEqual(['room', 'adrift'])
+  expect(session.trusts(9_700)).toBe(true)
 })

@@ -14,6 +14,8 @@
  *   crash, and the heir would make the older one valid again.
  * - V5: With `outliveMs` the end of the connection proves nothing. So the session needs `outlives` in `saved`: a living node
  *   keeps the locks for `keptMs`, too. The trust then counts from the sending of `save`.
+ * - V6: The longer trust is only for saved locks. So the session drops a grant that it reads after it has ended the connection.
+ *   The heir asks for that lock again.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'

@@ -341,6 +341,7 @@ class OwnedSession implements SessionMachine {
   }
 
   #onLockEvent(event: Parked, now: Instant): void {
+    if (this.#continuation.isSaved) return // V6 of `saved-locks.ts`
     if (this.#parked.length === 0 && !this.#mustWait(event, now)) this.#pass(event, now)
     else if (this.#parked.push(event) === 1) this.#ping(now)
   }

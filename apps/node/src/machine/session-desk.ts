@@ -263,7 +263,8 @@ export class SessionDesk {
       this.#free(session, until, true)
     }
     const keptMs = this.forClients(forMs)
-    // The next start covers only `forMs` of the last pong's promise.
+    // The next start covers only `forMs` of the last promise, also for a session that has ended already.
+    for (const one of saved) this.#endings.shorten(one, forMs)
     for (const one of saved) end(one, (this.#promises.until(one) ?? now) - forMs, { keptMs })
     for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)

@@ -457,3 +457,13 @@ test('W3: the record has no lock of a session that was refused in the same write
   startAgain(cluster)
   cluster.take('n1', cluster.session('n1'), 1, 'other')
 })
+
+test('K2: the node also stays for a program whose connection breaks while the disk writes', () => {
+  const { cluster, holder } = held({ limits: { restartMs: 100 } })
+  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
+  beginToSave(cluster)
+  cluster.ping('n1', holder)
+  const pong = cluster.heard('n1', holder).find((event) => event.kind === 'pong')
+  cluster.give('n1', { kind: 'session-gone', session: holder })
+  expect(cluster.untilStopped('n1') + 100).toBeGreaterThanOrEqual(pong?.authorityMs ?? Number.NaN)
+})

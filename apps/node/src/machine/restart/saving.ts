@@ -67,8 +67,7 @@ export class Saving {
     }
     record.observe('locks-saved')
     // The next start waits for these programs, so this one need not.
-    for (const session of this.#sessions)
-      if (desk.get(session) === undefined) desk.keep(session, now)
+    for (const session of this.#restoring.awaited) desk.keep(session, now)
     desk.closeAlone(this.#sessions, this.#keptMs, now)
   }
 }

@@ -86,7 +86,7 @@ class ClientChannel implements Reader {
   #stuck = false
   /**
    * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
-   * the node keep those locks for longer (W4 of `saving-ahead.ts`). So the node waits until the promise of `saved` has expired.
+   * the node keep those locks for longer (W4 of `saving-ahead.ts`). So the node waits until the promise of W1 has expired.
    */
   #closingMs = CLOSING_MS
   /**

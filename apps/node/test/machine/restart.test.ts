@@ -397,6 +397,16 @@ test.each([
   },
 )
 
+test('W6: the end of the connection does not begin the wait for a revoked program anew', () => {
+  const { cluster, holder } = held()
+  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
+  save(cluster, holder)
+  cluster.call('n1', cluster.session('n1'), { kind: 'revoke', target: `n1/${holder}` })
+  cluster.run(5_000)
+  cluster.give('n1', { kind: 'session-abandoned', session: holder })
+  expect(cluster.runUntil(() => !cluster.machine('n1').engine.holds(holder))).toBeCloseTo(5_000, -2)
+})
+
 test('W6: a stop does not wait for a saved program that is gone, because the next start does', () => {
   const { cluster, holder } = held()
   cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })

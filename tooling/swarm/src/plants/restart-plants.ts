@@ -114,7 +114,7 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'ended-connection-frees-saved',
     file: ahead,
-    find: 'if (!this.#promises.has(session)) return',
+    find: 'if (!this.#promises.has(session) || this.#outliving.has(session)) return',
     replace: 'return',
     note: 'the node ends a connection, and frees the locks while their program waits for the next start',
     schedule: 'crashes-alone',
@@ -122,7 +122,7 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'break-frees-saved',
     file: ahead,
-    find: 'if (this.#outlives(session)) this.#keepWhole(session, now) // W6',
+    find: 'this.#keepWhole(session, now) // W6',
     replace: '',
     note: 'a connection breaks, and the node frees the locks while their program waits for the next start',
     schedule: 'crashes-alone',

@@ -14,7 +14,7 @@
  * - W4: A program takes the end of its connection for a crash. So a node that ends a connection keeps the locks for `keptMs`.
  * - W5: After a crash the next start grants nothing for `promiseMs`. So the node saves only when programs can wait twice as long.
  * - W6: A program with `outliveMs` cannot tell a crash from a broken connection. So the node and its record keep such locks for the
- *   whole `keptMs` after each save, unless the program gives them up. `outliveMs` must allow that.
+ *   whole `keptMs` after each save, unless the program gives them up. `outliveMs` must allow that. W4 adds nothing for such a program.
  */
 import type { SavedSession } from '@holdfast/lock-engine'
 import type { Membership } from '@holdfast/membership'
@@ -48,6 +48,8 @@ export class SavingAhead {
   readonly #sessionLeaseMs: Millis
   /** Until when the record must have the locks of each session (W1). */
   readonly #promises = new Map<SessionNumber, Instant>()
+  /** The sessions with a promise whose programs count their trust from the save (W6). */
+  readonly #outliving = new Set<SessionNumber>()
   #asks: Ask[] = []
   /** The calls that the running write answers. */
   #writing: readonly Ask[] | undefined
@@ -82,7 +84,7 @@ export class SavingAhead {
 
   /** The node has ended the connection of a session (W4). */
   onAbandoned(session: SessionNumber, now: Instant): void {
-    if (!this.#promises.has(session)) return
+    if (!this.#promises.has(session) || this.#outliving.has(session)) return
     this.#keepWhole(session, now)
   }
 
@@ -125,6 +127,7 @@ export class SavingAhead {
     for (const [session, until] of this.#promises) {
       if (now < until && this.#node.engine.holds(session)) return
       this.#promises.delete(session)
+      this.#outliving.delete(session)
     }
     this.#node.record.forget()
   }
@@ -143,7 +146,9 @@ export class SavingAhead {
       const until = Math.max(now + keptMs / 2, this.#promises.get(session) ?? now) // W1
       this.#promises.delete(session)
       this.#promises.set(session, until)
-      if (this.#outlives(session)) this.#keepWhole(session, now) // W6
+      if (!this.#outlives(session)) continue
+      this.#outliving.add(session)
+      this.#keepWhole(session, now) // W6
     }
     const kept = [...saved].filter(([session]) => comesBack(session))
     this.#writer.write(WRITE_AHEAD, kept, { keptMs, isStale: true }, now) // W3

@@ -69,9 +69,11 @@ export class Endings {
     if (ending !== undefined) ending.until = Math.max(ending.until, until)
   }
 
-  shorten(session: SessionNumber, byMs: Millis): void {
-    const ending = this.#trusted.get(session)
-    if (ending !== undefined) this.add(session, ending.until - byMs, ending.outlives)
+  shorten(sessions: readonly SessionNumber[], byMs: Millis): void {
+    for (const session of sessions) {
+      const ending = this.#trusted.get(session)
+      if (ending !== undefined) this.add(session, ending.until - byMs, ending.outlives)
+    }
   }
 
   /** The connection of the session has ended. */

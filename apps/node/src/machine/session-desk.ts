@@ -262,10 +262,9 @@ export class SessionDesk {
       outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
       this.#free(session, until, true)
     }
-    const keptMs = this.forClients(forMs)
-    // The next start covers only `forMs` of the last promise, also for a session that has ended already.
-    for (const one of saved) this.#endings.shorten(one, forMs)
-    for (const one of saved) end(one, (this.#promises.until(one) ?? now) - forMs, { keptMs })
+    const kept = { keptMs: this.forClients(forMs) }
+    for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
+    this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
     for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }

@@ -178,8 +178,7 @@ class OwnedSession implements SessionMachine {
   }
 
   backupOf(lock: number): BackupState {
-    const { saved, backups } = this.#continuation
-    return saved.has(lock) ? 'held' : backups.stateOf(lock)
+    return this.#continuation.saved.has(lock) ? 'held' : this.#continuation.backups.stateOf(lock)
   }
 
   hold(lock: number, listener: LockListener): void {

@@ -243,3 +243,13 @@ test('a late offer of a lock that has gone does not free the name of a lone lock
   world.settle()
   expect([lone, other].map(lastOutcome)).toEqual(['granted', undefined])
 })
+
+test('a left-over backup does not keep the value valid when the master dies with the last write', () => {
+  const { world, second, lock } = backedUp()
+  // With another lock on the resource, node 1 reports the unlock in the record of its lock.
+  world.hold(world.session(1), 'a', 'NL')
+  world.unlock(lock, { value: bytesOf('new') })
+  world.kill(MASTER)
+  world.close(second)
+  expect(read(world, 5)).toEqual({ ...NEW, valid: false })
+})

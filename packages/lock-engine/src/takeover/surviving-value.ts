@@ -11,7 +11,9 @@
  */
 import { lockKey } from '../lock-id.ts'
 import { canWriteValue, rankOf } from '../lock-mode.ts'
+import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
+import { partnerOf } from '../master/survival.ts'
 import type { ValueBlock } from '../messages.ts'
 import { emptyValue, invalidated } from '../value-block.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
@@ -23,7 +25,7 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   let current: ValueBlock | undefined
   for (const copy of resource.allCopies()) {
     const lock = locks.get(copy)
-    if (lock?.value === undefined) continue
+    if (lock?.value === undefined || isOverwritten(copy, rebuilt)) continue
     const { value } = lock
     if (value.sequence > newest.sequence) newest = value
     const isNewer = current === undefined || value.sequence > current.sequence
@@ -32,6 +34,12 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
   const survivor = handedOverValue(rebuilt, newest) ?? (isOutdated ? undefined : current)
   return survivor ?? { bytes: newest.bytes, sequence: nextSequence(rebuilt), valid: false }
+}
+
+/** True for a backup whose partner writes a value in its unlock. The backup knows only the value before that. */
+function isOverwritten(copy: MasterCopy, { locks }: RebuiltResource): boolean {
+  const partner = partnerOf(copy)
+  return partner !== undefined && isBackup(copy) && locks.get(partner)?.unlock?.value !== undefined
 }
 
 function excludesWriters(copy: MasterCopy, lock: RebuiltLock): boolean {

@@ -30,6 +30,10 @@ export class Conversions {
     this.#lock = lock
   }
 
+  get size(): number {
+    return this.#open.size
+  }
+
   /** What the lock has, however its conversions end. */
   get certain(): Claim {
     let certain = this.#lock.claim()

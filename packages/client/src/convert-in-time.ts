@@ -3,7 +3,8 @@
  *
  *     `timeoutMs` has passed, or the signal aborts ──► cancel ──► no answer ──► the call ends ──► a late grant is undone
  *
- * The client can undo only a conversion that gives nothing up and writes no value. Any other one waits for its answer.
+ * The client can undo only a conversion that gives nothing up, writes no value, and is the only open one of its lock. Any
+ * other one waits for its answer.
  */
 import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
 import type { Instant } from '@holdfast/primitives'
@@ -36,13 +37,14 @@ export async function convertInTime(
     if ((await before(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
   }
-  const from = { mode: lock.mode ?? 'NL', range: lock.range }
   const converting = lock.convert(mode, flags)
   const answer = await before(endsAt, converting, signal)
   if (answer !== undefined) return answer
   void lock.cancel()
+  const from = lock.claim
   const range = flags.range === undefined ? from.range : rangeOf(flags.range)
-  const canUndo = flags.value === undefined && !givesUp(from, { mode, range })
+  const canUndo =
+    lock.conversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
   const late = await before(canUndo ? performance.now() + ANSWER_MS : Infinity, converting)
   if (late === undefined) abandoned.set(lock, undo(lock, converting, from))
   const isTimedOut = late?.outcome === 'cancelled' && signal?.aborted !== true

@@ -1,6 +1,11 @@
 /** A conversion keeps its limits while its node does not answer. */
 import { expect, test } from 'vitest'
-import { LockHasChildrenError, LockTimeoutError, LockUnlockedError } from '../src/index.ts'
+import {
+  type Lock,
+  LockHasChildrenError,
+  LockTimeoutError,
+  LockUnlockedError,
+} from '../src/index.ts'
 import { pause, SeveralNodes, until } from './several-nodes.ts'
 
 /** The node grants the next conversion, and its answer is late. */
@@ -68,4 +73,19 @@ test('an unlock ends a conversion that waits for the undoing', async () => {
   lock.release()
   nodes.goOn()
   await expect(next).rejects.toThrow(LockUnlockedError)
+})
+
+test.each([
+  ['before', (lock: Lock) => [lock.convert('PW'), lock.convert('EX', { timeoutMs: 1 })]],
+  ['after', (lock: Lock) => [lock.convert('EX', { timeoutMs: 1 }), lock.convert('PW')]],
+])('the client undoes no conversion that the program has made %s the late one', async (_, both) => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  const ends = Promise.allSettled(both(lock))
+  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'cancel'), 'the cancel')
+  await pause(200)
+  nodes.goOn()
+  await ends
+  await space.acquire('other')
+  expect(await space.tryAcquire('a', { mode: 'PR' })).toBe(undefined)
 })

@@ -290,16 +290,31 @@ test('an unlock waits until the backup has gone, so that others find the lock fr
   ])
 })
 
+function holdBackGrant(): void {
+  const terms = { mode: 'EX', noQueue: false, queueFair: false, useValue: false } as const
+  const [call, { lock }] = [first.machine.nextNumber(), held]
+  const convert = { kind: 'convert', call, lock, ...terms } as const
+  first.put(convert)
+  give(first, { kind: 'no-backups', locks: [lock] }, 803)
+  first.event({ kind: 'queued', call, lock }, 804)
+  give(first, { kind: 'back-up-now', locks: [lock] }, 805)
+  first.grant(convert, 806)
+}
+
+const holdBackUnlock = (): void => void first.put(unlock(first, held))
+
 test.each([
-  ['ends when the first node renews its promise', () => 5_000, true],
+  ['ends when the first node renews its promise', holdBackUnlock, () => 5_000, true],
+  ['ends, too, when it is a grant that waits', holdBackGrant, () => 5_000, true],
   [
     'stays when the first node does not, for that one may have failed',
+    holdBackUnlock,
     (now: number) => 5_000 - now,
     false,
   ],
 ])(
   'while an unlock waits for the end of a backup, the second session %s',
-  (_, authorityAt, ends) => {
+  (_, holdBack, authorityAt, ends) => {
     const survival = { ticket: 'a-ticket-of-this-test', outliveMs: 0 }
     first = bench(undefined, { survival, backups: true })
     first.event({ ...opened, leaseMs: 10_000 } as SessionEvent, 0)
@@ -307,7 +322,7 @@ test.each([
     held = first.request(1)
     first.grant(held, 2)
     backUp()
-    first.put(unlock(first, held))
+    holdBack()
     const wishes = [1_200, 1_600, 2_000, 2_400].flatMap((now) => {
       const outputs = first.tick(now)
       first.pong(now, authorityAt(now))

@@ -64,8 +64,8 @@ export class BackedLocks {
   #waiting: number | 'told' | undefined
   /** How many looks in a row found no lock that needs a backup. */
   #idleLooks = 0
-  /** A call that waits for the end of a backup, and the end of the trust at the first two looks that saw it. */
-  #heldBack: { readonly call: LockCall; readonly trusts: Instant[] } | undefined
+  /** A call or a grant that waits for the end of a backup. `trusts`: the end of the trust at the first two looks that saw it. */
+  #heldBack: { readonly what: LockCall | LockEvent; readonly trusts: Instant[] } | undefined
 
   constructor(services: BackedLocksServices, limits: BackupLimits) {
     this.young = new YoungLocks(limits.backUpAfterMs)
@@ -142,13 +142,13 @@ export class BackedLocks {
   }
 
   /**
-   * True when a call waits for the second node although the first node keeps extending the trust. Without such extensions the
+   * True when a call or a grant waits for the second node although the first node keeps extending the trust. Without such extensions the
    * first node may be a failed master, and the program needs its backups. The first pong does not count, because it may report
    * a renewal from before the failure.
    */
   #isSecondStuck(): boolean {
-    const call = this.#backed.firstWaiting
-    if (this.#heldBack?.call !== call) this.#heldBack = call && { call, trusts: [] }
+    const what = this.#backed.firstWaiting ?? this.#grants.values().next().value?.[0]
+    if (this.#heldBack?.what !== what) this.#heldBack = what && { what, trusts: [] }
     const until = this.#services.trust.promisedUntil
     const trusts = this.#heldBack?.trusts ?? []
     if (trusts.length < 2) trusts.push(until)

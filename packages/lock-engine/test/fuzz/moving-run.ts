@@ -10,7 +10,8 @@ import { type Kind, ranges } from './calls.ts'
 import { type Claim, common, conflicts, weaker } from './claims.ts'
 import { checkMasters } from './held.ts'
 import type { LifeOptions } from './life.ts'
-import { Program, type ProgramLock, type Town } from './program.ts'
+import { Program, type Town } from './program.ts'
+import type { ProgramLock } from './program-lock.ts'
 import { TokenStory } from './tokens.ts'
 import { Weather } from './weather.ts'
 
@@ -150,9 +151,11 @@ export class MovingRun implements Town {
     const { random } = this.weather
     const below = program.below(lock)
     const backed = [...below, lock].find(({ backup }) => backup !== undefined)
+    // A conversion that the program does not cancel has to end by itself.
+    if (lock.wanted !== undefined && !converts) return
     if (backed !== undefined) program.dropBackup(backed)
     else if (lock.wanted !== undefined) {
-      if (converts && lock.isCancelled !== true) program.cancel(lock)
+      if (lock.isCancelled !== true) program.cancel(lock)
     } else if (converts) {
       const mode = random.pick(this.#modes().filter((one) => one !== lock.mode))
       program.convert(lock, mode, this.#does('ranges') ? random.pick(ranges) : undefined)
@@ -246,12 +249,12 @@ export class MovingRun implements Town {
       .flatMap(({ engine }) => engine.locks(1_000, { withUnlisted: true }))
     for (const { open, locks, formers, main } of this.#programs) {
       if (formers.length > 0 || main.process.state === 'halted' || this.ended.has(main)) continue
-      for (const { number, mode, at } of locks.values()) {
+      for (const { number, mode, at, wanted } of locks.values()) {
         const isThere = copies.some(
           ({ session, lock, granted }) =>
             session === String(at.number) && lock === number && granted === mode,
         )
-        if (!isThere && open.get(main)?.size === 0)
+        if (!isThere && wanted === undefined && open.get(main)?.size === 0)
           throw new Error(`no master has a lock: ${number} of s${at.number}`)
       }
     }

@@ -2,41 +2,20 @@
  * A program that keeps its locks over several sessions, by the rules of the real client. It holds backups in a second
  * session, and continues its session in another one. During a move it makes no call on the locks that move.
  */
-import type { EngineEvent, LockMode, LockRange } from '../../src/messages.ts'
+import type { EngineEvent, LockMode } from '../../src/messages.ts'
 import { classOf, valueCell } from '../harness/specification.ts'
 import { TICKET, ticketed } from '../harness/tickets.ts'
 import { bytesOf, type Completion, type Session, type Words } from '../harness/world.ts'
-import { isInside, isSamePart } from './claims.ts'
+import { isInside } from './claims.ts'
 import { inWords } from './life.ts'
+import {
+  checkSame,
+  type Inherited,
+  isSameClaim,
+  type ProgramLock,
+  type Request,
+} from './program-lock.ts'
 import type { Weather } from './weather.ts'
-
-type Inherited = Extract<EngineEvent, { kind: 'inherited' }>
-type Request = Extract<Words, { kind: 'request' | 'adopt' }>
-
-interface Wanted {
-  readonly mode: LockMode
-  readonly range?: LockRange | undefined
-}
-
-export interface ProgramLock {
-  readonly number: number
-  readonly path: string
-  readonly parent: ProgramLock | undefined
-  readonly request: Request
-  /** The session that has the lock, as far as the program knows. */
-  at: Session
-  mode?: LockMode | undefined
-  range?: LockRange | undefined
-  token?: bigint | undefined
-  /** The call that has not ended. */
-  wanted?: Wanted | undefined
-  /** The lock has come from a former session, and the move has not ended. */
-  isFresh?: boolean
-  isCancelled?: boolean
-  backup?: 'asked' | 'held' | 'dropping' | undefined
-  /** The locks of the last call for its backup. */
-  askedWith?: readonly ProgramLock[]
-}
 
 /** What the programs of one life share. */
 export interface Town {
@@ -97,8 +76,12 @@ export class Program {
 
   onEvent(session: Session, event: EngineEvent): void {
     const calls = this.open.get(session)
-    if (calls === undefined || event.kind === 'blocking' || event.kind === 'queued') return
+    if (calls === undefined) return
     this.#town.weather.trace.push(`    s${session.number} ${inWords(event)}`)
+    if (event.kind === 'blocking' || event.kind === 'queued') {
+      this.#onWait(session, event)
+      return
+    }
     if (event.kind === 'inherited') this.#onInherited(session, event)
     if (!('call' in event)) return
     if (event.kind === 'completion' && event.outcome === 'refused')
@@ -146,13 +129,17 @@ export class Program {
   #ask(lock: ProgramLock, words: Words): void {
     this.#call(this.main, words, (event) => {
       if (event.kind !== 'completion') return
-      lock.wanted = undefined
-      lock.isCancelled = false
-      if (event.outcome === 'granted') this.#take(lock, event)
-      else if (lock.mode === undefined) this.locks.delete(lock.number)
-      else if (event.mode !== lock.mode || event.token !== undefined) this.#take(lock, event)
-      else lock.range = event.range
+      if (event.outcome !== 'granted' || lock.backup === undefined) this.#onEnd(lock, event)
+      else lock.afterBackup = () => this.#onEnd(lock, event)
     })
+  }
+
+  #onEnd(lock: ProgramLock, event: Completion): void {
+    Object.assign(lock, { wanted: undefined, isCancelled: false, isQueued: false })
+    if (event.outcome === 'granted') this.#take(lock, event)
+    else if (lock.mode === undefined) this.locks.delete(lock.number)
+    else if (event.mode !== lock.mode || event.token !== undefined) this.#take(lock, event)
+    else lock.range = event.range
   }
 
   #take(lock: ProgramLock, grant: Completion | Inherited): void {
@@ -209,16 +196,18 @@ export class Program {
     return session
   }
 
-  /** Asks for backups of all locks that are at rest, parents first. */
+  /** Asks for backups of all locks that are at rest or queued, parents first. */
   backUp(): void {
     this.second ??= this.#openSession()
     const { second } = this
     if (!this.isAlive(second)) return
     const locks: ProgramLock[] = []
     for (const lock of this.locks.values()) {
-      const { parent, mode, wanted, backup } = lock
+      const { parent, mode, wanted, backup, isQueued, isCancelled } = lock
+      if (wanted !== undefined && (!isQueued || isCancelled)) continue
+      if ((lock.afterBackup ?? parent?.afterBackup) !== undefined) continue
       const isAboveKept = parent === undefined || parent.backup === 'held' || locks.includes(parent)
-      if (mode !== undefined && (wanted ?? backup) === undefined && isAboveKept) locks.push(lock)
+      if (mode !== undefined && backup === undefined && isAboveKept) locks.push(lock)
     }
     if (locks.length === 0) return
     for (const lock of locks) Object.assign(lock, { backup: 'asked', askedWith: locks })
@@ -235,6 +224,32 @@ export class Program {
     this.#call(this.second, { kind: 'unlock', lock: lock.number }, () => {
       if (lock.backup === 'dropping') lock.backup = undefined
     })
+  }
+
+  #onWait(session: Session, event: Extract<EngineEvent, { kind: 'blocking' | 'queued' }>): void {
+    const lock = this.locks.get(event.lock)
+    if (lock?.wanted === undefined) return
+    if (event.kind === 'queued') lock.isQueued = true
+    else if (session === this.second) lock.afterBackup ??= () => undefined
+  }
+
+  /** Takes the next step towards the end of a backup that a conversion waits for. */
+  #makeWay(lock: ProgramLock): void {
+    const { afterBackup } = lock
+    if (afterBackup === undefined) return
+    const backed = [...this.below(lock), lock].find(({ backup }) => backup !== undefined)
+    if (backed !== undefined) this.dropBackup(backed)
+    else if (this.isAlive(this.main)) {
+      lock.afterBackup = undefined
+      afterBackup()
+    }
+  }
+
+  /** The backup may have the outcome of a conversion whose grant the program has not heard. */
+  #useBackup(lock: ProgramLock): void {
+    const { backedAs } = lock
+    lock.at = this.main
+    if (backedAs !== undefined && !isSameClaim(lock, backedAs)) this.#take(lock, backedAs)
   }
 
   /** The second session stays at its node for a while, with backups that the program no longer counts on. */
@@ -265,8 +280,8 @@ export class Program {
     this.main = heir
     this.second = undefined
     for (const lock of [...this.locks.values()]) {
-      if (lock.backup === 'held') lock.at = heir
-      lock.backup = undefined
+      if (lock.backup === 'held') this.#useBackup(lock)
+      Object.assign(lock, { backup: undefined, afterBackup: undefined, isQueued: false })
       lock.isFresh = lock.mode !== undefined
       if (lock.isFresh && isFreed && lock.at !== heir) this.locks.delete(lock.number)
     }
@@ -306,15 +321,16 @@ export class Program {
 
   react(): void {
     while (this.#due.length > 0) this.#due.shift()?.()
+    for (const lock of this.locks.values()) this.#makeWay(lock)
   }
 
   #onInherited(session: Session, event: Inherited): void {
     const lock = this.locks.get(event.lock)
     if (session === this.second && lock?.backup === 'asked') {
       checkSame(lock, event)
-      this.#town.onGrant(lock, event)
-      this.#town.weather.mark('backups')
-      lock.backup = 'held'
+      if (isSameClaim(lock, event)) this.#town.onGrant(lock, event)
+      this.#town.weather.mark(lock.wanted === undefined ? 'backups' : 'backups in a queue')
+      Object.assign(lock, { backup: 'held', backedAs: event })
     } else if (session === this.main && lock !== undefined && this.#awaits(lock)) {
       checkSame(lock, event)
       this.#town.weather.mark('inherited')
@@ -337,8 +353,10 @@ export class Program {
       ({ session, state }) => state === 'known' && isSound(session),
     )
     for (const lock of [...this.locks.values()]) {
+      const { isFresh, wanted, at } = lock
       lock.isFresh = false
-      if (lock.at === this.main) continue
+      if (isFresh && wanted && at === this.main) this.convert(lock, wanted.mode, wanted.range)
+      if (at === this.main) continue
       if (isWhole && isSound(this.main))
         throw new Error(`a lock is lost in a move: ${lock.number} of s${lock.at.number}`)
       this.locks.delete(lock.number)
@@ -356,13 +374,4 @@ function isAnswered({ state }: Former): boolean {
 
 function continuing({ process, number }: Session): Extract<Words, { kind: 'continue' }> {
   return { kind: 'continue', session: `n${process.id}/${number}`, ticket: TICKET }
-}
-
-/** The lock comes as it was, or as its last conversion has made it. */
-function checkSame({ mode, range, wanted, token }: ProgramLock, event: Inherited): void {
-  if (event.mode === wanted?.mode && isSamePart(event.range, wanted.range)) return
-  // A new master gives a new token to a lock whose conversion is in doubt.
-  const hasToken = wanted !== undefined || token === event.token
-  if (event.mode === mode && isSamePart(event.range, range) && hasToken) return
-  throw new Error(`inherited as another lock: ${mode} with ${token} comes as ${inWords(event)}`)
 }

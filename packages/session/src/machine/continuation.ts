@@ -22,7 +22,8 @@ import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
 import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
-import { byCall, type Resumed, resumed } from './lost-answers.ts'
+import { InheritedCalls } from './inherited-calls.ts'
+import { byCall, resumed } from './lost-answers.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import { addLocksBelow } from './revocation.ts'
@@ -54,6 +55,7 @@ export class Continuation implements FormerSession {
   readonly backed: BackedLocks | undefined
   readonly backups: Backups
   readonly #moving: MovingLocks
+  readonly #calls: InheritedCalls
   readonly #unwanted: UnwantedLocks
   readonly #formers = new FormerSessions((call) => {
     // An adrift session must not take locks any more: the next one asks for them.
@@ -76,6 +78,7 @@ export class Continuation implements FormerSession {
     if (backups !== undefined) this.backed = new BackedLocks(services, backups)
     this.backups = new Backups(services)
     this.saved = new SavedLocks(services, options)
+    this.#calls = new InheritedCalls(services)
     this.#unwanted = new UnwantedLocks(services)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
@@ -311,7 +314,7 @@ export class Continuation implements FormerSession {
     const requests = former.takeIndependent()
     for (const lock of [...former.repeated, ...requests.map(({ lock }) => lock)])
       this.repeated.add(lock)
-    this.#takeAll(requests, now)
+    this.#calls.takeAll(requests, now)
     const call = { kind: 'continue', call: this.#services.nextNumber(), ...credentials } as const
     if (former.freedBy === undefined) this.#formers.add(call, former)
     else {
@@ -335,26 +338,7 @@ export class Continuation implements FormerSession {
     }
     // The unlock of a parent must not pass that of its child.
     const steps = backups.flatMap(({ calls, state }) => resumed(calls, state))
-    this.#resume(steps.sort(byCall), now)
-  }
-
-  #resume(steps: readonly Resumed[], now: Instant): void {
-    for (const next of steps) {
-      if (next.kind === 'completed') this.#services.put(next)
-      else this.#services.call(next, now)
-    }
-  }
-
-  #takeAll(locks: readonly MovedLock[], now: Instant): void {
-    for (const { calls } of locks) for (const asked of calls) this.#take(asked, now)
-  }
-
-  #take(asked: Asked, now: Instant): void {
-    if (isOfLock(asked)) {
-      const { call, listener } = asked
-      this.#services.put({ kind: 'moved', lock: call.lock, listener })
-    }
-    this.#services.call(asked, now)
+    this.#calls.resume(steps.sort(byCall), now)
   }
 
   onInherited(event: Event<'inherited'>, now: Instant): void {
@@ -373,7 +357,7 @@ export class Continuation implements FormerSession {
     this.#services.held.set(lock, listener)
     this.saved.onChanged(lock)
     this.#services.put({ kind: 'moved', lock, listener })
-    this.#resume(resumed(calls, event), now)
+    this.#calls.resume(resumed(calls, event), now)
   }
 
   /** See `RevocationServices`. */
@@ -388,7 +372,8 @@ export class Continuation implements FormerSession {
     this.#early.awaited.delete(call)
     const answered = this.#formers.answer(call, isKnown)
     if (this.#formers.isWaiting) return
-    for (const { former } of answered) this.#takeAll(former.takeBelow(this.#services.held), now)
+    for (const { former } of answered)
+      this.#calls.takeAll(former.takeBelow(this.#services.held), now)
     this.#sendEarly()
     for (const { former, isKnown: isSure } of answered) this.#leave(former, isSure, now)
     // All requests are made again. The node may free the places in queues that none of them has taken.
@@ -398,7 +383,7 @@ export class Continuation implements FormerSession {
   }
 
   #leave(former: FormerSession, isKnown: boolean, now: Instant): void {
-    for (const asked of former.leave(isKnown)) this.#take(asked, now)
+    for (const asked of former.leave(isKnown)) this.#calls.take(asked, now)
     this.#services.put({ kind: 'continued', former })
   }
 

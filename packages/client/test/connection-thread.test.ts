@@ -25,7 +25,10 @@ afterEach(() => {
 })
 
 /** Opens a session. The port takes the calls of the program, and `events` those of the node. */
-async function open(): Promise<{ port: EventEmitter; events: SessionPortEvents | undefined }> {
+async function open(): Promise<{
+  port: EventEmitter & { postMessage: unknown }
+  events: SessionPortEvents | undefined
+}> {
   const port = Object.assign(new EventEmitter(), { postMessage: vi.fn() })
   parentPort?.emit('message', { port, news: port, limits: { pingMsMax: 400, mayBlockMs: 9_000 } })
   await vi.advanceTimersByTimeAsync(0)
@@ -42,6 +45,18 @@ test('the thread pings soon after the program has missed a ping, whatever else t
   port.emit('message', [{ kind: 'unlock', call: 2, lock: 1 }])
   vi.advanceTimersByTime(150)
   expect(node.send.mock.calls.map(([{ kind }]) => kind)).toEqual(['ping', 'unlock', 'ping'])
+})
+
+test('the answer to a ping of the program goes to the program, and into the news for a program that blocks', async () => {
+  const { port, events } = await open()
+  const at = Date.now()
+  const pong = { kind: 'pong', call: 1, sent: 0, authorityMs: 800 } as const
+  port.emit('message', [{ kind: 'ping', call: 1, sent: 0 }])
+  await vi.advanceTimersByTimeAsync(20)
+  events?.onEvents([pong])
+  await vi.advanceTimersByTimeAsync(0)
+  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
+  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'events', events: [pong] })
 })
 
 const backUp = { kind: 'continue', call: 2, session: 'n1/1', ticket: 'mine', locks: [1] }

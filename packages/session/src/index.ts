@@ -27,7 +27,7 @@ export type {
   StandInNews,
   Trusted,
 } from './machine/session-words.ts'
-export { STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
+export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
 export type {
   GrantTerms,
   LockCall,

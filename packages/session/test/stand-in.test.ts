@@ -1,7 +1,7 @@
 /** The owner of a session stands still, and its stand-in asks the node. */
 import { expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/limits.ts'
-import { StandIn } from '../src/machine/stand-in.ts'
+import { isForStandIn, StandIn } from '../src/machine/stand-in.ts'
 import type { SessionEvent } from '../src/messages.ts'
 import { type Bench, bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
@@ -26,7 +26,7 @@ test('a stand-in pings when its owner is silent, one ping at a time', () => {
   expect(standIn.ping(100)).toMatchObject({ kind: 'ping' })
   expect(standIn.ping(200)).toBeUndefined()
   expect(standIn.answer(pong(900))).toEqual({ kind: 'answered', at: 100, authorityMs: 900 })
-  standIn.heardProgram(250)
+  standIn.heardProgram(7, 250)
   expect(standIn.ping(300)).toBeUndefined()
   expect(standIn.ping(350)).toMatchObject({ kind: 'ping' })
 })
@@ -42,6 +42,16 @@ test('a stand-in leaves all other events to its owner', () => {
   expect(standIn.answer(pong(900))).toBeUndefined()
   standIn.ping(100)
   expect(standIn.answer({ kind: 'pong', call: 7, sent: 0, authorityMs: 900 })).toBeUndefined()
+})
+
+test('a stand-in notes the answer to the last ping of its owner, who may block before it reads that', () => {
+  const standIn = new StandIn(limits, 0)
+  const answer = (call: number): SessionEvent => ({ kind: 'pong', call, sent: 0, authorityMs: 900 })
+  standIn.heardProgram(6, 50)
+  standIn.heardProgram(7, 150)
+  expect(standIn.answer(answer(6))).toBeUndefined()
+  expect(standIn.answer(answer(7))).toEqual({ kind: 'answered', at: 150, authorityMs: 900 })
+  expect([answer(7), pong(900)].map(isForStandIn)).toEqual([false, true])
 })
 
 test('an owner that wakes up has its locks for as long as the node answered its stand-in', () => {

@@ -7,7 +7,13 @@
  */
 import { parentPort } from 'node:worker_threads'
 import type { SessionPort } from '@holdfast/session'
-import { type SessionCall, type SessionEvent, StandIn, type StandInNews } from '@holdfast/session'
+import {
+  isForStandIn,
+  type SessionCall,
+  type SessionEvent,
+  StandIn,
+  type StandInNews,
+} from '@holdfast/session'
 import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { dialPatiently } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
@@ -64,7 +70,10 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     events = []
   }
   const send = (call: SessionCall): void => {
-    if (call.kind === 'ticket') ticket = call.ticket
+    if (call.kind === 'ping') {
+      standIn.heardProgram(call.call, sharedNow())
+      pingAfter(PATIENT_PAUSES)
+    } else if (call.kind === 'ticket') ticket = call.ticket
     else if (call.kind === 'continue' && call.locks === undefined) seconds.delete(standIn)
     else if (call.kind === 'continue') seconds.set(standIn, call.ticket)
     node.send(call)
@@ -80,17 +89,11 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
     for (const call of message) send(call)
-    // Only a ping renews the promise of the node.
-    if (!message.some(({ kind }) => kind === 'ping')) return
-    standIn.heardProgram(sharedNow())
-    pingAfter(PATIENT_PAUSES)
   })
   const hear = (event: SessionEvent): void => {
     const answer = standIn.answer(event)
-    if (answer !== undefined) {
-      tellNews(answer)
-      return
-    }
+    if (answer !== undefined) tellNews(answer)
+    if (isForStandIn(event)) return
     if (event.kind === 'opened') pingAfter(1)
     if (event.kind === 'closed') tellNews({ kind: 'ended', end: event })
     if (event.kind === 'closed' && event.reason === 'revoked') dropBackups(ticket)

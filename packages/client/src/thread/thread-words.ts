@@ -12,7 +12,7 @@ export interface DialOrder {
   readonly limits: StandInLimits
   /** Takes `ToThread`, and gives a `FirstWord` and then `FromThread`. */
   readonly port: MessagePort
-  /** Gives `StandInNews`, which the program reads only when it may have stood still. */
+  /** Gives `StandInNews`, which the program reads with each tick, and when it may have stood still. */
   readonly news: MessagePort
   /** One number: 1 when the last calls are on their way to the node. */
   readonly done: Int32Array<SharedArrayBuffer>

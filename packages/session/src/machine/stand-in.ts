@@ -2,7 +2,7 @@
  * A *stand-in* pings for a program that *stands still* (blocks its event loop), so that the session stays alive. The
  * client runs the stand-in in the thread that has the connection. The stand-in has no clock and no I/O of its own.
  *
- *     program pings                ──> it runs, and needs no help
+ *     program pings                ──> it runs. The pong is also told as `heard`, because the program may block before it reads that
  *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up
  *     ... for `mayBlockMs`       ──> it hangs: no more pings, and the node soon ends the session
  */
@@ -20,12 +20,18 @@ export interface StandInLimits extends Pick<ClientLimits, 'pingMsMax'> {
 /** The number of a stand-in's pings, which tells the node that the program stands still. A program numbers its calls from 1. */
 export const STAND_IN_CALL = 0
 
+/** True for the answer to a stand-in's own ping. */
+export function isForStandIn(event: SessionEvent): boolean {
+  return event.kind === 'pong' && event.call === STAND_IN_CALL
+}
+
 /** Pings for a program that stands still. */
 export class StandIn {
   readonly #limits: StandInLimits
   #heardAt: Instant
-  /** When the ping was sent that has no answer yet. */
-  #askedAt: Instant | undefined
+  /** When each ping was sent that has no answer yet: the stand-in's own, and the last one of the program. */
+  readonly #askedAt = new Map<number, Instant>()
+  #programCall: number | undefined
   /** How often `ping` wants to be asked, ms. */
   pauseMs: Millis
 
@@ -35,9 +41,12 @@ export class StandIn {
     this.pauseMs = limits.pingMsMax
   }
 
-  /** The program has sent a ping, so it runs. */
-  heardProgram(now: Instant): void {
+  /** The program has sent a ping with that number, so it runs. Call this before the ping goes to the node. */
+  heardProgram(call: number, now: Instant): void {
     this.#heardAt = now
+    if (this.#programCall !== undefined) this.#askedAt.delete(this.#programCall)
+    this.#programCall = call
+    this.#askedAt.set(call, now)
   }
 
   /** Sends no more pings until the program runs again. */
@@ -49,17 +58,18 @@ export class StandIn {
   ping(now: Instant): SessionCall | undefined {
     const silentMs = now - this.#heardAt
     const isNeeded = silentMs >= this.pauseMs && silentMs <= this.#limits.mayBlockMs
-    if (!isNeeded || this.#askedAt !== undefined) return undefined
-    this.#askedAt = now
+    if (!isNeeded || this.#askedAt.has(STAND_IN_CALL)) return undefined
+    this.#askedAt.set(STAND_IN_CALL, now)
     return { kind: 'ping', call: STAND_IN_CALL, sent: 0 }
   }
 
-  /** What the event says to a ping from here. `undefined`: it is for the program. */
+  /** The trust that the event gives, if any. The program also gets the event itself, unless `isForStandIn` is true for it. */
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') this.pauseMs = pingPause(event.leaseMs, this.#limits)
-    const at = this.#askedAt
-    if (event.kind !== 'pong' || event.call !== STAND_IN_CALL || at === undefined) return undefined
-    this.#askedAt = undefined
+    if (event.kind !== 'pong') return undefined
+    const at = this.#askedAt.get(event.call)
+    if (at === undefined) return undefined
+    this.#askedAt.delete(event.call)
     return { kind: 'answered', at, authorityMs: event.authorityMs }
   }
 }

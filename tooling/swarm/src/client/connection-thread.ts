@@ -5,6 +5,7 @@
 import type { Instant } from '@holdfast/primitives'
 import {
   type ClientLimits,
+  isForStandIn,
   type SessionCall,
   type SessionEvent,
   StandIn,
@@ -36,8 +37,8 @@ export class ConnectionThread {
     this.#standIn = new StandIn({ pingMsMax, mayBlockMs: MAY_BLOCK_FOR * pingMsMax }, process.now())
   }
 
-  heardProgram(): void {
-    this.#standIn.heardProgram(this.#setup.process.now())
+  heardProgram({ kind, call }: SessionCall): void {
+    if (kind === 'ping') this.#standIn.heardProgram(call, this.#setup.process.now())
   }
 
   /** True when the event answers the stand-in, and is none for the program. */
@@ -45,7 +46,7 @@ export class ConnectionThread {
     if (event.kind === 'closed') this.#news.push({ kind: 'ended', end: event })
     const news = this.#standIn.answer(event)
     if (news !== undefined) this.#news.push(news)
-    return news !== undefined
+    return isForStandIn(event)
   }
 
   readNews(): readonly StandInNews[] {

@@ -234,7 +234,7 @@ export class VirtualSession {
       this.connection?.cut(0)
     }
     if (output.kind === 'send') {
-      this.#thread.heardProgram()
+      this.#thread.heardProgram(output.call)
       this.connection?.call(output.call)
     } else if (this.connection !== undefined) {
       this.#heard.hear(output, this)

@@ -161,8 +161,11 @@ class Values {
   forget(belief: Belief): void {
     const value = this.of(belief.resource)
     value.locks.delete(belief)
-    if (value.locks.size > 0) return
-    // The resource has no lock left, so the master may delete it together with its block.
+    if (value.locks.size === 0) this.#mayBeDeleted(value)
+  }
+
+  /** The resource has no lock left, so the master may delete it together with its block. */
+  #mayBeDeleted(value: ValueOfResource): void {
     value.possible.add(INITIAL)
     value.doubt = true
     value.deaths.length = 0
@@ -200,6 +203,9 @@ class Values {
   granted(fact: GrantFact): void {
     const { belief } = fact
     const value = this.of(belief.resource)
+    // A client that stands still reports a loss late. Its lock may be gone as soon as its trust has ended.
+    const isGone = (other: Belief): boolean => other !== belief && other.trust.until <= fact.at
+    if (value.locks.size > 0 && [...value.locks].every(isGone)) this.#mayBeDeleted(value)
     for (const other of value.locks) {
       if (other !== belief && conflict(other, belief)) value.outdated.add(other)
     }

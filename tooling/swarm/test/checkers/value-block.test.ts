@@ -33,6 +33,18 @@ describe('value-block', () => {
     writtenOnce().onGrant?.(grant(belief('reader'), 'PR', { value: valid(1) }))
   })
 
+  test('a lock keeps its resource only as long as its client trusts it', () => {
+    const readInitial = (keptUntil: number): void => {
+      const checker = createValueBlock()
+      checker.onGrant?.(grant({ ...belief('keeper'), trust: { until: keptUntil } }, 'NL'))
+      write(checker, 1)
+      const value = { bytes: new Uint8Array(), valid: true, sequence: 0 }
+      checker.onGrant?.({ ...grant(belief('reader'), 'PR', { value }), at: 50 })
+    }
+    readInitial(50)
+    expect(() => readInitial(51)).toThrow(/the initial value as valid instead of value 0101/)
+  })
+
   test('an older value told as valid is a violation', () => {
     const checker = writtenOnce()
     write(checker, 2)

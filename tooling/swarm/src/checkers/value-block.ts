@@ -203,9 +203,7 @@ class Values {
   granted(fact: GrantFact): void {
     const { belief } = fact
     const value = this.of(belief.resource)
-    // A client that stands still reports a loss late. Its lock may be gone as soon as its trust has ended.
-    const isGone = (other: Belief): boolean => other !== belief && other.trust.until <= fact.at
-    if (value.locks.size > 0 && [...value.locks].every(isGone)) this.#mayBeDeleted(value)
+    if (hasOnlyLostLocks(value, fact)) this.#mayBeDeleted(value)
     for (const other of value.locks) {
       if (other !== belief && conflict(other, belief)) value.outdated.add(other)
     }
@@ -223,6 +221,11 @@ class Values {
     const calm = fact.at - this.#troubleAt > TROUBLE_LASTS_MS
     judgeRead(fact, value, { written: this.#written.get(belief.resource) ?? new Set(), calm })
   }
+}
+
+/** A client that stands still reports a loss late. Its lock may be gone as soon as its trust has ended. */
+function hasOnlyLostLocks({ locks }: ValueOfResource, { at, belief }: GrantFact): boolean {
+  return locks.size > 0 && [...locks].every((other) => other !== belief && other.trust.until <= at)
 }
 
 function judgeRead(

@@ -171,11 +171,14 @@ async function whoHasIt(
   const wanted = range === undefined ? { mode } : { mode, range }
   // The holder of the first slot stands for all of them.
   const answer = cluster.lockspace(space).whoHas(slots === undefined ? name : `${name}/1`, wanted)
-  return await Promise.race([answer, noAnswer()]).catch(() => undefined)
+  return await answerSoon(answer)
 }
 
-function noAnswer(): Promise<undefined> {
-  return new Promise((resolve) => void after(ANSWER_MS, () => resolve(undefined)))
+/** The answer, or `undefined` when it fails or is late. The timer ends with the answer, so that the command can exit. */
+function answerSoon<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
+  const { promise: late, resolve } = Promise.withResolvers<undefined>()
+  const stop = after(ANSWER_MS, () => resolve(undefined))
+  return Promise.race([asking.catch(() => undefined), late]).finally(stop)
 }
 
 /** The wait has reached the limit that the user set. */
@@ -216,7 +219,7 @@ export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Termin
 }
 
 function statusSoon(cluster: Cluster): Promise<NodeStatus | undefined> {
-  return Promise.race([cluster.status(), noAnswer()]).catch(() => undefined)
+  return answerSoon(cluster.status())
 }
 
 /** The error when no lock at all can be granted at the moment; `undefined` otherwise. */

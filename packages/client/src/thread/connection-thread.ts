@@ -6,11 +6,11 @@
  *                      ◄─ news ────  stand-in
  */
 import { parentPort } from 'node:worker_threads'
-import type { SessionPort } from '@holdfast/session'
 import {
   isForStandIn,
   type SessionCall,
   type SessionEvent,
+  type SessionPort,
   StandIn,
   type StandInNews,
 } from '@holdfast/session'

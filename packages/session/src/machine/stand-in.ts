@@ -2,7 +2,7 @@
  * A *stand-in* pings for a program that *stands still* (blocks its event loop), so that the session stays alive. The
  * client runs the stand-in in the thread that has the connection. The stand-in has no clock and no I/O of its own.
  *
- *     program pings                ──> it runs. The pong is also told as `heard`, because the program may block before it reads that
+ *     program pings                ──> it runs. The stand-in also reports the pong as `heard`, because the program may block before it reads that
  *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up
  *     ... for `mayBlockMs`       ──> it hangs: no more pings, and the node soon ends the session
  */

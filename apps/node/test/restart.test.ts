@@ -170,6 +170,7 @@ test.concurrent('orphans and persistent locks survive, also those of a program t
   await (await adoptParent()).unlock()
   const own = await space.acquire('own', persistent)
   await inside.lockspace('restart').acquire('inside', persistent)
+  await (await space.acquire('handed on')).handle.unlock({ orphan: true })
   await node.stop()
   await node.start()
 
@@ -178,6 +179,7 @@ test.concurrent('orphans and persistent locks survive, also those of a program t
   const adopted = await space.acquireOrphan('part', { parent: top, useValue: true })
   expect(adopted.value).toMatchObject({ bytes, valid: true })
   await space.acquireOrphan('inside')
+  await space.acquireOrphan('handed on')
   await own.convert('EX', { value: bytes })
   await holder.close()
   await using next = await node.connect()

@@ -43,7 +43,7 @@ export function acquire(
     : askInTime(context, { name, options, timeoutMs }, ask)
 }
 
-/** An adoption never waits in a queue, so its limits end only the wait for a node. */
+/** An adoption never waits in a queue, so only the client counts its time limit. */
 export function acquireOrphan(
   context: LockspaceContext,
   name: Name,
@@ -202,8 +202,7 @@ class Asking {
 
   constructor(asked: Asked) {
     this.#asked = asked
-    // A lock that comes after an abort is unlocked, and that would be the end of an adopted orphan.
-    this.#signal = asked.wish.kind === 'adopt' ? undefined : asked.wish.options.signal
+    this.#signal = asked.wish.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
     onAbort(this.#signal, this)
@@ -225,13 +224,23 @@ class Asking {
     }
   }
 
-  /**
-   * Rejects without waiting for the node. If the node grants the lock all the same, `#settle` gives it back.
-   */
+  /** Rejects without waiting for the node. If the node grants the lock all the same, the client gives it back. */
   handleEvent(): void {
-    this.#asked.reject(this.#signal?.reason)
+    const { wish, reject } = this.#asked
+    reject(this.#signal?.reason)
+    if (wish.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
-    void (this.#lock?.parentNumber !== undefined ? this.#lock.unlock() : this.#lock?.cancel())
+    else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()
+    else void this.#lock?.cancel()
+  }
+
+  #onGranted(lock: EnqueuedLock, token: bigint | undefined): void {
+    const { wish, resolve } = this.#asked
+    this.#kept?.granted(token)
+    const granted = new GrantedLock(lock)
+    if (this.#signal?.aborted !== true) resolve(granted)
+    // The abort has already unlocked an adopted lock, and a lock below another one.
+    else if (wish.kind === 'request' && lock.parentNumber === undefined) granted.release()
   }
 
   #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
@@ -240,11 +249,7 @@ class Asking {
     const { outcome, token } = completion
     offAbort(this.#signal, this)
     if (outcome === 'granted') {
-      this.#kept?.granted(token)
-      const granted = new GrantedLock(lock)
-      if (this.#signal?.aborted !== true) resolve(granted)
-      // The abort has unlocked a lock below another one already.
-      else if (lock.parentNumber === undefined) granted.release()
+      this.#onGranted(lock, token)
       return
     }
     if (this.#signal?.aborted === true) return

@@ -4,13 +4,14 @@
  *     `timeoutMs` has passed, or the signal aborts ──► cancel ──► no answer ──► the call ends ──► a late grant is undone
  *
  * The client can undo only a conversion that gives nothing up, writes no value, and is the only open one of its lock. Any
- * other one waits for its answer.
+ * other one ends with `LockInDoubtError`.
  */
 import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
 import type { Instant } from '@holdfast/primitives'
-import type { LockMode } from '@holdfast/session'
+import type { LockMode, Outcome } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
+import { LockInDoubtError } from './errors.ts'
 import type { EnqueuedLock } from './handle.ts'
 import type { Completion } from './lock-handle.ts'
 import { rangeOf } from './name.ts'
@@ -25,7 +26,7 @@ const ANSWER_MS = 150
 /** For each lock, the end of a conversion that the program no longer waits for. */
 const abandoned = new WeakMap<EnqueuedLock, Promise<true>>()
 
-/** Resolves with `undefined` when the node has not answered in time. */
+/** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
 export async function convertInTime(
   lock: EnqueuedLock,
   mode: LockMode,
@@ -45,16 +46,23 @@ export async function convertInTime(
   const range = flags.range === undefined ? from.range : rangeOf(flags.range)
   const canUndo =
     lock.conversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
-  const late = await before(canUndo ? performance.now() + ANSWER_MS : Infinity, converting)
-  if (late === undefined) abandoned.set(lock, undo(lock, converting, from))
-  const isTimedOut = late?.outcome === 'cancelled' && signal?.aborted !== true
-  return isTimedOut ? { ...late, outcome: 'timed-out' } : late
+  const late = await before(performance.now() + ANSWER_MS, converting)
+  if (late !== undefined) {
+    const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
+    return isTimedOut ? { ...late, outcome: 'timed-out' } : late
+  }
+  const outcome = converting.then((completion) => completion.outcome)
+  abandoned.set(lock, finish(lock, outcome, canUndo ? from : undefined))
+  if (canUndo) return
+  throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
 }
 
-async function undo(lock: EnqueuedLock, late: Promise<Completion>, to: Claim): Promise<true> {
-  const { outcome } = await late
+/** Waits for the late answer. After a grant, converts the lock back to `undo`. */
+async function finish(lock: EnqueuedLock, late: Promise<Outcome>, undo?: Claim): Promise<true> {
+  const isGranted = (await late) === 'granted'
   // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
-  if (outcome === 'granted') await lock.convert(to.mode, to.range && { range: to.range })
+  if (isGranted && undo !== undefined)
+    await lock.convert(undo.mode, undo.range && { range: undo.range })
   abandoned.delete(lock)
   return true
 }

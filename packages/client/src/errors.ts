@@ -2,6 +2,7 @@ import {
   type EndReason,
   type LockEnd,
   type LockMode,
+  type Outcome,
   type PlainCall,
   type RefusalCode,
   type ResourceName,
@@ -137,6 +138,30 @@ export class LockTimeoutError extends LockError {
   /** True for a `LockTimeoutError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is LockTimeoutError {
     return hasCode(value, 'lock-timed-out')
+  }
+}
+
+/**
+ * The limit of a conversion has passed, its node has not answered, and the client cannot undo that conversion. So the node
+ * may still grant it. Until then `lock.mode` and `lock.range` tell the part that the program has in either case.
+ */
+export class LockInDoubtError extends LockError {
+  override readonly name = 'LockInDoubtError'
+  readonly code = 'lock-in-doubt'
+  /**
+   * Resolves when the node has answered or the lock is lost, and never rejects. It resolves with `granted` when the node has
+   * carried out the conversion and written its value.
+   */
+  readonly outcome: Promise<Outcome>
+
+  constructor(subject: LockSubject, outcome: Promise<Outcome>) {
+    super(subject, 'its node has not answered in time, and may still grant it: await `outcome`')
+    this.outcome = outcome
+  }
+
+  /** True for a `LockInDoubtError`, even when two copies of this package are loaded. */
+  static is(value: unknown): value is LockInDoubtError {
+    return hasCode(value, 'lock-in-doubt')
   }
 }
 

@@ -48,6 +48,7 @@ export {
   LockDeadlockError,
   LockDeniedError,
   LockHasChildrenError,
+  LockInDoubtError,
   LockLostError,
   LockQuotaError,
   LockRefusedError,

@@ -15,7 +15,7 @@ export interface ConvertOptions {
   /**
    * How long the conversion may wait, in ms. Then it rejects with `LockTimeoutError`, and the lock keeps its
    * mode. While the node does not answer, that comes 250 ms later, and the client undoes a late grant. It cannot undo
-   * a conversion that gives something up (PR to CW), writes a value, or overlaps another one. Such a call waits for the answer.
+   * a conversion that gives something up (PR to CW), writes a value, or overlaps another one. Such a call rejects with `LockInDoubtError`.
    */
   readonly timeoutMs?: number
   /** Hides this wait from the deadlock search. Default false. */

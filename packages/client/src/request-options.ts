@@ -59,8 +59,8 @@ export interface AcquireOptions extends PlaceOptions {
 }
 
 /**
- * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the wait for a
- * node that can grant. Once a node has the call, the client waits for its answer: unlocking a late grant would end the orphan.
+ * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the call
+ * also while its node does not answer. The lock is then an orphan again, although it may have a new token.
  */
 export interface AcquireOrphanOptions
   extends Omit<PlaceOptions, 'range'>,

@@ -1,8 +1,9 @@
-/** A conversion keeps its limits while its node does not answer. */
+/** Conversions and adoptions keep their limits while their node does not answer. */
 import { expect, test } from 'vitest'
 import {
   type Lock,
   LockHasChildrenError,
+  LockInDoubtError,
   LockTimeoutError,
   LockUnlockedError,
 } from '../src/index.ts'
@@ -42,15 +43,48 @@ test('the call ends with its signal, and the next conversion comes after the und
   expect(lock.mode).toBe('PW')
 })
 
-test('a conversion that gives something up waits for its answer', async () => {
+async function doubtOf(converting: Promise<void>): Promise<LockInDoubtError> {
+  const error = await converting.catch((reason: unknown) => reason)
+  if (LockInDoubtError.is(error)) return error
+  throw new Error(`the conversion ended with ${error}`)
+}
+
+test('a conversion that gives something up is in doubt at its time limit', async () => {
   await using play = await slowNode()
   const { nodes, lock } = play
-  const converting = lock.convert('CW', { timeoutMs: 1 })
-  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'cancel'), 'the cancel')
-  await pause(200)
+  const { outcome } = await doubtOf(lock.convert('CW', { timeoutMs: 1 }))
+  expect([lock.held, lock.mode]).toEqual([true, 'CR'])
+  const next = lock.convert('PW')
   nodes.goOn()
-  await converting
-  expect(lock.mode).toBe('CW')
+  expect(await outcome).toBe('granted')
+  await next
+  expect(lock.mode).toBe('PW')
+})
+
+test('a conversion that writes a value is in doubt when its signal aborts', async () => {
+  await using play = await slowNode()
+  const { nodes, space } = play
+  nodes.goOn()
+  const lock = await space.acquire('b', { useValue: true })
+  nodes.stalls = (_, { kind }) => kind === 'completion'
+  const value = Uint8Array.of(7)
+  const { outcome } = await doubtOf(lock.convert('NL', { value, signal: AbortSignal.timeout(1) }))
+  nodes.goOn()
+  expect(await outcome).toBe('granted')
+  expect((await space.acquire('b', { useValue: true })).value?.bytes).toEqual(value)
+})
+
+test('an adoption ends at its time limit, and the orphan stays', async () => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  nodes.goOn()
+  await lock.handle.unlock({ orphan: true })
+  nodes.stalls = (_, { kind }) => kind === 'completion'
+  const adopting = space.acquireOrphan('a', { mode: 'PR', timeoutMs: 1 })
+  await expect(adopting).rejects.toThrow(LockTimeoutError)
+  nodes.goOn()
+  expect(await space.tryAcquire('a')).toBe(undefined)
+  expect((await space.acquireOrphan('a', { mode: 'PR' })).held).toBe(true)
 })
 
 test('the client undoes the late grant also behind an unlock that the node refuses', async () => {

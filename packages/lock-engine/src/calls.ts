@@ -151,6 +151,11 @@ export type EngineCall =
        * can write a value (dlm FORCEUNLOCK).
        */
       readonly force?: boolean
+      /**
+       * Leaves the lock as an orphan, as the end of the session does with a persistent lock. Also allowed while
+       * an adoption is pending: the orphan then stays an orphan. Not allowed with any other flag.
+       */
+      readonly orphan?: boolean
     }
   /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
   | {

@@ -109,6 +109,7 @@ const calls: Shapes<SessionCall> = {
       invalidate: isFlag,
       subtree: isWord<Word<'unlock', 'subtree'>>({ with: true, below: true }),
       force: isFlag,
+      orphan: isFlag,
     },
   ],
   cancel: [numbers, { subtree: isFlag }],

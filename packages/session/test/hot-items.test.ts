@@ -84,6 +84,7 @@ const unlock: Draws<Kind<SessionCall, 'unlock'>> = {
   invalidate: rarely(flag),
   subtree: rarely(only('with')),
   force: rarely(flag),
+  orphan: rarely(flag),
 }
 const ping: Draws<Kind<SessionCall, 'ping'>> = { kind: only('ping'), call: uint, sent: uint }
 

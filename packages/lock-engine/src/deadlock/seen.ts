@@ -2,12 +2,15 @@
 import { flag, has } from '../flags.ts'
 import { deadlockMsDefault } from '../limits.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
-import { isStranded } from '../master/survival.ts'
+import { isOrphan, isStranded } from '../master/survival.ts'
 import type { Blocker, Party } from './graph.ts'
 
-export function partyOf({ owner, holder, session, sessionLock, traits }: MasterCopy): Party {
+export function partyOf(copy: MasterCopy): Party {
+  const { owner, holder, session, sessionLock, traits } = copy
   if (owner !== undefined) return `=${owner}`
-  return has(traits, flag.alone) ? `${holder}/${session}/${sessionLock}` : `${holder}/${session}`
+  // The session of an orphan may go on, but none of its waits keeps the orphan there.
+  const isAlone = has(traits, flag.alone) || isOrphan(copy)
+  return isAlone ? `${holder}/${session}/${sessionLock}` : `${holder}/${session}`
 }
 
 /** True when the call is queued and counts as waiting. */

@@ -155,11 +155,13 @@ function moveFault(
 
 export function unlockFault(
   lock: HeldLock,
-  { value, invalidate = false, subtree, force }: UnlockCall,
+  unlock: UnlockCall,
   { valueBytes }: SpaceAttributes,
 ): string | undefined {
+  const { value, invalidate = false, subtree, force } = unlock
   const isUnlocking = lock.unlock !== undefined
   if (isUnlocking && force !== true) return 'the lock is being unlocked already'
+  if (unlock.orphan === true) return orphanFault(lock, unlock)
   if (value === undefined && !invalidate) return undefined
   const fault = valueFault(value, valueBytes)
   if (fault !== undefined) return fault
@@ -167,6 +169,17 @@ export function unlockFault(
   if (subtree !== undefined) return `${invalidate ? 'invalidate' : 'value'}: not with subtree`
   if (isUnlocking) return 'value, invalidate: not with an unlock that only joins another one'
   return writerFault(lock)
+}
+
+function orphanFault(
+  { granted, pending, traits }: HeldLock,
+  { value, invalidate, subtree, force }: UnlockCall,
+): string | undefined {
+  const hasMore = [value, invalidate, subtree, force].some(Boolean)
+  if (hasMore) return 'orphan: not with value, invalidate, subtree or force'
+  if (has(traits, flag.backup)) return 'orphan: a backup cannot become one'
+  const isAdopting = pending !== undefined && has(pending.flags, flag.adopt)
+  return granted === undefined && !isAdopting ? 'orphan: the lock is not granted' : undefined
 }
 
 /** Checks that the lock can write the value block. A waiting lock may have been granted PW or EX already. */

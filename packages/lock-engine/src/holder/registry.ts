@@ -33,7 +33,7 @@ export class LockRegistry {
   /** By the key of the root. */
   readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
-  /** How many full locks each ended session has left: its orphans, and locks that are being freed. */
+  /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
   readonly leftBy: Map<number, number> = new Map()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
@@ -64,8 +64,16 @@ export class LockRegistry {
   /** Adds the orphan of a node that has left. */
   addOrphan(lock: HeldLock): void {
     this.orphans.add(lock)
-    this.leftBy.set(lock.session, (this.leftBy.get(lock.session) ?? 0) + 1)
+    this.countLeft(lock.session, 1)
     this.#add(lock)
+  }
+
+  /** Takes a lock from its open session and from the lock above it. The lock itself stays. */
+  takeFromSession(lock: HeldLock): void {
+    this.sessions.get(lock.session)?.locks.delete(lock.sessionLock)
+    this.countLeft(lock.session, 1)
+    lock.parent?.below?.delete(lock)
+    lock.parent = undefined
   }
 
   #add(lock: HeldLock): void {
@@ -80,7 +88,7 @@ export class LockRegistry {
   /** Returns true when the last lock of a tree has gone. Then only the master of the tree is remembered. */
   remove(lock: HeldLock): boolean {
     const { tree } = lock
-    if (this.locks.delete(lock.number)) this.#countDown(lock.session)
+    const wasThere = this.locks.delete(lock.number)
     this.orphans.delete(lock)
     this.adoptedEarly.delete(lock)
     this.#unindex(lock)
@@ -88,6 +96,7 @@ export class LockRegistry {
     for (const below of lock.below ?? []) below.parent = undefined
     const locks = this.sessions.get(lock.session)?.locks
     if (locks?.get(lock.sessionLock) === lock) locks.delete(lock.sessionLock)
+    else if (wasThere) this.countLeft(lock.session, -1)
     tree.locks.delete(lock)
     tree.unsent.delete(lock)
     if (tree.locks.size > 0) return false
@@ -97,10 +106,10 @@ export class LockRegistry {
     return true
   }
 
-  #countDown(session: number): void {
-    const left = this.leftBy.get(session)
-    if (left === 1) this.leftBy.delete(session)
-    else if (left !== undefined) this.leftBy.set(session, left - 1)
+  countLeft(session: number, more: number): void {
+    const left = (this.leftBy.get(session) ?? 0) + more
+    if (left > 0) this.leftBy.set(session, left)
+    else this.leftBy.delete(session)
   }
 
   treeFor(root: ResourceKey): KnownTree {

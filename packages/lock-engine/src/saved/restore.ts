@@ -20,7 +20,7 @@ export function restoreLock(
     tables.handleOwnMessages()
     return true
   }
-  const { token, heldMs = 0, value = emptyValue, ...terms } = saved
+  const { token, heldMs = 0, value = emptyValue, orphan = false, ...terms } = saved
   tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
   const held = tables.holders.registry.lockOf(session, saved.lock)
@@ -32,5 +32,8 @@ export function restoreLock(
   tables.masters.restoreGrant(copy, kept, value)
   held.grantedAt -= heldMs
   copy.since -= heldMs
+  if (!orphan) return true
+  tables.holders.calls.leaveAsOrphan(held)
+  tables.handleOwnMessages()
   return true
 }

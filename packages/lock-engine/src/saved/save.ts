@@ -53,7 +53,11 @@ export function saveSessions(
     const waiting: SavedRequest[] = []
     for (const [held, { resource }] of locks) {
       if (held.granted === undefined) waiting.push(savedRequest(held, locks))
-      else granted.push(savedLock(tables, held, locks, values.get(resource)))
+      else {
+        const lock = savedLock(tables, held, locks, values.get(resource))
+        const isLeft = ticket !== undefined && tables.holders.registry.orphans.has(held)
+        granted.push(isLeft ? { ...lock, orphan: true } : lock)
+      }
     }
     const spaces = ticket === undefined ? [] : tables.spaces.openedBy(session)
     saved.set(session, defined<SavedSession>({ ticket, locks: granted, waiting, spaces }))
@@ -85,7 +89,9 @@ function choose(
     if (sizeOf(session) * savedFieldBytes < room) take(session, whole(tables, session))
   }
   for (const [session, orphans] of withOrphans ? orphansOf(tables, chosen) : []) {
-    take(session, { locks: withCopies(tables, orphans) })
+    const open = chosen.get(session)
+    const locks = new Map([...(open?.locks ?? []), ...withCopies(tables, orphans)])
+    take(session, { ...open, locks })
   }
   return chosen
 }
@@ -113,11 +119,12 @@ function orphansOf(
   { holders: { registry } }: Tables,
   chosen: ReadonlyMap<number, Chosen>,
 ): ReadonlyMap<number, readonly HeldLock[]> {
-  const staying = new Set([...keptAsOrphans(registry.locks.each()), ...registry.orphans])
-  const saved = [...staying].filter(({ session, granted, unlock }) => {
-    const isElsewhere = chosen.has(session) || registry.sessions.get(session)?.isContinued === true
-    return !isElsewhere && granted !== undefined && unlock === undefined
-  })
+  const coming = [...keptAsOrphans(registry.locks.each())].filter(
+    ({ session }) => !chosen.has(session) && registry.sessions.get(session)?.isContinued !== true,
+  )
+  const saved = [...new Set([...coming, ...registry.orphans])].filter(
+    ({ granted, unlock }) => granted !== undefined && unlock === undefined,
+  )
   saved.sort((a, b) => a.number - b.number)
   return Map.groupBy(saved, ({ session }) => session)
 }

@@ -34,6 +34,8 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly heldMs?: number
   /** The value block of the resource. Absent before its first write. */
   readonly value?: ValueBlock
+  /** The session has left this lock as an orphan, and goes on. */
+  readonly orphan?: boolean
 }
 
 /** A request that waited. It keeps the place in the queue for the request that its program makes again. */
@@ -91,6 +93,7 @@ const isSavedLock = hasShape<SavedLock>(needed, {
   ...optional,
   token: isToken,
   heldMs: isUint(),
+  orphan: isFlag,
   value: hasShape<ValueBlock>({ bytes: isValue, sequence: isUint(), valid: isFlag }, {}),
 })
 

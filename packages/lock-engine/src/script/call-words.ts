@@ -171,6 +171,7 @@ const unlock: Fields<FieldsOf<'unlock'>> = {
     '`with` also unlocks the locks below it, and `below` only those (DEQALL)',
   ),
   force: flag('force', 'succeeds even if the lock is being unlocked already (FORCEUNLOCK)'),
+  orphan: flag('orphan', 'leaves the lock as an orphan, for another session to adopt'),
 }
 
 const cancel: Fields<FieldsOf<'cancel'>> = {

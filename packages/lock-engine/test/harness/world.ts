@@ -51,6 +51,7 @@ export interface ConvertOptions extends Partial<GrantTerms> {
 }
 
 export interface UnlockOptions {
+  readonly orphan?: boolean
   readonly value?: Uint8Array
   readonly invalidate?: boolean
 }

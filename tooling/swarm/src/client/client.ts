@@ -139,7 +139,7 @@ class VirtualClient implements Client {
   unlock(lock: ClientLock, options: UnlockOptions): void {
     if (!this.#has(lock) || (lock.unlocking && options.force !== true)) return
     const call = this.#nextCall('unlock', { subtree: options.subtree })
-    this.#book.gives(lock, options)
+    this.#book.gives(lock, options, this.#session?.connection?.incarnation)
     this.#send({ kind: 'unlock', call, lock: lock.lock, ...options }, lock)
   }
 

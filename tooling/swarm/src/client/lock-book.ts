@@ -119,14 +119,24 @@ export class LockBook {
     return writes
   }
 
-  gives(lock: ClientLock, options: UnlockOptions): void {
-    const { subtree, value, invalidate } = options
+  gives(lock: ClientLock, options: UnlockOptions, incarnation: Incarnation = ''): void {
+    const { subtree, value, invalidate, orphan } = options
+    if (orphan === true) this.#bequeaths(lock, incarnation)
     const locks = [...(subtree === undefined ? [] : this.below(lock))]
     if (subtree !== 'below') locks.push(lock)
     const writes = lock.granted !== undefined && mayWriteValue(lock.granted)
     if (writes && value !== undefined) this.#wrote(lock, { bytes: value })
     else if (writes && invalidate === true) this.#wrote(lock, 'invalidate')
     for (const one of locks) this.#stopsUsing(one)
+  }
+
+  /** The orphan is not certain, because the session may end before its node has the call. */
+  #bequeaths(lock: ClientLock, incarnation: Incarnation): void {
+    const { tell, now } = this.#setup
+    const { belief } = lock
+    if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
+    tell.onOrphan({ at: now(), belief: { ...belief }, former: belief, certain: false, incarnation })
+    lock.persistent = undefined
   }
 
   #stopsUsing(lock: ClientLock): void {

@@ -197,8 +197,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'orphans-not-saved',
     file: 'packages/lock-engine/src/saved/save.ts',
-    find: 'return !isElsewhere && granted',
-    replace: 'return registry.sessions.has(session) && !isElsewhere && granted',
+    find: '[...coming, ...registry.orphans]',
+    replace: 'coming.filter(({ session }) => registry.sessions.has(session))',
     note: 'a node that restarts alone forgets its orphans',
     schedule: 'upgraded-alone',
   },

@@ -1,5 +1,13 @@
 /** The things that a program does with the public calls of the client library. */
-import type { AcquireOptions, Cluster, Lock, LockMode, Lockspace } from '@holdfast/client'
+import {
+  type AcquireOptions,
+  type Cluster,
+  type ConvertOptions,
+  type Lock,
+  LockInDoubtError,
+  type LockMode,
+  type Lockspace,
+} from '@holdfast/client'
 import { leaderElection, requestAll, semaphore } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'
 import type { Millis, Random } from '@holdfast/primitives'
@@ -52,7 +60,7 @@ export function drawLimit(
 }
 
 /** Checks that a call which has just begun keeps its time limit. */
-function inTime<Value>(
+export function inTime<Value>(
   process: Process,
   timeoutMs: Millis | undefined,
   call: Promise<Value>,
@@ -115,13 +123,15 @@ async function convert({ ledger, process, random }: Desk, entry: Entry<Lock>): P
   const mayWait = MODES.some(
     (other) => areCompatible(lock.mode, other) && !areCompatible(mode, other),
   )
-  const givesUp = MODES.some(
-    (other) => !areCompatible(lock.mode, other) && areCompatible(mode, other),
-  )
-  const limit = mayWait ? drawLimit(random) : {}
+  const convertWith = (options: ConvertOptions): Promise<void> =>
+    inTime(process, options.timeoutMs, lock.convert(mode, options)).catch(async (error) => {
+      if (!LockInDoubtError.is(error)) throw error
+      if ((await error.outcome) !== 'granted') throw IMPATIENCE
+    })
   ledger.note(program, 'converts', { key, mode })
-  if (mayWrite(lock)) await ledger.write(key, (value) => lock.convert(mode, { value }))
-  else await inTime(process, givesUp ? undefined : limit.timeoutMs, lock.convert(mode, limit))
+  if (mayWrite(lock))
+    await ledger.write(key, (value) => convertWith({ value, signal: drawSignal(random) }))
+  else await convertWith(mayWait ? drawLimit(random) : {})
   ledger.granted(entry)
   if (!lock.held || lock.mode === mode) return
   throw new Violation('programs', `${program} converted ${key} to ${mode}, and has ${lock.mode}`)

@@ -11,6 +11,7 @@ import {
   drawSignal,
   holding,
   inBody,
+  inTime,
   type Job,
   MODES,
   take,
@@ -137,11 +138,14 @@ export const heir: Job = async (desk) => {
       if (!/the cluster has changed|session closed: continued/.test(String(error))) throw error
     })
   }
-  const options = { persistent: true, useValue: true, timeoutMs: 1 + random.below(3_000) }
-  const lock = await space.acquireOrphan(name, options).catch((error: unknown) => {
-    if (!OrphanNotFoundError.is(error)) throw error
-    return space.acquire(name, options)
-  })
+  const timeoutMs = 1 + random.below(3_000)
+  const options = { persistent: true, useValue: true, timeoutMs, signal: drawSignal(random) }
+  const lock = await inTime(process, timeoutMs, space.acquireOrphan(name, options)).catch(
+    (error: unknown) => {
+      if (!OrphanNotFoundError.is(error)) throw error
+      return space.acquire(name, options)
+    },
+  )
   const entry: Entry<Lock> = { process, key: `estate/${name}`, lock, isSteady: true }
   ledger.enter(entry)
   ledger.assertNewest(entry)

@@ -22,6 +22,7 @@ export class Testator extends Behaviour {
       if (this.settling || what < 30) this.giveUp(client, lock)
       else if (what < 44) this.#below(client, lock)
       else if (what < 61) this.#die(client)
+      else if (what < 70 && !hasBelow(client, lock)) client.unlock(lock, { orphan: true })
     })
   }
 
@@ -34,7 +35,8 @@ export class Testator extends Behaviour {
     const { resource, owner } = this.#estate()
     const named = { resource, mode: this.#mode(), useValue: true, ...owner }
     if (this.chance(50)) {
-      client.adopt({ ...named, notify: this.chance(50), persistent: this.chance(50) })
+      const lock = client.adopt({ ...named, notify: this.chance(50), persistent: this.chance(50) })
+      this.#mayRegret(client, lock)
     } else {
       const range = this.chance(30) ? { range: { start: 0n, end: BigInt(random.below(3)) } } : {}
       client.request({
@@ -52,6 +54,14 @@ export class Testator extends Behaviour {
         ...(this.chance(50) ? { node: 1 + random.below(3) } : {}),
       })
     }
+  }
+
+  /** Sometimes gives an orphan back before the node has answered the adoption. */
+  #mayRegret(client: Client, lock: ClientLock): void {
+    if (!this.chance(20)) return
+    client.later(this.setup.random.below(5), () => {
+      if (lock.pending?.kind === 'adopt') client.unlock(lock, { orphan: true })
+    })
   }
 
   /**
@@ -89,4 +99,8 @@ export class Testator extends Behaviour {
     if (this.chance(50)) client.close()
     else client.crash(random.chance(2, 3) ? random.below(50) : undefined)
   }
+}
+
+function hasBelow(client: Client, lock: ClientLock): boolean {
+  return [...client.locks.values()].some(({ parent }) => parent === lock)
 }

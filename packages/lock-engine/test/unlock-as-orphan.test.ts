@@ -1,0 +1,98 @@
+/** An unlock with `orphan` leaves an orphan while its session goes on. */
+import { beforeEach, expect, test } from 'vitest'
+import { outcomes, type Session, World } from './harness/world.ts'
+
+let world: World
+let giver: Session
+let other: Session
+
+beforeEach(() => {
+  world = new World({ nodes: 3, isRefereed: false })
+  other = world.session(1)
+  giver = world.session(2)
+  world.hold(world.session(3), 'r', 'NL')
+})
+
+function leaveOrphan(session: Session): void {
+  world.unlock(world.hold(session, 'r', 'EX', { notify: true, alone: false }), { orphan: true })
+  world.settle()
+}
+
+const orphans = (): number => world.ask(other).filter(({ orphan }) => orphan === true).length
+
+test('the orphan blocks others without a notice to its session, until one adopts it', () => {
+  leaveOrphan(giver)
+  const waiter = world.request(other, 'r', 'PR')
+  world.settle()
+  expect(outcomes(waiter)).toEqual([])
+  expect(giver.locks.get(1)?.blocking).toEqual([])
+  world.unlock(world.adopt(world.session(3), 'r', 'EX'))
+  world.settle()
+  expect(outcomes(waiter)).toEqual(['granted PR'])
+})
+
+test.each([0, 1, 2, 3, 4, 5, 6])(
+  'an orphan stays when its adopter gives up after %i messages',
+  (count) => {
+    leaveOrphan(other)
+    const adopter = world.adopt(giver, 'r', 'EX')
+    for (let step = 0; step < count; step += 1) world.cluster.deliverOne()
+    world.unlock(adopter, { orphan: true })
+    world.close(giver)
+    world.settle()
+    expect(outcomes(adopter).at(-1)).toBe('unlocked')
+    expect(orphans()).toBe(1)
+    const next = world.adopt(other, 'r', 'EX')
+    world.settle()
+    expect([outcomes(next), orphans()]).toEqual([['granted EX'], 0])
+  },
+)
+
+test('a wait of the session is in no deadlock with a wait for its orphan', () => {
+  leaveOrphan(giver)
+  world.hold(other, 'q', 'EX', { alone: false })
+  const waits = [
+    world.request(giver, 'q', 'EX', { alone: false }),
+    world.request(other, 'r', 'EX', { alone: false }),
+  ]
+  world.pass(30_000)
+  expect(waits.map(outcomes)).toEqual([[], []])
+})
+
+test('the node knows the session for as long as it has the orphan', () => {
+  const { engine } = giver.process
+  leaveOrphan(giver)
+  world.unlock(world.hold(giver, 'r', 'NL'))
+  world.hold(giver, 'r', 'NL')
+  world.close(giver)
+  world.settle()
+  expect(engine.knows(giver.number)).toBe(true)
+  world.call(other, { kind: 'purge' })
+  world.settle()
+  expect(engine.knows(giver.number)).toBe(false)
+})
+
+test('the session can unlock the parent of the orphan', () => {
+  const parent = world.hold(giver, 'top', 'CR')
+  const child = world.hold(giver, 'below', 'EX', { parent })
+  for (const lock of [parent, child]) world.unlock(lock, { orphan: true })
+  world.unlock(parent)
+  world.settle()
+  expect(outcomes(parent).map((words) => words.split(' ')[0])).toEqual([
+    'granted',
+    'refused',
+    'unlocked',
+  ])
+  expect(orphans()).toBe(1)
+})
+
+test('the node refuses the flag for a waiting request, and beside another flag', () => {
+  const held = world.hold(giver, 'r', 'EX')
+  const waiting = world.request(giver, 'r', 'EX')
+  world.unlock(held, { orphan: true, invalidate: true })
+  world.unlock(waiting, { orphan: true })
+  world.settle()
+  expect(held.completions.at(-1)?.reason).toMatch(/^orphan: not with/)
+  expect(waiting.completions.at(-1)?.reason).toBe('orphan: the lock is not granted')
+  expect(orphans()).toBe(0)
+})

@@ -173,7 +173,6 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
  */
 export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking): void {
   if (lock.granted === undefined || lock.unlock !== undefined) return
-  if (lock.survival?.orphan !== undefined) return
   if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return
   engine.event(lock.session, { kind: 'blocking', lock: lock.sessionLock, mode })
 }

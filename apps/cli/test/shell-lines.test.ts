@@ -135,6 +135,7 @@ const lines: readonly (readonly [string, unknown])[] = [
       force: true,
     },
   ],
+  ['unlock x orphan', { kind: 'unlock', lock: 1, orphan: true }],
   ['cancel y subtree', { kind: 'cancel', lock: 2, subtree: true }],
   ['purge', { kind: 'purge' }],
   ['purge space=s node=3', { kind: 'purge', space: 's', node: 3 }],

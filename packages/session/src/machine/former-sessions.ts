@@ -19,7 +19,10 @@ import type { FormerSession, MovedLock } from './session-words.ts'
 
 /** A former session whose node has answered. */
 interface Answered {
+  /** The call that has asked for it. The heir asks for newer sessions first, so these have lower numbers. */
+  readonly call: number
   readonly former: FormerSession
+  /** True when the nodes of this session and of all newer ones have answered for all their locks. */
   readonly isKnown: boolean
 }
 
@@ -89,8 +92,12 @@ export class FormerSessions {
     if (former === undefined) return []
     this.#waiting.delete(call)
     former.noteAnswered()
-    this.#answered.push({ former, isKnown })
+    this.#answered.push({ call, former, isKnown })
     this.#sendDue()
-    return this.#waiting.size > 0 ? [] : this.#answered.splice(0)
+    if (this.#waiting.size > 0) return []
+    const all = this.#answered.splice(0)
+    // A lock that has not come may have moved to a newer session unheard, and may have died there.
+    const unknown = Math.min(...all.filter((one) => !one.isKnown).map((one) => one.call))
+    return all.map((one) => ({ ...one, isKnown: one.call < unknown }))
   }
 }

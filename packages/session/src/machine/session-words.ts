@@ -101,7 +101,7 @@ export interface FormerSession {
   takeBelow(parents: NumberMap<unknown>): readonly MovedLock[]
   /**
    * Ends the session, and with it each lock that was not taken. Returns the calls that have to be made
-   * again. `isKnown`: the node has answered for all locks, so the remaining ones were unlocked.
+   * again. `isKnown`: each node that may have had the locks has answered, so the remaining ones were unlocked.
    */
   leave(isKnown: boolean): readonly Asked[]
 }

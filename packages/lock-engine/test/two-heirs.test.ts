@@ -74,3 +74,27 @@ test('a session with backups gets its answer although the older heir has the loc
   for (const { process, number } of [first, second, backups])
     expect(process.engine.knows(number)).toBe(false)
 })
+
+test('a session that has gone after its move is still known to its program, and to no other one', () => {
+  const { world, first, second, third } = play()
+  world.continue(second, first, TICKET)
+  world.settle()
+  expect(first.process.engine.knows(first.number)).toBe(false)
+  const calls = [TICKET, 'a-wrong-ticket'].map((ticket) => world.continue(third, first, ticket))
+  world.settle()
+  const answers = calls.map((call) => third.answers.get(call))
+  expect(answers).toMatchObject([{ isKnown: true }, { isKnown: false }])
+})
+
+test('the first session is known although its lock has died with the older heir', () => {
+  const { world, first, second, third } = play()
+  world.continue(second, first, TICKET)
+  world.cluster.settle(allBut('4>2'))
+  world.halt(2, { mute: true })
+  world.changeView()
+  const calls = [second, first].map((former) => world.continue(third, former, TICKET))
+  world.settle()
+  const answers = calls.map((call) => third.answers.get(call))
+  expect(answers).toMatchObject([{ isKnown: false }, { isKnown: true }])
+  expect(third.inherited.size).toBe(0)
+})

@@ -25,6 +25,9 @@ import type { ClusterView, Services } from '../services.ts'
 import { isWaiting } from './awaited-places.ts'
 import type { ContinuationMessage } from './continuation-messages.ts'
 
+/** How many tickets of taken sessions a node remembers. That is enough for all sessions that it serves by default. */
+const takenMax = 10_000
+
 type Ask = Extract<ContinuationMessage, { readonly kind: 'session-ask' }>
 
 export interface FormerOrders {
@@ -64,6 +67,11 @@ export class FormerSessions {
   readonly #underWay = new Map<number, Set<Continuation>>()
   /** The placeholders of each former session. */
   readonly #placeholders = new Map<number, Set<HeldLock>>()
+  /**
+   * The tickets of sessions whose locks an heir has taken, oldest first. That heir's answer may be lost with its connection.
+   * The program then asks again, and must learn that no lock was lost here. Otherwise its unlocks would report a loss.
+   */
+  readonly #taken = new Map<number, string>()
 
   constructor(engine: Services & ClusterView, holders: HolderTable, orders: FormerOrders) {
     this.#engine = engine
@@ -81,7 +89,9 @@ export class FormerSessions {
       return
     }
     if (!isKnown) {
-      this.#engine.send(from, { kind: 'session-told', former, heir, call, isKnown: false })
+      const taken = this.#taken.get(former)
+      const wasTaken = taken !== undefined && isSameSecret(taken, ticket)
+      this.#engine.send(from, { kind: 'session-told', former, heir, call, isKnown: wasTaken })
       return
     }
     if (this.#registry.noteContinued(entry)) this.#orders.tell('session-continued', former)
@@ -182,9 +192,17 @@ export class FormerSessions {
 
   onTaken(from: NodeId, { former, heir }: { former: number; heir: number }): void {
     for (const continuation of this.#underWay.get(former) ?? []) {
-      if (continuation.to === from && continuation.heir === heir)
-        this.#orders.tell('session-taken', former)
+      if (continuation.to !== from || continuation.heir !== heir) continue
+      this.#rememberTicket(former)
+      this.#orders.tell('session-taken', former)
     }
+  }
+
+  #rememberTicket(session: number): void {
+    const ticket = this.#registry.sessions.get(session)?.ticket
+    if (ticket !== undefined) this.#taken.set(session, ticket)
+    const [oldest = session] = this.#taken.keys()
+    if (this.#taken.size > takenMax) this.#taken.delete(oldest)
   }
 
   /**

@@ -173,6 +173,8 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
  */
 export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking): void {
   if (lock.granted === undefined || lock.unlock !== undefined) return
+  // The session of an orphan may go on, but does not have the lock any more.
+  if (lock.survival?.orphan !== undefined) return
   if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return
   engine.event(lock.session, { kind: 'blocking', lock: lock.sessionLock, mode })
 }

@@ -23,8 +23,8 @@ const LATER_MS = 100
 /** How long the client waits for the answer to its cancel, in ms. */
 const ANSWER_MS = 150
 
-/** For each lock, the end of a conversion that the program no longer waits for. */
-const abandoned = new WeakMap<EnqueuedLock, Promise<true>>()
+/** For each lock, the ends of the conversions that the program no longer waits for. */
+const abandoned = new WeakMap<EnqueuedLock, Set<Promise<boolean>>>()
 
 /** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
 export async function convertInTime(
@@ -33,8 +33,7 @@ export async function convertInTime(
   { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
 ): Promise<Completion | undefined> {
   const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + LATER_MS
-  const earlier = abandoned.get(lock)
-  if (earlier !== undefined) {
+  for (const earlier of abandoned.get(lock) ?? []) {
     if ((await before(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
   }
@@ -52,19 +51,23 @@ export async function convertInTime(
     return isTimedOut ? { ...late, outcome: 'timed-out' } : late
   }
   const outcome = converting.then((completion) => completion.outcome)
-  abandoned.set(lock, finish(lock, outcome, canUndo ? from : undefined))
+  abandon(lock, finish(lock, outcome, canUndo ? from : undefined))
   if (canUndo) return
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
 }
 
+function abandon(lock: EnqueuedLock, finishing: Promise<void>): void {
+  const ends = abandoned.get(lock) ?? new Set()
+  const end: Promise<boolean> = finishing.then(() => ends.delete(end))
+  abandoned.set(lock, ends.add(end))
+}
+
 /** Waits for the late answer. After a grant, converts the lock back to `undo`. */
-async function finish(lock: EnqueuedLock, late: Promise<Outcome>, undo?: Claim): Promise<true> {
+async function finish(lock: EnqueuedLock, late: Promise<Outcome>, undo?: Claim): Promise<void> {
   const isGranted = (await late) === 'granted'
   // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
   if (isGranted && undo !== undefined)
     await lock.convert(undo.mode, undo.range && { range: undo.range })
-  abandoned.delete(lock)
-  return true
 }
 
 /** The value of the promise, or `undefined` when that instant or the abort comes first. */

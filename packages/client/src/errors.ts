@@ -150,7 +150,7 @@ export class LockInDoubtError extends LockError {
   readonly code = 'lock-in-doubt'
   /**
    * Resolves when the node has answered or the lock is lost, and never rejects. It resolves with `granted` when the node has
-   * carried out the conversion and written its value.
+   * carried out the conversion and written its value. After `lost` the value may have been written, too: read it with the next lock.
    */
   readonly outcome: Promise<Outcome>
 
@@ -260,9 +260,13 @@ export class SessionClosedError extends Error {
   override readonly name = 'SessionClosedError'
   readonly code = 'session-closed'
   readonly reason: EndReason
+  /** True for a `purge`, `revoke` or `order` that the node may have carried out. The message tells how to find out. */
+  readonly isInDoubt: boolean
 
-  constructor(end: SessionEnd) {
-    super(`session closed: ${wordsOf(end)}`)
+  /** `doubt`: the words for a call that the node may have carried out. */
+  constructor(end: SessionEnd, doubt?: string) {
+    super(`session closed: ${wordsOf(end)}${doubt === undefined ? '' : `; ${doubt}`}`)
+    this.isInDoubt = doubt !== undefined
     this.reason = end.reason
   }
 

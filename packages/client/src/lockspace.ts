@@ -68,7 +68,8 @@ export interface Lockspace {
   adopt(options: AdoptOptions): LockHandle
   /**
    * Frees the orphans of this lockspace, and resolves with their number. `node` selects those that one
-   * member holds, by the small number of the node in the status. Rejects with `CallRefusedError`.
+   * member holds, by the small number of the node in the status. Rejects with `CallRefusedError`. When the connection ends
+   * before the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
    */
   purge(options?: PurgeOptions): Promise<number>
   /** The same lockspace with an owner for all its locks. A call may still name another owner. */

@@ -20,7 +20,10 @@ export interface ConvertOptions {
   readonly timeoutMs?: number
   /** Hides this wait from the deadlock search. Default false. */
   readonly noDeadlockWait?: boolean
-  /** Ends the wait as `timeoutMs` does: the call rejects with the signal's reason, unless the conversion was granted before. */
+  /**
+   * Ends the wait as `timeoutMs` does. The call rejects with the signal's reason or with `LockInDoubtError`, unless the
+   * conversion was granted before.
+   */
   readonly signal?: AbortSignal
 }
 

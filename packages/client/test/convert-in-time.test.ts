@@ -1,4 +1,4 @@
-/** Conversions and adoptions keep their limits while their node does not answer. */
+/** Conversions and adoptions keep their limits while their node does not answer. A call in doubt says so. */
 import { expect, test } from 'vitest'
 import {
   type Lock,
@@ -72,6 +72,35 @@ test('a conversion that writes a value is in doubt when its signal aborts', asyn
   nodes.goOn()
   expect(await outcome).toBe('granted')
   expect((await space.acquire('b', { useValue: true })).value?.bytes).toEqual(value)
+})
+
+test('a conversion waits for all earlier ones that are in doubt', async () => {
+  await using play = await slowNode()
+  const { nodes, lock } = play
+  const [first] = await Promise.all([
+    doubtOf(lock.convert('PW', { timeoutMs: 1 })),
+    doubtOf(lock.convert('EX', { timeoutMs: 1 })),
+  ])
+  const later = nodes.stalled.splice(1)
+  nodes.goOn()
+  nodes.stalled.push(...later)
+  await first.outcome
+  await pause(1)
+  await expect(lock.convert('NL', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
+  expect(nodes.line(0).calls.filter(({ kind }) => kind === 'convert')).toHaveLength(2)
+})
+
+test('a purge without an answer says that it is in doubt', async () => {
+  await using play = await slowNode()
+  const { nodes, space } = play
+  nodes.stalls = (_, { kind }) => kind === 'purged'
+  const purging = space.purge()
+  await until(() => nodes.stalled.length > 0, 'the purge')
+  nodes.line(0).client.onClose('cut')
+  await expect(purging).rejects.toMatchObject({
+    isInDoubt: true,
+    message: expect.stringContaining('may have freed the orphans'),
+  })
 })
 
 test('an adoption ends at its time limit, and the orphan stays', async () => {

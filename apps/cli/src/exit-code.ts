@@ -11,7 +11,7 @@ export const EXIT = {
   internal: 70,
   /** The lock was refused because of a deadlock. */
   deadlock: 73,
-  /** The lock could not be granted in time. */
+  /** The lock could not be granted in time, or could not be taken from its program. */
   busy: 75,
   /** The lock was lost while the command ran. */
   lost: 76,
@@ -32,9 +32,12 @@ Exit codes:
   0         done
   1         you did not confirm, so nothing was changed
   64        a wrong call: nothing was changed
+  65        shell: a script got another event than it expected
   69        no node answers, or the cluster has no majority and grants nothing
+  70        a bug in holdfast, or a Node.js that is too old
   73        run: gave way in a deadlock
   75        run: somebody else has the lock (-E changes the number)
+            release, end-session: the program still holds a lock
   76        run: the lock was lost while the command ran
   126, 127  run: the command cannot be started, or does not exist
   128 + n   ended by signal n

@@ -2,9 +2,10 @@
 import type { Cluster } from '@holdfast/client'
 import type { Command } from 'commander'
 import { readAccess } from './access.ts'
-import type { EndSessionFlags, ReleaseFlags } from './commands/revoke.ts'
+import type { ReleaseFlags } from './commands/release.ts'
+import type { TakeFlags } from './commands/taken-locks.ts'
 import type { WatchFlags } from './commands/watch.ts'
-import { EXIT } from './exit-code.ts'
+import { EXIT, exitCodeHelp } from './exit-code.ts'
 import { type GlobalOptions, terminalFor, withAccess } from './global-options.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -90,7 +91,7 @@ function addViews(program: Command, on: On): void {
 
   withAccess(program.command('watch'))
     .description('show members, sessions and the longest waits, again and again')
-    .option('--every <time>', 'how often: seconds, or 500ms, 2s, 3m', '2s')
+    .option('--every <time>', 'the pause between two looks, at least 100ms: 2 or 2s, 3m', '2s')
     .option('--once', 'show it once')
     .action(async (flags: GlobalOptions & WatchFlags) => {
       const { watch } = await import('./commands/watch.ts')
@@ -166,8 +167,9 @@ function addActs(program: Command, on: On): void {
     .argument('<session>', 'as `holdfast sessions` names it: n1/3')
     .option(...whyFlag)
     .option(...yesFlag)
-    .action(async (session: string, flags: GlobalOptions & EndSessionFlags) => {
-      const { endSession } = await import('./commands/revoke.ts')
+    .addHelpText('after', exitCodeHelp)
+    .action(async (session: string, flags: GlobalOptions & TakeFlags) => {
+      const { endSession } = await import('./commands/end-session.ts')
       await on(flags, (cluster, terminal) => endSession(cluster, { ...flags, session }, terminal))
     })
 
@@ -178,8 +180,9 @@ function addActs(program: Command, on: On): void {
     .option('--force', 'required, because a program may still use the lock')
     .option(...whyFlag)
     .option(...yesFlag)
+    .addHelpText('after', exitCodeHelp)
     .action(async (names: readonly string[], flags: SpaceFlags & ReleaseFlags) => {
-      const { release } = await import('./commands/revoke.ts')
+      const { release } = await import('./commands/release.ts')
       await on(flags, (cluster, terminal) => release(cluster, { ...flags, names }, terminal))
     })
 

@@ -1,7 +1,7 @@
 /** `release` meets a program that lives and does not answer, as one that blocks with `mayBlockMs`. */
 import type { Cluster, LockQueryFilter } from '@holdfast/client'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { release } from '../src/commands/revoke.ts'
+import { release } from '../src/commands/release.ts'
 import type { Terminal } from '../src/terminal.ts'
 
 vi.mock('node:timers/promises', async (original) => ({

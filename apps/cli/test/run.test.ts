@@ -91,7 +91,10 @@ describe('holdfast run', () => {
     await Promise.all([first.said('up'), second.said('up')])
     const third = slot()
     const busy = await slot('-n').ended
-    expect([busy.code, busy.stderr]).toEqual([75, expect.stringContaining('slots is busy')])
+    expect([busy.code, busy.stderr]).toEqual([
+      75,
+      expect.stringContaining('slots is busy: you asked for one of 2 slots'),
+    ])
     expect(third.stdout()).toBe('')
     await endOf(first)
     await third.said('up')
@@ -145,7 +148,7 @@ describe('holdfast run', () => {
     const holder = run('busy', '--', node, '-e', endless)
     await holder.said('up')
     const atOnce = await run('-n', 'busy', '--', node, '-e', '').ended
-    const words = String.raw`: EX is held by node on \S+ \(pid \d+\) for [\d.]+ m?s; see \`holdfast why busy\``
+    const words = String.raw`: you asked for EX; EX is held by node on \S+ \(pid \d+\) for [\d.]+ m?s; see \`holdfast why busy\``
     expect(atOnce.stderr).toMatch(new RegExp(`^holdfast: busy is busy${words}`))
     const later = await run('-w', '200ms', 'busy', '--', node, '-e', '').ended
     expect(later.stderr).toMatch(new RegExp(`^holdfast: busy was not granted in time${words}`))

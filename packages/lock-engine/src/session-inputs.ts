@@ -11,7 +11,7 @@ import { noView, type Tables } from './tables.ts'
 
 type SessionInput = Extract<
   EngineInput,
-  { readonly kind: 'call' | 'session-closed' | 'locks-revoked' }
+  { readonly kind: 'call' | 'session-closed' | 'locks-revoked' | 'orphan-revoked' }
 >
 
 /** How many calls of a session may wait. The engine refuses a further one. */
@@ -66,6 +66,8 @@ export class SessionInputs {
     const { session } = input
     if (input.kind === 'session-closed') this.#close(session)
     else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks)
+    else if (input.kind === 'orphan-revoked')
+      this.#tables.holders.calls.revokeOrphan(session, input.lock)
     else if (this.#tables.view === noView) {
       const reason = 'this node has not joined a cluster yet: try again when it has'
       this.#tables.event(session, refusalOf(input.call, reason))

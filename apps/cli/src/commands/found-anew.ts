@@ -15,7 +15,7 @@ export async function foundAnew({ dataDir, yes, terminal }: FoundAnewOptions): P
   await using node = await openNode(dataDir)
   const { cluster, name, epoch, voters } = node
   terminal.tell(risksOf(node), { cluster, node: name, epoch, voters })
-  if (!yes) await confirm()
+  if (!yes) await confirm(terminal)
   await node.foundAnew()
   terminal.tell(
     `${name} is the only voter of the new cluster. Start it as usual; the others join it by themselves, with their ` +

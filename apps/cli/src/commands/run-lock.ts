@@ -97,7 +97,10 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
     const isOver = error instanceof TimeOver
     if (!isOver && !isBusy(error)) throw error
     const trouble = isOver ? await troubleError(cluster, request.name) : undefined
-    throw trouble ?? new NotHad(isOver, await whoHasIt(cluster, request), { cause: error })
+    throw (
+      trouble ??
+      new NotHad(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
+    )
   } finally {
     stopWaiting()
     waiting.abort()
@@ -156,9 +159,15 @@ class Busy extends Error {
 export class NotHad extends Error {
   override readonly name = 'NotHad'
 
-  constructor(isOver: boolean, holder: string | undefined, options: ErrorOptions) {
-    const words = isOver ? 'was not granted in time' : 'is busy'
-    super(holder === undefined ? words : `${words}: ${holder}`, options)
+  constructor(
+    isOver: boolean,
+    { mode, slots }: RunOptions,
+    holder: string | undefined,
+    options: ErrorOptions,
+  ) {
+    const asked = slots === undefined ? mode : `one of ${slots} slots`
+    const words = `${isOver ? 'was not granted in time' : 'is busy'}: you asked for ${asked}`
+    super(holder === undefined ? words : `${words}; ${holder}`, options)
   }
 }
 

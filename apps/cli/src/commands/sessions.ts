@@ -3,13 +3,13 @@ import { visible } from '@holdfast/session'
 import { EXIT } from '../exit-code.ts'
 import { formatMillis, formatTable } from '../table.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
+import { findSessions } from './find-sessions.ts'
 import { wordsOfTrouble } from './trouble.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {
   const { trouble } = await cluster.status()
-  const found: SessionReport[] = []
-  for await (const session of cluster.sessions()) found.push(session)
+  const found = await findSessions(cluster)
   terminal.print(
     terminal.json ? toJson({ sessions: found }) : formatSessions(found, terminal.paint),
   )

@@ -8,12 +8,13 @@ import {
   type SessionReport,
 } from '@holdfast/client'
 import { parseDuration } from '../duration.ts'
-import { EXIT, ExitError } from '../exit-code.ts'
+import { EXIT, ExitError, usageError } from '../exit-code.ts'
 import { writeResource } from '../lock-words.ts'
 import { formatMillis, formatTable } from '../table.ts'
 import { type Paint, type Terminal, toJson } from '../terminal.ts'
 import { delay } from '../timer.ts'
 import { findLocks } from './find-locks.ts'
+import { findSessions } from './find-sessions.ts'
 import { formatStatus } from './members.ts'
 import { formatSessions } from './sessions.ts'
 import { whose } from './show.ts'
@@ -33,6 +34,8 @@ interface Look {
 }
 
 const ROWS_MAX = 10
+/** Each look asks all members for their sessions, so a shorter pause would keep them busy. */
+const PAUSE_MS_MIN = 100
 const CLEAR = '\u001b[H\u001b[2J\u001b[3J'
 
 /** Shows the cluster again and again, until the operator ends it. */
@@ -42,6 +45,8 @@ export async function watch(
   terminal: Terminal,
 ): Promise<number> {
   const pauseMs = parseDuration('--every', every)
+  if (pauseMs < PAUSE_MS_MIN)
+    throw usageError(`--every ${every} must be at least ${PAUSE_MS_MIN}ms`)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
     const seen = await look(cluster)
@@ -67,8 +72,7 @@ function isOutage(error: unknown): error is Error {
 
 async function look(cluster: Cluster): Promise<Look> {
   const status = await cluster.status()
-  const sessions: SessionReport[] = []
-  for await (const session of cluster.sessions()) sessions.push(session)
+  const sessions = await findSessions(cluster)
   const isWaiting = status.trouble === undefined && sessions.some(({ waiting }) => waiting > 0)
   const locks = isWaiting ? await findLocks(cluster, { details: true }) : []
   return {

@@ -4,6 +4,7 @@ import { typedName, writeResource } from '../lock-words.ts'
 import { formatMillis } from '../table.ts'
 import { type Terminal, toJson } from '../terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
+import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { runsInside } from './run-name.ts'
 import { whoHas, whose } from './show.ts'
@@ -13,6 +14,8 @@ interface Step {
   readonly holder: LockReport
   /** How many other locks on the same name also block it. */
   readonly others: number
+  /** False for an orphan, and for a lock whose session has no connection any more. */
+  readonly isConnected: boolean
   readonly waitsFor?: LockReport
 }
 
@@ -35,15 +38,17 @@ async function followFrom(
   locks: readonly LockReport[],
 ): Promise<{ readonly steps: readonly Step[]; readonly isCircle: boolean }> {
   const steps: Step[] = []
+  const sessions = await findSessions(cluster)
   const seen = new Set<string>()
   let inTheWay = firstInTheWay(locks)
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
     const { holder, others } = inTheWay
-    const session = `${holder.node}/${holder.session}`
+    const session = sessionId(holder)
     if (seen.has(session)) return { steps, isCircle: true }
     seen.add(session)
-    const waitsFor = holder.orphan === true ? undefined : await longestWaitOf(cluster, holder)
-    steps.push({ holder, others, ...(waitsFor === undefined ? {} : { waitsFor }) })
+    const isConnected = holder.orphan !== true && sessions.some((one) => sessionId(one) === session)
+    const waitsFor = isConnected ? await longestWaitOf(cluster, holder, sessions) : undefined
+    steps.push({ holder, others, isConnected, ...(waitsFor === undefined ? {} : { waitsFor }) })
     inTheWay = waitsFor && (await inTheWayOf(cluster, waitsFor))
   }
   return { steps, isCircle: false }
@@ -53,9 +58,8 @@ async function followFrom(
 async function longestWaitOf(
   cluster: Cluster,
   holder: LockReport,
+  sessions: readonly SessionReport[],
 ): Promise<LockReport | undefined> {
-  const sessions: SessionReport[] = []
-  for await (const one of cluster.sessions()) sessions.push(one)
   const inside = holder.program === undefined ? [] : runsInside(holder.program, sessions)
   const locks = await Promise.all(
     [holder, ...inside.filter(({ waiting }) => waiting > 0)].map(({ node, session }) =>
@@ -83,7 +87,7 @@ function firstInTheWay(locks: readonly LockReport[]): InTheWay | undefined {
 async function inTheWayOf(cluster: Cluster, waiter: LockReport): Promise<InTheWay | undefined> {
   const [first] = waiter.blockedBy ?? []
   if (first === undefined) return undefined
-  const session = `${first.node}/${first.session}`
+  const session = sessionId(first)
   const [holder] = await findLocks(cluster, { session, lock: first.lock, details: true })
   return holder && { holder, others: (waiter.blockedBy?.length ?? 1) - 1 }
 }
@@ -113,7 +117,7 @@ function inWords(
       `To break it: holdfast release ${typedName(last.holder.resource)} --force`,
     ]
   }
-  return [...lines, ...endWords(last.holder)]
+  return [...lines, ...endWords(last)]
 }
 
 function waitWords(holder: LockReport, wait: LockReport): string {
@@ -123,9 +127,16 @@ function waitWords(holder: LockReport, wait: LockReport): string {
   return `  ${who} for ${wait.wanted} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
-function endWords(holder: LockReport): readonly string[] {
+function endWords({ holder, isConnected }: Step): readonly string[] {
   const { node, session, orphan, resource } = holder
   if (orphan === true) return [`To free it: holdfast release ${typedName(resource)} --force`]
+  if (!isConnected) {
+    const fate = holder.persistent === true ? 'becomes an orphan' : 'is free'
+    return [
+      `  Its session ${sessionId(holder)} has no connection any more.`,
+      `The lock ${fate} within some seconds, unless the program connects again.`,
+    ]
+  }
   return [
     `  ${whose(holder)} waits for no lock: all others wait until it is done.`,
     `If it hangs: holdfast end-session ${node}/${session}`,

@@ -26,3 +26,9 @@ export function statusFault({ what, scope, filter, after, limit }: Query): strin
   if (isPlain && after === undefined && scope !== 'cluster') return undefined
   return 'a status is that of one node: `scope` cluster, `filter`, `after` and `limit` are for locks'
 }
+
+/** A node that may not act still lists the locks that it masters, because operators ask when the cluster stands still. */
+export function isForEngine({ what, scope, filter, after }: Query, mayAct: boolean): boolean {
+  const isPlain = scope !== 'cluster' && filter === undefined && after === undefined
+  return what === 'locks' && (mayAct || !isPlain)
+}

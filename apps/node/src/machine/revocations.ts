@@ -1,9 +1,9 @@
 /**
  * Takes a session, or some of its locks, from its program. The node notifies the program at once, and frees single
  * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
- * `close`, or when its trust has expired.
+ * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it in its turn.
  */
-import type { LockEngine } from '@holdfast/lock-engine'
+import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
 import { REVOKED_MAX } from '@holdfast/session'
 import type { SessionNumber } from './inputs.ts'
@@ -11,6 +11,10 @@ import type { Question } from './operators/questions.ts'
 import type { Outbox } from './outbox.ts'
 
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
+export type OrphanRevoked = Extract<EngineInput, { readonly kind: 'orphan-revoked' }>
+
+const NOT_CONNECTED =
+  'the session has no connection any more, and its program may trust its locks for some seconds'
 
 /** The parts of the session desk that a revocation uses. */
 export interface RevocationsContext {
@@ -21,6 +25,8 @@ export interface RevocationsContext {
   isOpen(session: SessionNumber): boolean
   /** Ends the session, and keeps its locks for as long as its program may trust them. */
   end(session: SessionNumber, detail: string, now: Instant): void
+  /** Gives the input to the engine when that may get it. */
+  inTurn(input: OrphanRevoked): void
 }
 
 export class Revocations {
@@ -33,8 +39,13 @@ export class Revocations {
   /** Returns the reason in words when the revocation is impossible. */
   begin({ session, lock, detail }: Revocation, now: Instant): string | undefined {
     const { engine, outbox, isOpen, isSaving } = this.#desk
-    if (!isOpen(session)) return 'there is no such session any more'
     if (isSaving()) return 'its node stops: try again after the next start'
+    if (lock !== undefined && engine.isOrphan(session, lock)) {
+      this.#desk.inTurn({ kind: 'orphan-revoked', session, lock })
+      return undefined
+    }
+    if (!isOpen(session))
+      return engine.holds(session) ? NOT_CONNECTED : 'there is no such session any more'
     if (lock === undefined) {
       this.#takeSession(session, detail, now)
       return undefined

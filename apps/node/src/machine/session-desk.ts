@@ -11,20 +11,21 @@ import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { earliestOf, Inbox } from '@holdfast/primitives'
 import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session'
-import { countsAfterEnd, isForThoseWhoStay, statusFault } from './call-rules.ts'
+import { countsAfterEnd, isForEngine, isForThoseWhoStay, statusFault } from './call-rules.ts'
 import { lengthForClients } from './client-clocks.ts'
 import { Endings } from './endings.ts'
 import type { NodeInput, SessionNumber } from './inputs.ts'
 import type { NodeLimits } from './options.ts'
 import type { Outbox } from './outbox.ts'
 import { Promises } from './promises.ts'
-import { Revocations } from './revocations.ts'
+import { type OrphanRevoked, Revocations } from './revocations.ts'
 import { type KnownSession, Sessions } from './sessions.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** The calls with which an operator changes something. */
 export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
+type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 
@@ -62,7 +63,7 @@ const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
 /** A call for the lock engine, or the end of its session. */
 interface HeldCall {
   readonly session: SessionNumber
-  readonly call: EngineCall | Extract<SessionCall, { readonly kind: 'give-up' }> | undefined
+  readonly call: EngineCall | GiveUp | OrphanRevoked | undefined
 }
 
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
@@ -91,6 +92,7 @@ export class SessionDesk {
       ...context,
       isOpen: (session) => this.#sessions.has(session),
       end: (session, detail, now) => this.#endByNode(session, 'revoked', now, detail),
+      inTurn: (call) => this.#held.put({ session: call.session, call }),
     })
   }
 
@@ -332,6 +334,7 @@ export class SessionDesk {
     const { engine } = this.#context
     if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
     else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call.locks, now)
+    else if (call.kind === 'orphan-revoked') engine.handle(call, now)
     else if (this.#sessions.has(session) || countsAfterEnd(call))
       engine.handle({ kind: 'call', session, call }, now)
     return true
@@ -382,19 +385,10 @@ export class SessionDesk {
 
   #query(session: SessionNumber, query: SessionQuery, now: Instant): void {
     const fault = statusFault(query)
+    const mayAct = this.#context.authorityMs(now) > 0
     if (fault !== undefined) this.#context.outbox.tell(session, refusalOf(query, fault))
-    else if (this.#isForEngine(query, now)) this.#lockCall(session, query, now)
+    else if (isForEngine(query, mayAct)) this.#lockCall(session, query, now)
     else this.#context.answer(session, query, now)
-  }
-
-  /**
-   * A node that may not act still lists the locks that it masters, because operators ask when the cluster
-   * stands still.
-   */
-  #isForEngine({ what, scope, filter, after }: SessionQuery, now: Instant): boolean {
-    if (what !== 'locks') return false
-    const isPlain = scope !== 'cluster' && filter === undefined && after === undefined
-    return !isPlain || this.#context.authorityMs(now) > 0
   }
 
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {

@@ -166,6 +166,22 @@ describe('an operator who takes', () => {
     expect(cluster.machine('n1').engine.countsOf(owner)).toEqual({ held: 1, waiting: 0 })
   })
 
+  test('an orphan frees it, and the log names both programs', () => {
+    cluster.request('n1', owner, 7, { ...named('payroll'), persistent: true })
+    cluster.run(50)
+    cluster.call('n1', owner, { kind: 'close' })
+    const next = cluster.request('n2', operator, 1, 'payroll')
+    expect(answer(next)).toBeUndefined()
+    cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}#7`, why: 'it is stale' })
+    expect(answer(next)).toMatchObject({ outcome: 'granted' })
+    expect(cluster.nodes.get('n1')?.facts.map(({ fact }) => fact)).toContainEqual({
+      kind: 'revoked',
+      target: `n1/${owner}#7`,
+      program: 'billing-7 on host-3 (pid 412)',
+      detail: 'by alice: it is stale',
+    })
+  })
+
   test.each([
     ['n1', 'is no session and no lock'],
     ['n9/1', 'n9 is no member'],

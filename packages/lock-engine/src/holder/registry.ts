@@ -155,6 +155,14 @@ export class LockRegistry {
     return this.sessions.get(session)?.locks.get(sessionLock)
   }
 
+  orphanOf(session: number, sessionLock: number): HeldLock | undefined {
+    if (!this.leftBy.has(session)) return undefined
+    for (const lock of this.orphans) {
+      if (lock.session === session && lock.sessionLock === sessionLock) return lock
+    }
+    return undefined
+  }
+
   locksOfOwner(owner: string): Iterable<HeldLock> {
     return this.#byOwner.get(owner) ?? []
   }

@@ -196,7 +196,7 @@ export class OperatorDesk {
   }
 
   #nameOf(session: SessionNumber): string {
-    const { program } = this.#context.desk.get(session) ?? {}
+    const program = this.#context.desk.programOf(session)
     return program === undefined ? 'somebody' : wordsOfProgram(program)
   }
 

@@ -1,0 +1,118 @@
+/** `holdfast end-session`: takes a whole session from its program. */
+import {
+  CallRefusedError,
+  type Cluster,
+  type LockReport,
+  type SessionReport,
+} from '@holdfast/client'
+import { confirm } from '../confirm.ts'
+import { EXIT, usageError } from '../exit-code.ts'
+import { typedName } from '../lock-words.ts'
+import type { Terminal } from '../terminal.ts'
+import { findLocks } from './find-locks.ts'
+import { findSessions, isSameProgram, sessionId } from './find-sessions.ts'
+import { readLocksFlags } from './locks-flags.ts'
+import { whose } from './show.ts'
+import {
+  ANSWER_MS,
+  listTaken,
+  namesOf,
+  PATIENCE_MS,
+  type TakeFlags,
+  type Taken,
+  tellHeld,
+  whileHeld,
+} from './taken-locks.ts'
+
+/** A session, or one of its locks. */
+type Target = Pick<LockReport, 'node' | 'session' | 'program'>
+
+/** Resolves with the exit code when each lock of the session is free or an orphan. */
+export async function endSession(
+  cluster: Cluster,
+  { session, why, yes }: TakeFlags & { readonly session: string },
+  terminal: Terminal,
+): Promise<number> {
+  const { filter } = readLocksFlags({ session })
+  const taken = await listTaken(() => findLocks(cluster, filter))
+  const all = await findSessions(cluster)
+  const open = all.find((one) => sessionId(one) === session)
+  const target = open ?? taken.locks[0]
+  if (target === undefined)
+    throw usageError(`there is no session ${session}; see holdfast sessions`)
+  const held = taken.locks.filter(({ orphan }) => orphan !== true)
+  const others = siblingsOf(target, all).filter((one) => one.held + one.waiting > 0)
+  if (open !== undefined) {
+    const loses = held.length === 0 ? 'which holds no lock' : `which loses ${namesOf(held)}`
+    const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
+    terminal.tell([question, ...others.map(siblingWords)].join('\n'), { event: 'asked' })
+    if (yes !== true) await confirm(terminal)
+    await revoke(cluster, session, why)
+  } else if (held.length > 0) {
+    const sentence = `Session ${session} has no connection any more. Its program may trust ${namesOf(held)} for some seconds. This command waits.`
+    terminal.tell(sentence, { event: 'waiting' })
+  }
+  const left = await awaitEnd(cluster, target, taken)
+  const kept = left.filter(({ orphan }) => orphan !== true)
+  if (kept.length > 0) return tellHeld(terminal, `The program still holds ${namesOf(kept)}.`, kept)
+  const sessions = others.map(sessionId)
+  const fields = { event: 'free', sessions, orphans: left.map(({ resource }) => resource) }
+  terminal.tell(`done: session ${session} has ended, ${restWords(sessions, left)}`, fields)
+  return EXIT.ok
+}
+
+/** The session may have ended by itself while the operator read the question. */
+async function revoke(cluster: Cluster, session: string, why: string | undefined): Promise<void> {
+  try {
+    await cluster.revoke(session, why)
+  } catch (error) {
+    if (!CallRefusedError.is(error)) throw error
+    if ((await findSessions(cluster)).some((one) => sessionId(one) === session)) throw error
+  }
+}
+
+/** Returns the locks that stay. A program that has not heard of the end may go on with them in another session. */
+async function awaitEnd(
+  cluster: Cluster,
+  target: Target,
+  taken: Taken,
+): Promise<readonly LockReport[]> {
+  const find = async (): Promise<readonly LockReport[]> => {
+    // In this order, the command cannot miss a lock that moves between two queries.
+    const found = [...(await findLocks(cluster, { session: sessionId(target) }))]
+    for (const sibling of siblingsOf(target, await findSessions(cluster))) {
+      found.push(...(await findLocks(cluster, { session: sessionId(sibling) })))
+    }
+    return found
+  }
+  for await (const { left, waitedMs } of whileHeld(taken, find)) {
+    const kept = left.filter(({ orphan }) => orphan !== true)
+    // In another session, a lock may be a backup that is about to end.
+    const hasMoved = kept.every((lock) => sessionId(lock) !== sessionId(target))
+    if (kept.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
+  }
+  return []
+}
+
+/** The other sessions of the same program. */
+function siblingsOf(target: Target, all: readonly SessionReport[]): readonly SessionReport[] {
+  return all.filter((one) => sessionId(one) !== sessionId(target) && isSameProgram(one, target))
+}
+
+function siblingWords(sibling: SessionReport): string {
+  const id = sessionId(sibling)
+  const use = `locks held: ${sibling.held}, waited for: ${sibling.waiting}`
+  return `The program also has session ${id} (${use}). To end that one: holdfast end-session ${id}`
+}
+
+function restWords(siblings: readonly string[], orphans: readonly LockReport[]): string {
+  const rest: string[] = []
+  const [first] = orphans
+  if (siblings.length > 0)
+    rest.push(`the program keeps the locks and requests of ${siblings.join(', ')}`)
+  if (first !== undefined) {
+    const way = `holdfast release ${typedName(first.resource)} --force`
+    rest.push(`its persistent locks stay as orphans: ${namesOf(orphans)}. To free one: ${way}`)
+  }
+  return rest.length === 0 ? 'and its locks are free' : `but ${rest.join(', and ')}`
+}

@@ -1,0 +1,80 @@
+/** Follows the locks that an operator takes, until they are free. Meanwhile a lock may move to another session of its program. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { LockReport } from '@holdfast/client'
+import { EXIT } from '../exit-code.ts'
+import { writeResource } from '../lock-words.ts'
+import type { Terminal } from '../terminal.ts'
+import { isSameProgram, sessionId } from './find-sessions.ts'
+
+/** How long a command waits for the locks, in ms. */
+export const PATIENCE_MS = 30_000
+/** How long a program has for its answer, in ms. A program that sends no pings has lost its session by then, as a rule. */
+export const ANSWER_MS = 4_000
+/** How many locks a sentence names. */
+const NAMED_MAX = 10
+
+export interface TakeFlags {
+  readonly why?: string
+  readonly yes?: boolean
+}
+
+type Find = () => Promise<readonly LockReport[]>
+
+/** The granted locks that the operator has seen. */
+export interface Taken {
+  readonly locks: readonly LockReport[]
+  /** When the command asked for them. */
+  readonly listedAt: number
+}
+
+export async function listTaken(find: Find): Promise<Taken> {
+  const listedAt = performance.now()
+  return { locks: (await find()).filter(isGranted), listedAt }
+}
+
+/** Gives the taken locks as `find` shows them now, again and again. Ends when none is left. */
+export async function* whileHeld(
+  { locks, listedAt }: Taken,
+  find: Find,
+): AsyncIterable<{ readonly left: readonly LockReport[]; readonly waitedMs: number }> {
+  const byNumber = Map.groupBy(locks, ({ lock }) => lock)
+  const since = performance.now()
+  for (let pauseMs = 20; ; pauseMs = Math.min(500, pauseMs * 2)) {
+    const found = (await find()).filter(isGranted)
+    const now = performance.now()
+    const left = found.filter((lock) =>
+      byNumber.get(lock.lock)?.some((taken) => isSameLock(lock, taken, now - listedAt)),
+    )
+    if (left.length === 0) return
+    yield { left, waitedMs: now - since }
+    await delay(pauseMs)
+  }
+}
+
+function isGranted({ granted }: LockReport): boolean {
+  return granted !== undefined
+}
+
+/**
+ * Compares two locks with one number. A lock that moves keeps its number. A later grant to another connection of the program
+ * may have that number, too. But that grant has a new token, and is younger than the operator's list.
+ */
+function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
+  if (sessionId(lock) === sessionId(taken)) return true
+  if (!isSameProgram(lock, taken) || namesOf([lock]) !== namesOf([taken])) return false
+  return lock.forMs > listAgeMs || (lock.token !== undefined && lock.token === taken.token)
+}
+
+export function namesOf(locks: readonly LockReport[]): string {
+  const names = locks.slice(0, NAMED_MAX).map(({ resource }) => writeResource(resource))
+  const more = locks.length - names.length
+  return more > 0 ? `${names.join(', ')} and ${more} more` : names.join(', ')
+}
+
+/** Tells the operator that the locks are not free, and which commands would take them. Returns the exit code. */
+export function tellHeld(terminal: Terminal, lead: string, left: readonly LockReport[]): number {
+  const sessions = [...new Set(left.map(sessionId))]
+  const ways = sessions.map((session) => `holdfast end-session ${session}`).join('; ')
+  terminal.tell(`${lead} To go on: ${ways}`, { event: 'held', sessions })
+  return EXIT.busy
+}

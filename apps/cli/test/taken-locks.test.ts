@@ -1,0 +1,155 @@
+/** An operator takes locks that outlive their connection: persistent locks, orphans, and locks that move to another session. */
+import { type Cluster, connect } from '@holdfast/client'
+import { createNode } from '@holdfast/node'
+import { afterAll, expect, test } from 'vitest'
+import { endSession } from '../src/commands/end-session.ts'
+import { release } from '../src/commands/release.ts'
+import { watch } from '../src/commands/watch.ts'
+import { why } from '../src/commands/why.ts'
+import type { Terminal } from '../src/terminal.ts'
+import { Tunnel } from './tunnel.ts'
+
+const token = 'a-token-for-clients'
+const node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token })
+const operator = await connect(node.address ?? '', { token, name: 'alice' })
+const rival = operator.lockspace('default')
+afterAll(async () => {
+  await operator.close()
+  await node.close()
+})
+
+/** A program behind a tunnel. Its node keeps its locks for some seconds after the connection has ended. */
+async function program(name: string) {
+  const tunnel = await Tunnel.open(node.address ?? '')
+  const cluster = await connect(tunnel.address, { token, name })
+  const end = (): Promise<void> => cluster.close().then(() => tunnel.close())
+  return { tunnel, cluster, space: cluster.lockspace('default'), [Symbol.asyncDispose]: end }
+}
+
+async function said(command: (terminal: Terminal) => Promise<number>): Promise<string> {
+  const lines: string[] = []
+  const note = (line: string): void => void lines.push(line)
+  const code = await command({ tell: note, print: note } as unknown as Terminal)
+  return [...lines, `exit ${code}`].join('\n')
+}
+
+const force = (names: readonly string[], cluster = operator): Promise<string> =>
+  said((terminal) =>
+    release(cluster, { names, space: 'default', force: true, yes: true }, terminal),
+  )
+const end = (session: string, cluster = operator): Promise<string> =>
+  said((terminal) => endSession(cluster, { session, yes: true }, terminal))
+
+/** The operator's cluster, where something happens just before the first revocation. */
+function racing(happen: () => Promise<unknown>): Cluster {
+  let happened: Promise<unknown> | undefined
+  return {
+    status: () => operator.status(),
+    locks: operator.locks.bind(operator),
+    sessions: () => operator.sessions(),
+    async revoke(target: string) {
+      happened ??= happen()
+      await happened
+      await operator.revoke(target)
+    },
+  } as Cluster
+}
+
+test('end-session names the orphans that stay, and release frees one as a lost lock', async () => {
+  await using writer = await program('writer')
+  const { handle } = await writer.space.acquire('kept', { persistent: true, useValue: true })
+  const orphans = /orphans: default\/kept. To free one: holdfast release kept --force\nexit 0$/
+  expect(await end(handle.session)).toMatch(orphans)
+  expect(await end(handle.session)).toMatch(orphans)
+  const next = rival.acquire('kept', { useValue: true })
+  expect(await force(['kept'])).toMatch(/an orphan that writer .*exit 0$/s)
+  expect((await next).value?.valid).toBe(false)
+})
+
+test('release frees an orphan below others, with those below it and no more', async () => {
+  await using store = await program('store')
+  const disk = await store.space.acquire('disk')
+  const file = await store.space.acquire('file', { parent: disk })
+  await store.space.acquire('page', { parent: file, persistent: true })
+  await store.space.acquire('log', { parent: disk, persistent: true })
+  const { session } = disk.handle
+  await end(session)
+  expect(await force(['disk', 'file'])).toMatch(/exit 0$/)
+  const left: string[] = []
+  for await (const { resource } of operator.locks({ filter: { session } })) left.push(resource.name)
+  expect(left.sort()).toEqual(['disk', 'log'])
+})
+
+test('the commands explain the locks of a dead program, and wait for them', async () => {
+  await using dead = await program('dead')
+  const { handle } = await dead.space.acquire('plain')
+  await dead.space.acquire('lasting', { persistent: true })
+  dead.tunnel.close()
+  await expect
+    .poll(
+      () => said((terminal) => why(operator, { names: ['plain'], space: 'default' }, terminal)),
+      { timeout: 10_000 },
+    )
+    .toMatch(/no connection any more.\nThe lock is free within some seconds/)
+  for (const words of await Promise.all([
+    force(['plain']),
+    force(['lasting']),
+    end(handle.session),
+  ])) {
+    expect(words).toMatch(/no connection any more.* This command waits.\ndone: .*\nexit 0$/)
+  }
+  for (const name of ['plain', 'lasting']) expect(await rival.tryAcquire(name)).toBeDefined()
+})
+
+/** Takes a lock that moves to another session of its program, just before the operator revokes it. */
+async function moving(
+  { space, tunnel }: Awaited<ReturnType<typeof program>>,
+  name: string,
+  mode: 'PR' | 'EX',
+) {
+  const lock = await space.acquire(name, { mode })
+  const { session } = lock.handle
+  // A lock without a token is known by its age.
+  await new Promise((resolve) => setTimeout(resolve, 1_000))
+  const cluster = racing(async () => {
+    tunnel.cut()
+    await expect.poll(() => lock.handle.session).not.toBe(session)
+  })
+  return { lock, session, cluster }
+}
+
+test.each(['EX', 'PR'] as const)(
+  'release follows a lock in %s to its next session',
+  async (mode) => {
+    await using mover = await program(`mover in ${mode}`)
+    const { lock, cluster } = await moving(mover, mode, mode)
+    expect(await force([mode], cluster)).toMatch(/exit 0$/)
+    expect(lock.signal.reason).toMatchObject({ reason: 'revoked' })
+  },
+)
+
+test('end-session does not call a lock free that has moved', async () => {
+  await using mover = await program('mover')
+  const { lock, session, cluster } = await moving(mover, 'moved', 'EX')
+  expect(await end(session, cluster)).toContain(`end-session ${lock.handle.session}\nexit 75`)
+  expect(lock.held).toBe(true)
+})
+
+test('release spares the next holder, also with the same program and lock number', async () => {
+  await using one = await program('twin')
+  await using other = await program('twin')
+  const first = await one.space.acquire('passed')
+  const next = other.space.acquire('passed')
+  expect(
+    await force(
+      ['passed'],
+      racing(() => first.unlock()),
+    ),
+  ).toMatch(/exit 0$/)
+  expect((await next).held).toBe(true)
+})
+
+test('watch refuses a pause that would keep the nodes busy', async () => {
+  const watching = said((terminal) => watch(operator, { every: '0', once: true }, terminal))
+  await expect(watching).rejects.toMatchObject({ exitCode: 64 })
+})

@@ -23,7 +23,11 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // A full disk must not end `holdfast run`, because its lock would be free while the command runs on.
 process.stderr.on('error', () => undefined)
 
-const program = createProgram({
+const words = process.argv.slice(2)
+// `--json` is a flag of each command, and people also write it before the command.
+if (words[0] === '--json') words.unshift(...words.splice(1, 1))
+const program = await createProgram({
+  chosen: words[0],
   command: fileURLToPath(import.meta.url),
   onExitCode: (code) => {
     process.exitCode = code
@@ -31,9 +35,6 @@ const program = createProgram({
 })
 
 try {
-  const words = process.argv.slice(2)
-  // `--json` is a flag of each command, and people also write it before the command.
-  if (words[0] === '--json') words.unshift(...words.splice(1, 1))
   await program.parseAsync(words, { from: 'user' })
 } catch (error) {
   const json = wantsJson(program)

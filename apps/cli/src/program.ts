@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { settingFlags } from '@holdfast/node/settings'
 import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
@@ -15,10 +14,19 @@ export interface ProgramOptions {
   readonly command: string
   /** Gets the exit code of the command when it has ended. */
   readonly onExitCode: (code: number) => void
+  /** The name of the command that will run, such as `status`. With it, most commands start sooner. Default: not known. */
+  readonly chosen?: string | undefined
 }
 
+/** The commands that need the flags of `holdfast node`. Those flags come with their schemas, which take long to load. */
+const NEED_SETTINGS = ['node', 'help', 'complete']
+
 /** The `holdfast` command. Each part is loaded when it is needed, because most commands need little. */
-export function createProgram({ command, onExitCode }: ProgramOptions): Command {
+export async function createProgram({
+  command,
+  onExitCode,
+  chosen,
+}: ProgramOptions): Promise<Command> {
   const program = new Command('holdfast')
     .description('Locks shared by many processes on many machines')
     .version(readVersion(), '-V, --version', 'show the version')
@@ -37,7 +45,8 @@ export function createProgram({ command, onExitCode }: ProgramOptions): Command 
   addOperatorCommands(program, onExitCode)
   addShell(program, onExitCode)
   addUp(program, command, onExitCode)
-  addNode(program, onExitCode)
+  const node = addNode(program, onExitCode)
+  if (chosen === undefined || NEED_SETTINGS.includes(chosen)) await addSettings(node)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)
   addCompletion(program)
@@ -124,19 +133,23 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
     })
 }
 
-function addNode(program: Command, onExitCode: OnExitCode): void {
-  const command = program
+function addNode(program: Command, onExitCode: OnExitCode): Command {
+  return program
     .command('node')
     .description('run one node until it gets a signal (each flag has a variable HOLDFAST_...)')
     .option('--config <file>', 'a JSON file with the same settings (HOLDFAST_CONFIG)')
     .addOption(new Option('--end-with-stdin').hideHelp())
+    .action(async (flags: Readonly<Record<string, string | boolean | undefined>>) => {
+      const { node } = await import('./commands/node.ts')
+      onExitCode(await node(flags))
+    })
+}
+
+async function addSettings(command: Command): Promise<void> {
+  const { settingFlags } = await import('@holdfast/node/settings')
   for (const { key, flag, about, isSwitch } of settingFlags) {
     command.addOption(new Option(isSwitch ? flag : `${flag} <${key}>`, about))
   }
-  command.action(async (flags: Readonly<Record<string, string | boolean | undefined>>) => {
-    const { node } = await import('./commands/node.ts')
-    onExitCode(await node(flags))
-  })
 }
 
 function addFoundAnew(program: Command, onExitCode: OnExitCode): void {

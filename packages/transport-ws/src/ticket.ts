@@ -1,5 +1,6 @@
-import { Agent, get, type IncomingMessage } from 'node:http'
+import type { Agent, IncomingMessage } from 'node:http'
 import { TransportError } from '@holdfast/transport'
+import { http } from './http.ts'
 import { type Answer, answerChallenge, SCHEME } from './proof.ts'
 
 /** What a dialer needs to get in: its answer to the challenge, on the one connection that the agent keeps. */
@@ -10,6 +11,7 @@ export interface Ticket {
 
 /** Asks the listener for a challenge and answers it. Rejects with `TransportError`. */
 export function askForTicket(address: string, token: string, signal: AbortSignal): Promise<Ticket> {
+  const { Agent, get } = http()
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   const url = new URL(address)
   url.protocol = 'http:'

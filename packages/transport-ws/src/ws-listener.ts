@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
+import type { IncomingMessage, Server } from 'node:http'
 import { createServer as createSecureServer, Server as SecureServer } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -13,6 +13,7 @@ import {
 import { type WebSocket, WebSocketServer } from 'ws'
 import type { AdmissionLimits } from './admission.ts'
 import { ENDS_HEADER, endsAtListener } from './direct.ts'
+import { http } from './http.ts'
 import { isLoopback } from './loopback.ts'
 import type { TlsSettings, WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -213,7 +214,7 @@ export class Listener {
 
 function createHttpServer(options: WebSocketTransportOptions): Server {
   const { tls } = options
-  if (tls === undefined) return createServer(HTTP_SETTINGS)
+  if (tls === undefined) return http().createServer(HTTP_SETTINGS)
   return createSecureServer({
     ...HTTP_SETTINGS,
     ...pemOf(tls),
@@ -225,7 +226,7 @@ function createHttpServer(options: WebSocketTransportOptions): Server {
 
 function httpRefusal(status: number, reason: string): string {
   return [
-    `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? 'Refused'}`,
+    `HTTP/1.1 ${status} ${http().STATUS_CODES[status] ?? 'Refused'}`,
     'Connection: close',
     'Content-Type: text/plain; charset=utf-8',
     `Content-Length: ${Buffer.byteLength(reason)}`,

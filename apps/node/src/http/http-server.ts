@@ -1,5 +1,5 @@
 /** Serves the health and the metrics of a node over HTTP, for monitoring. It accepts no orders. */
-import { createServer, type Server } from 'node:http'
+import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { NodeError } from '../errors.ts'
 import type { Measured, Page } from './metrics.ts'
@@ -41,6 +41,8 @@ export async function startHttpServer(
   node: Measured,
 ): Promise<HttpServer> {
   const answer = answersOf(node)
+  // An `import` of this module would load all of `fetch`.
+  const { createServer } = process.getBuiltinModule('node:http')
   const server = createServer(SETTINGS, (request, response) => {
     void answer(request.method, request.url).then(({ status, text, type = 'text/plain' }) => {
       response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' })

@@ -93,7 +93,8 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     return
   }
   if (state.role.current.kind !== 'leader') {
-    redirect(state, from)
+    if (isRivalOfLeader(state, from)) tellDuplicate(state, from, message.address)
+    else redirect(state, from)
     return
   }
   const reason = refusal(state, from)
@@ -101,20 +102,12 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     send(state, from.node, { kind: 'join-answer', outcome: 'refused', reason })
     return
   }
-  const present = memberOf(view, from.node)
   const known = state.pending.joins.get(from.node)
   const isKnown = known?.process.incarnation === from.incarnation
   const since = isKnown ? known.since : state.now
   if (!isKnown && state.pending.joins.size >= PENDING_JOINS_MAX) return
   if (message.role === 'witness' && isVoterOf(view, from.node, message.storageId)) return
-  // A live process has the name already, or one that died a moment ago.
-  const isTaken = present !== undefined && !state.members.isSuspect(from.node)
-  const isDuplicate = isTaken && hasSpokenSince(state, from.node, since)
-  if (isDuplicate) {
-    const why = 'another live process has this name'
-    send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason: why })
-    state.out.observe({ kind: 'conflict', ...from })
-  }
+  if (isNameInUse(state, from.node, since)) tellDuplicate(state, from, message.address)
   state.pending.joins.set(from.node, {
     process: from,
     role: message.role,
@@ -137,10 +130,28 @@ function refusal(state: State, { node }: ProcessId): string | undefined {
   return `${node} was evicted again and again soon after it had joined; it may join in ${seconds} s`
 }
 
-/** True when the member was heard well after another process had asked for its name. */
-function hasSpokenSince(state: State, node: NodeName, since: number): boolean {
+/**
+ * True when the member of that name was heard well after another process had asked for the name. Until then the
+ * member may have died a moment ago.
+ */
+function isNameInUse(state: State, node: NodeName, since: number): boolean {
+  if (memberOf(state.memory.view, node) === undefined || state.members.isSuspect(node)) return false
   const spokeAt = state.now - state.members.silentMs(node, state.now)
   return spokeAt > since + state.timing.suspectMs
+}
+
+/** A process sends nothing to another one of its own name. So the followers judge a process with the leader's name. */
+function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolean {
+  const { peers, leader, self, now } = state
+  if (node !== leader?.node || node === self.node) return false
+  if (peers.rival?.incarnation !== incarnation) peers.rival = { incarnation, since: now }
+  return isNameInUse(state, node, peers.rival.since)
+}
+
+function tellDuplicate(state: State, from: ProcessId, address: string): void {
+  const reason = 'another live process has this name'
+  send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason })
+  state.out.observe({ kind: 'conflict', ...from, address })
 }
 
 function redirect(state: State, from: ProcessId): void {
@@ -166,7 +177,7 @@ export function onJoinAnswer(
 ): void {
   if (hasPlace(state) || state.life.joining === undefined) return
   if (message.outcome === 'duplicate' && mayTell(state, 'duplicate')) {
-    state.out.observe({ kind: 'conflict', ...state.self })
+    state.out.observe({ kind: 'conflict', ...state.self, address: state.options.self.address })
   }
   if (message.outcome === 'refused' && mayTell(state, 'refused')) {
     state.out.observe({ kind: 'refused', by: from.node, reason: message.reason })

@@ -19,8 +19,13 @@ export type MembershipFact =
   | { readonly kind: 'disk-answers' }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }
-  /** Another live process has this name. */
-  | { readonly kind: 'conflict'; readonly node: NodeName; readonly incarnation: Incarnation }
+  /** The process at `address` asks for admission, but a live member has its name. */
+  | {
+      readonly kind: 'conflict'
+      readonly node: NodeName
+      readonly incarnation: Incarnation
+      readonly address: string
+    }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
   | { readonly kind: 'refused'; readonly by: NodeName; readonly reason: string }
   /** The leader hears both members, but they do not hear each other. */

@@ -50,6 +50,8 @@ export interface Peers {
   readonly told: Map<string, Instant>
   /** Voters whose last message came with another disk than the one in the view. */
   readonly otherDisks: Set<NodeName>
+  /** The last process that asked for admission under the name of the leader, and when it first asked. */
+  rival?: { readonly incarnation: Incarnation; readonly since: Instant }
 }
 
 /** How many recent evictions of one name this process has seen. */

@@ -49,6 +49,26 @@ describe('a member that is asked for admission', () => {
     expect(said(voter.hear('a', joining, { life: 2 }))).toEqual([])
   })
 
+  it.each([
+    ['lives', true, ['ask-leader', 'duplicate', 'ask-leader']],
+    ['has just died', false, ['ask-leader', 'ask-leader', 'ask-leader']],
+  ])('judges a process with the name of its leader, which %s', (_, isAlive, outcomes) => {
+    const voter = createLoneVoter()
+    const lead = (): unknown => voter.hear('c', { ...leading, leading: { round: 9, node: 'c' } })
+    const ask = (life: number): unknown => said(voter.hear('c', joining, { life })).at(-1)
+    lead()
+    const answers = [ask(1)]
+    for (let turn = 0; turn < 4; turn += 1) {
+      voter.passAlone(450)
+      if (isAlive || turn < 2) lead()
+    }
+    answers.push(ask(1))
+    voter.passAlone(100)
+    // The next start of the newcomer is judged anew.
+    answers.push(ask(2))
+    expect(answers).toMatchObject(outcomes.map((outcome) => ['c', { outcome }]))
+  })
+
   it('does not say that of a name without a holder, or with one that has just died', () => {
     const voter = roles.leader()
     const ask = (node: string): unknown =>

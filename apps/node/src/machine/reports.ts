@@ -126,10 +126,8 @@ function missingNodes(
 export function told(fact: MembershipFact, membership: Membership, now: Instant): NodeFact[] {
   const facts: NodeFact[] = [{ kind: 'membership', fact }]
   if (fact.kind !== 'conflict') return facts
-  const { self, members, asking } = membership.status(now)
-  const seated = members.filter(({ node }) => node === fact.node)
-  const others = [self, ...asking].filter(({ incarnation }) => incarnation === fact.incarnation)
-  const addresses = new Set([...seated, ...others].map(({ address }) => address))
+  const seated = membership.status(now).members.filter(({ node }) => node === fact.node)
+  const addresses = new Set([...seated, fact].map(({ address }) => address))
   return [...facts, { kind: 'duplicate-name', node: fact.node, addresses: [...addresses] }]
 }
 

@@ -4,16 +4,19 @@ import { expect, test } from 'vitest'
 import { createNodeMachine } from '../../src/machine/index.ts'
 import { MachineCluster } from './cluster.ts'
 
-test('a second process with the name of a member is found, and both addresses are named', () => {
+test.each([
+  ['a follower', 'b', 'a'],
+  ['the leader', 'a', 'b'],
+])('a member reports a second process with the name of %s', (_, name, asked) => {
   const cluster = new MachineCluster(['a', 'b', 'c'])
   cluster.runUntil(() => cluster.at('a', 'activated', 1) !== undefined)
-  const self = { node: 'b', incarnation: '0123456789abcdef', address: 'sim://duplicate', votes: 1 }
+  const self = { node: name, incarnation: '0123456789abcdef', address: 'sim://duplicate', votes: 1 }
   const duplicate = createNodeMachine({
     membership: {
       cluster: 'test',
       self,
-      genesis: [{ node: 'a', votes: 1 }],
-      seeds: [{ node: 'a', address: 'sim://a' }],
+      genesis: [{ node: asked, votes: 1 }],
+      seeds: [{ node: asked, address: `sim://${asked}` }],
       timing: TIMING_DEFAULT,
       random: createRandom('duplicate'),
     },
@@ -23,16 +26,16 @@ test('a second process with the name of a member is found, and both addresses ar
     for (const output of duplicate.drain()) {
       if (output.kind === 'store')
         duplicate.handle({ kind: 'stored', write: output.write }, cluster.now)
-      if (output.kind === 'send' && output.to.node === 'a') {
-        cluster.give('a', { kind: 'packet', from: self, packet: output.packet })
+      if (output.kind === 'send' && output.to.node === asked) {
+        cluster.give(asked, { kind: 'packet', from: self, packet: output.packet })
       }
     }
     cluster.run(100)
   }
-  const facts = cluster.nodes.get('a')?.facts.map(({ fact }) => fact)
+  const facts = cluster.nodes.get(asked)?.facts.map(({ fact }) => fact)
   expect(facts).toContainEqual({
     kind: 'duplicate-name',
-    node: 'b',
-    addresses: ['sim://b', 'sim://duplicate'],
+    node: name,
+    addresses: [`sim://${name}`, 'sim://duplicate'],
   })
 })

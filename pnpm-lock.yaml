@@ -94,7 +94,7 @@ catalogs:
       specifier: 4.6.7
       version: 4.6.7
 
-pnpmfileChecksum: sha256-auc7FLaxTlrFqHpLdVAatbxqI37Uh6RkdFctwZf383k=
+pnpmfileChecksum: sha256-RYc5LA+VsTljw8WnMzQnDbaNqadEQFJdryAKk6b2QXQ=
 
 importers:
 

@@ -8,7 +8,15 @@ function beforePacking({ scripts, devDependencies, exports, ...manifest }) {
     const { '@holdfast/source': _source, ...conditions } = target
     return [subpath, conditions]
   })
-  return { ...manifest, exports: Object.fromEntries(published) }
+  return { ...manifest, ...typesOf(exports), exports: Object.fromEntries(published) }
+}
+
+/** TypeScript 5 with `module: commonjs` does not read `exports`. It finds the types by these two fields. */
+function typesOf({ '.': main, ...others }) {
+  const subpaths = Object.entries(others)
+    .filter(([, { types }]) => types !== undefined)
+    .map(([subpath, { types }]) => [subpath.slice('./'.length), [types]])
+  return { types: main.types, typesVersions: { '*': Object.fromEntries(subpaths) } }
 }
 
 export const hooks = { beforePacking }

@@ -1,4 +1,6 @@
 /** The packages as they are published, in a project of somebody else. `pnpm consumers` tests more of that. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Consumer, createConsumer } from '../consumer.ts'
 
@@ -39,3 +41,21 @@ test.each([
   const strict = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--module', 'nodenext']
   expect(await consumer.run('tsc', [...strict, ...options, 'strict.mts'])).toBe('')
 })
+
+test('a compiler that does not read `exports` finds the types', async () => {
+  const manifest = join(consumer.folder, 'node_modules/@holdfast/client/package.json')
+  expect(JSON.parse(await readFile(manifest, 'utf8'))).toMatchObject({
+    types: './dist/index.d.ts',
+    typesVersions: { '*': { recipes: ['./dist/recipes/index.d.ts'] } },
+  })
+})
+
+test.each(['README.md', 'packages/client/README.md'])(
+  'the first example of %s needs no `using`, which Node.js 22 lacks',
+  async (readme) => {
+    const text = await readFile(new URL(`../../../${readme}`, import.meta.url), 'utf8')
+    const [, example] = /```ts\n(.*?)```/s.exec(text) ?? []
+    expect(example).not.toContain('await using')
+    expect(example).toContain('await cluster.close()')
+  },
+)

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { readConfiguration } from '../src/daemon/configuration.ts'
 
@@ -34,6 +35,13 @@ describe('configuration', () => {
       },
     })
     expect(faults({})).toEqual(['name is missing: give --name NAME, HOLDFAST_NAME or "name"'])
+  })
+
+  test('takes the file that the README shows', () => {
+    const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
+    const [, text = ''] = /```json\n(.*?)```/s.exec(readme) ?? []
+    const environment = { HOLDFAST_PEER_TOKEN: secret }
+    expect(faults({ environment, file: { name: 'n1.json', text } })).toEqual([])
   })
 
   test('a flag wins over a variable, a variable over the file', () => {

@@ -166,9 +166,24 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@holdfast/driver':
+        specifier: workspace:*
+        version: link:../../packages/driver
+      '@holdfast/membership':
+        specifier: workspace:*
+        version: link:../../packages/membership
       '@holdfast/node':
         specifier: workspace:*
         version: link:../node
+      '@holdfast/primitives':
+        specifier: workspace:*
+        version: link:../../packages/primitives
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      '@holdfast/transport-ws':
+        specifier: workspace:*
+        version: link:../../packages/transport-ws
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

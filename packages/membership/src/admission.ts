@@ -131,19 +131,23 @@ function refusal(state: State, { node }: ProcessId): string | undefined {
 }
 
 /**
- * True when the member of that name was heard well after another process had asked for the name. Until then the
- * member may have died a moment ago.
+ * True when the member or witness of that name was heard well after another process had asked for the name. Until
+ * then it may have died a moment ago.
  */
 function isNameInUse(state: State, node: NodeName, since: number): boolean {
-  if (memberOf(state.memory.view, node) === undefined || state.members.isSuspect(node)) return false
-  const spokeAt = state.now - state.members.silentMs(node, state.now)
-  return spokeAt > since + state.timing.suspectMs
+  if (node === state.self.node) return false
+  const hasMember = memberOf(state.memory.view, node) !== undefined
+  // Only the disk tells a witness from the process that has just asked.
+  if (!hasMember && !state.peers.otherDisks.has(node)) return false
+  const detector = hasMember ? state.members : state.voters
+  const spokeAt = state.now - detector.silentMs(node, state.now)
+  return !detector.isSuspect(node) && spokeAt > since + state.timing.suspectMs
 }
 
 /** A process sends nothing to another one of its own name. So the followers judge a process with the leader's name. */
 function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolean {
-  const { peers, leader, self, now } = state
-  if (node !== leader?.node || node === self.node) return false
+  const { peers, leader, now } = state
+  if (node !== leader?.node) return false
   if (peers.rival?.incarnation !== incarnation) peers.rival = { incarnation, since: now }
   return isNameInUse(state, node, peers.rival.since)
 }
@@ -151,7 +155,15 @@ function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolea
 function tellDuplicate(state: State, from: ProcessId, address: string): void {
   const reason = 'another live process has this name'
   send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason })
-  state.out.observe({ kind: 'conflict', ...from, address })
+  reportConflict(state, from, address)
+}
+
+function reportConflict(state: State, asking: ProcessId, address: string): void {
+  const { view } = state.memory
+  const holder =
+    memberOf(view, asking.node) ?? view?.voters.find(({ node }) => node === asking.node)
+  const addresses = holder === undefined ? [address] : [holder.address, address]
+  state.out.observe({ kind: 'conflict', ...asking, addresses })
 }
 
 function redirect(state: State, from: ProcessId): void {
@@ -177,7 +189,7 @@ export function onJoinAnswer(
 ): void {
   if (hasPlace(state) || state.life.joining === undefined) return
   if (message.outcome === 'duplicate' && mayTell(state, 'duplicate')) {
-    state.out.observe({ kind: 'conflict', ...state.self, address: state.options.self.address })
+    reportConflict(state, state.self, state.options.self.address)
   }
   if (message.outcome === 'refused' && mayTell(state, 'refused')) {
     state.out.observe({ kind: 'refused', by: from.node, reason: message.reason })

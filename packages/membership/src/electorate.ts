@@ -102,7 +102,10 @@ function askingWitnesses(state: State, base: View): readonly Candidate[] {
       const { node } = process
       const isWitness = role === 'witness' && votes > 0 && memberOf(base, node) === undefined
       const hasVote = votesOf(base, node) > 0
-      const mayVote = hasVote || state.now - since >= probationMs(state, node)
+      // The vote stays with a disk that answers. Two witnesses of one name would take it from each other for ever.
+      const mayVote = hasVote
+        ? !isLive(state, base, node)
+        : state.now - since >= probationMs(state, node)
       if (storageId === undefined || !isWitness || !mayVote) return []
       return [{ voter: { node, storageId, votes, address }, hasVote, stays: true, since: 0 }]
     },

@@ -19,12 +19,13 @@ export type MembershipFact =
   | { readonly kind: 'disk-answers' }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }
-  /** The process at `address` asks for admission, but a live member has its name. */
+  /** A process asks for admission, but a live member or witness has its name. */
   | {
       readonly kind: 'conflict'
       readonly node: NodeName
       readonly incarnation: Incarnation
-      readonly address: string
+      /** The address of that member or witness, if it is known, and then that of the process. */
+      readonly addresses: readonly string[]
     }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
   | { readonly kind: 'refused'; readonly by: NodeName; readonly reason: string }

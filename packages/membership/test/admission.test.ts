@@ -9,11 +9,13 @@ import {
   startLoneVoter,
   viewOf,
 } from './world/lone-voter.ts'
-import { joining, roles } from './world/roles.ts'
+import { joining, lead, roles } from './world/roles.ts'
 
 /** What a process is told that asks for admission, and whom it asks next. */
 describe('a member that is asked for admission', () => {
   const leading = { kind: 'heartbeat', sequence: 1, active: 5, suspects: [], lateness: 0 }
+  const witness = { node: 'w', storageId: 'disk-w', votes: 2, address: 'addr-w' }
+  const withWitness = viewOf(6, { voters: [...viewOf(6).voters, witness] })
 
   it('sends the view and names its leader, when it has one', () => {
     const voter = createLoneVoter()
@@ -54,19 +56,50 @@ describe('a member that is asked for admission', () => {
     ['has just died', false, ['ask-leader', 'ask-leader', 'ask-leader']],
   ])('judges a process with the name of its leader, which %s', (_, isAlive, outcomes) => {
     const voter = createLoneVoter()
-    const lead = (): unknown => voter.hear('c', { ...leading, leading: { round: 9, node: 'c' } })
+    const beat = (): unknown => voter.hear('c', { ...leading, leading: { round: 9, node: 'c' } })
     const ask = (life: number): unknown => said(voter.hear('c', joining, { life })).at(-1)
-    lead()
+    beat()
     const answers = [ask(1)]
     for (let turn = 0; turn < 4; turn += 1) {
       voter.passAlone(450)
-      if (isAlive || turn < 2) lead()
+      if (isAlive || turn < 2) beat()
     }
     answers.push(ask(1))
     voter.passAlone(100)
     // The next start of the newcomer is judged anew.
     answers.push(ask(2))
     expect(answers).toMatchObject(outcomes.map((outcome) => ['c', { outcome }]))
+  })
+
+  it.each([
+    ['lives', true],
+    ['has just died', false],
+  ])('judges another disk with the name of a witness that %s', (_, isAlive) => {
+    const voter = createLoneVoter()
+    voter.hear('c', { kind: 'view', view: withWitness, active: 6 })
+    lead(voter, ['a', 'c'])
+    const request = { ...joining, role: 'witness', votes: 2 }
+    const orders: unknown[] = []
+    for (let turn = 0; turn < 6; turn += 1) {
+      for (const node of isAlive ? 'acw' : 'ac') voter.hear(node, { kind: 'heard' })
+      orders.push(...voter.hear('w', request, { life: 1, storageId: 'disk-other' }))
+      orders.push(...voter.passAlone(450))
+    }
+    const isTold = sentTo(orders, 'join-answer').includes('w')
+    const getsVote = sentTo(orders, 'propose').length > 0
+    expect({ isTold, getsVote }).toEqual({ isTold: isAlive, getsVote: !isAlive })
+  })
+
+  it('does not let another disk lead under the name of a witness that answers', () => {
+    const voter = createLoneVoter()
+    voter.hear('c', { kind: 'view', view: withWitness, active: 6 })
+    const question = { kind: 'pre-vote', ballot: { round: 20, node: 'w' } }
+    const ask = (storageId: string): readonly string[] =>
+      sentTo(voter.hear('w', question, { storageId }), 'pre-vote-granted')
+    voter.passAlone(100)
+    expect([ask('disk-w'), ask('disk-other')]).toEqual([['w'], []])
+    for (let turn = 0; turn < 5; turn += 1) voter.passAlone(450)
+    expect(ask('disk-other')).toEqual(['w'])
   })
 
   it('does not say that of a name without a holder, or with one that has just died', () => {
@@ -145,7 +178,7 @@ describe('a process that asks for admission', () => {
       { kind: 'refused', by: 'a', reason: 'because' },
     ])
     expect(factsIn(voter.hear('a', { ...answer, outcome: 'duplicate' }))).toMatchObject([
-      { kind: 'conflict', node: 'b' },
+      { kind: 'conflict', node: 'b', addresses: ['addr-b', 'addr-b'] },
     ])
     expect(factsIn(createLoneVoter().hear('a', { ...answer, outcome: 'refused' }))).toEqual([])
   })

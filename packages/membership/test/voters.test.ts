@@ -109,6 +109,16 @@ describe('a witness that starts beside a cluster', () => {
     expect(votersOf(world, 'a')).toBe('abd')
   })
 
+  it.each([1, 2, 3, 4, 5, 6])('that led and lost its disk gets its vote back, seed %i', (seed) => {
+    const world = running({ seed, genesis: ['a', 'b', 'c'], hosts: { a: witness } })
+    world.crash('a')
+    world.start('a', { disk: 'lost' })
+    world.run(12_000)
+    world.crash('b')
+    world.run(10_000)
+    expect(world.serves('c')).toBe(true)
+  })
+
   it('can be removed', () => {
     const world = running({ genesis: ['a', 'b', 'w'], hosts: { w: witness } })
     world.crash('w')

@@ -123,11 +123,10 @@ function missingNodes(
  * The facts that the node reports for a fact of its membership. When two processes use one name, it adds the
  * addresses of both.
  */
-export function told(fact: MembershipFact, membership: Membership, now: Instant): NodeFact[] {
+export function told(fact: MembershipFact): NodeFact[] {
   const facts: NodeFact[] = [{ kind: 'membership', fact }]
   if (fact.kind !== 'conflict') return facts
-  const seated = membership.status(now).members.filter(({ node }) => node === fact.node)
-  const addresses = new Set([...seated, fact].map(({ address }) => address))
+  const addresses = new Set(fact.addresses)
   return [...facts, { kind: 'duplicate-name', node: fact.node, addresses: [...addresses] }]
 }
 

@@ -64,6 +64,7 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
   if (message.epoch !== epochOf(state) || !hasVotingName(state)) return
   const { current } = state.role
   if (current.kind === 'leader' || hasNameOfLiveMember(state, from)) return
+  if (hasNameOfLiveWitness(state, from)) return
   const heardAt = state.election.leaderHeardAt
   const hearsLeader =
     state.leader !== undefined &&
@@ -83,6 +84,12 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
 function hasNameOfLiveMember({ memory, members }: State, from: ProcessId): boolean {
   const isHeard = members.heardForMs(from.node) > 0 && !members.isSuspect(from.node)
   return isHeard && memberOf(memory.view, from.node)?.incarnation !== from.incarnation
+}
+
+/** True for another disk with the name of a live witness. As a leader, its process would take the witness's vote. */
+function hasNameOfLiveWitness({ memory, voters, peers }: State, { node }: ProcessId): boolean {
+  const isHeard = voters.heardForMs(node) > 0 && !voters.isSuspect(node)
+  return isHeard && peers.otherDisks.has(node) && memberOf(memory.view, node) === undefined
 }
 
 export function onPreVoteGranted(

@@ -7,6 +7,7 @@
  *
  *     a            b            what happened                        the record
  *     missing      missing      first start                          none
+ *     broken       missing      a crash in the first write           none, unless the third file exists
  *     whole n      whole n      a quiet end                          n
  *     whole n+1    whole n      a crash between the two writes       n+1 (it had not counted: safe)
  *     broken       whole n      a crash in a write, or decay         n
@@ -107,8 +108,10 @@ function judge(slots: readonly SlotRead[], marked: boolean, codec: Codec): Found
   const newest = whole.toSorted((one, other) => other.write - one.write)[0]
   const notice = noticeOf(slots)
   if (newest === undefined) {
-    const gone = slots.every((slot) => slot.kind === 'missing')
-    if (gone && !marked) return { loaded: { kind: 'missing' }, write: 0 }
+    const missing = slots.filter((slot) => slot.kind === 'missing').length
+    // The first write counts only when both files and the marker exist.
+    if (missing > 0 && !marked) return { loaded: { kind: 'missing' }, write: 0 }
+    const gone = missing === slots.length
     const reason = gone ? 'the record was here and is gone' : notice
     return { loaded: { kind: 'torn', reason }, write: 0 }
   }

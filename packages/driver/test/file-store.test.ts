@@ -121,6 +121,17 @@ describe('a file store', () => {
     expect(await readdir(directory)).toContain('record-exists')
   })
 
+  it('is empty when its very first write broke off, and torn when a write had counted', async () => {
+    await mkdir(directory)
+    await writeFile(slot('a'), '')
+    expect(await load()).toEqual({ kind: 'missing' })
+    await record('the value')
+    expect(await load()).toEqual({ kind: 'ok', value: 'the value' })
+    await writeFile(slot('a'), '')
+    await unlink(slot('b'))
+    expect(await load()).toMatchObject({ kind: 'torn' })
+  })
+
   it('tells why a write has failed, and writes again when the disk works', async () => {
     const store = await createFileStore({ directory })
     await mkdir(slot('b'))

@@ -94,7 +94,7 @@ catalogs:
       specifier: 4.6.7
       version: 4.6.7
 
-pnpmfileChecksum: sha256-auc7FLaxTlrFqHpLdVAatbxqI37Uh6RkdFctwZf383k=
+pnpmfileChecksum: sha256-RYc5LA+VsTljw8WnMzQnDbaNqadEQFJdryAKk6b2QXQ=
 
 importers:
 
@@ -166,9 +166,24 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@holdfast/driver':
+        specifier: workspace:*
+        version: link:../../packages/driver
+      '@holdfast/membership':
+        specifier: workspace:*
+        version: link:../../packages/membership
       '@holdfast/node':
         specifier: workspace:*
         version: link:../node
+      '@holdfast/primitives':
+        specifier: workspace:*
+        version: link:../../packages/primitives
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
+      '@holdfast/transport-ws':
+        specifier: workspace:*
+        version: link:../../packages/transport-ws
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

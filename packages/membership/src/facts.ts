@@ -19,8 +19,14 @@ export type MembershipFact =
   | { readonly kind: 'disk-answers' }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }
-  /** Another live process has this name. */
-  | { readonly kind: 'conflict'; readonly node: NodeName; readonly incarnation: Incarnation }
+  /** A process asks for admission, but a live member or witness has its name. */
+  | {
+      readonly kind: 'conflict'
+      readonly node: NodeName
+      readonly incarnation: Incarnation
+      /** The address of that member or witness, if it is known, and then that of the process. */
+      readonly addresses: readonly string[]
+    }
   | { readonly kind: 'rejected'; readonly from: NodeName; readonly reason: string }
   | { readonly kind: 'refused'; readonly by: NodeName; readonly reason: string }
   /** The leader hears both members, but they do not hear each other. */

@@ -1,5 +1,6 @@
 /** An unlock with `orphan` leaves an orphan while its session goes on. */
 import { beforeEach, expect, test } from 'vitest'
+import { allBut } from './harness/cluster.ts'
 import { outcomes, type Session, World } from './harness/world.ts'
 
 let world: World
@@ -21,11 +22,14 @@ function leaveOrphan(session: Session): void {
 const orphans = (): number => world.ask(other).filter(({ orphan }) => orphan === true).length
 
 test('the orphan blocks others without a notice to its session, until one adopts it', () => {
-  leaveOrphan(giver)
+  const lock = world.hold(giver, 'r', 'EX', { notify: true })
   const waiter = world.request(other, 'r', 'PR')
+  // The master notifies no orphan. So its notice has to cross the unlock.
+  world.cluster.settle(allBut('3>2'))
+  world.unlock(lock, { orphan: true })
   world.settle()
   expect(outcomes(waiter)).toEqual([])
-  expect(giver.locks.get(1)?.blocking).toEqual([])
+  expect(lock.blocking).toEqual([])
   world.unlock(world.adopt(world.session(3), 'r', 'EX'))
   world.settle()
   expect(outcomes(waiter)).toEqual(['granted PR'])
@@ -58,6 +62,21 @@ test('a wait of the session is in no deadlock with a wait for its orphan', () =>
   world.pass(30_000)
   expect(waits.map(outcomes)).toEqual([[], []])
 })
+
+test.each(['gives it back', 'has left it'])(
+  'an orphan in the middle of an adoption is no own lock of the session that %s',
+  (role) => {
+    leaveOrphan(other)
+    const adopter = world.adopt(giver, 'r', 'EX')
+    world.cluster.settle(allBut('3>1'))
+    world.unlock(adopter, { orphan: true })
+    const session = role === 'gives it back' ? giver : other
+    const waiter = world.request(session, 'r', 'EX', { alone: false })
+    world.cluster.settle(allBut('3>1'))
+    world.settle()
+    expect([outcomes(waiter), orphans()]).toEqual([[], 1])
+  },
+)
 
 test('the node knows the session for as long as it has the orphan', () => {
   const { engine } = giver.process
@@ -92,7 +111,7 @@ test('the node refuses the flag for a waiting request, and beside another flag',
   world.unlock(held, { orphan: true, invalidate: true })
   world.unlock(waiting, { orphan: true })
   world.settle()
-  expect(held.completions.at(-1)?.reason).toMatch(/^orphan: not with/)
-  expect(waiting.completions.at(-1)?.reason).toBe('orphan: the lock is not granted')
+  expect(held.completions.at(-1)?.reason).toMatch(/^orphan: not with .*: leave them out/)
+  expect(waiting.completions.at(-1)?.reason).toMatch(/^orphan: the lock is not granted: wait/)
   expect(orphans()).toBe(0)
 })

@@ -176,10 +176,14 @@ function orphanFault(
   { value, invalidate, subtree, force }: UnlockCall,
 ): string | undefined {
   const hasMore = [value, invalidate, subtree, force].some(Boolean)
-  if (hasMore) return 'orphan: not with value, invalidate, subtree or force'
-  if (has(traits, flag.backup)) return 'orphan: a backup cannot become one'
+  if (hasMore)
+    return 'orphan: not with value, invalidate, subtree or force: leave them out, and write a value by a conversion first'
+  if (has(traits, flag.backup))
+    return 'orphan: a backup cannot become one: unlock it without the flag, and use the flag in the first session'
   const isAdopting = pending !== undefined && has(pending.flags, flag.adopt)
-  return granted === undefined && !isAdopting ? 'orphan: the lock is not granted' : undefined
+  return granted === undefined && !isAdopting
+    ? 'orphan: the lock is not granted: wait for the grant, or unlock without the flag'
+    : undefined
 }
 
 /** Checks that the lock can write the value block. A waiting lock may have been granted PW or EX already. */

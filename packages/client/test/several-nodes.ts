@@ -173,7 +173,7 @@ export class SeveralNodes {
     if (call.kind === 'ticket') {
       this.#give({ kind: 'session-ticket', session, ticket: call.ticket })
     } else if (call.kind === 'give-up') {
-      this.#give({ kind: 'locks-revoked', session, locks: call.locks })
+      this.#give({ kind: 'locks-revoked', session, locks: call.locks, lost: call.lost ?? [] })
     } else if (!this.withoutAuthority.has(node)) {
       // All nodes share one engine, which numbers the sessions of all.
       const named = call.kind === 'continue' && { session: `engine/${call.session.split('/')[1]}` }

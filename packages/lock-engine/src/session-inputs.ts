@@ -65,7 +65,7 @@ export class SessionInputs {
   #carryOut(input: SessionInput): Job | undefined {
     const { session } = input
     if (input.kind === 'session-closed') this.#close(session)
-    else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks)
+    else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks, input.lost)
     else if (this.#tables.view === noView) {
       const reason = 'this node has not joined a cluster yet: try again when it has'
       this.#tables.event(session, refusalOf(input.call, reason))
@@ -84,10 +84,10 @@ export class SessionInputs {
     else queries.call(session, call)
   }
 
-  #revoke(session: number, locks: readonly number[]): void {
+  #revoke(session: number, locks: readonly number[], lost: readonly number[] = []): void {
     if (locks.length === 0) this.#tables.continuations.dropUnusedPlaces(session)
     for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
-    this.#tables.holders.calls.revoke(session, locks)
+    this.#tables.holders.calls.revoke(session, locks, new Set(lost))
   }
 
   #close(session: number): void {

@@ -136,7 +136,10 @@ const calls: Shapes<SessionCall> = {
     { host: isHost, pid: isCount },
   ],
   revoke: [{ call: isCount, target: isTarget }, { why: isWhy }],
-  'give-up': [{ call: isCount, locks: isListOf(isCount, REVOKED_MAX) }, {}],
+  'give-up': [
+    { call: isCount, locks: isListOf(isCount, REVOKED_MAX) },
+    { lost: isListOf(isCount, REVOKED_MAX) },
+  ],
   ping: [{ call: isCount, sent: isCount }, {}],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],

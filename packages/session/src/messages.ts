@@ -86,7 +86,13 @@ export type SessionCall =
    * Answers `revoking`: the program has stopped using these locks. Without locks it follows `continued`: the program
    * has made its waiting requests again, and gives up the other places that its former sessions had in queues.
    */
-  | { readonly kind: 'give-up'; readonly call: number; readonly locks: readonly number[] }
+  | {
+      readonly kind: 'give-up'
+      readonly call: number
+      readonly locks: readonly number[]
+      /** Those of `locks` that the program has held and lost in a former session. Persistent ones stay as orphans. */
+      readonly lost?: readonly number[]
+    }
   /**
    * Asks for a change of the cluster in an operator's words, such as `remove n3`. The answer is `ordered`
    * when an agreed view has the change, or `refused`.

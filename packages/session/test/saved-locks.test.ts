@@ -42,6 +42,18 @@ test('V1: a crash costs the locks that were granted or converted after the save 
   expect([session.trusts(9_700), session.trusts(9_800)]).toEqual([true, false])
 })
 
+test('the heir names a lock as lost that the crash has cost, when that lock still comes', () => {
+  const [session, heir] = [opened(), opened()]
+  take(session)
+  save(session)()
+  const lock = take(session)
+  session.disconnect(100)
+  heir.continue(session, 101)
+  expect(heir.event({ kind: 'inherited', lock, mode: 'EX' }, 102)).toMatchObject([
+    { call: { kind: 'give-up', locks: [lock], lost: [lock] } },
+  ])
+})
+
 test.each([
   ['V2: in time', 4_900, false, 'adrift'],
   ['V2: when the node may have forgotten the locks', 4_910, false, 'ended'],

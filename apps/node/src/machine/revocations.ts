@@ -5,12 +5,13 @@
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
-import { REVOKED_MAX } from '@holdfast/session'
+import { REVOKED_MAX, type SessionCall } from '@holdfast/session'
 import type { SessionNumber } from './inputs.ts'
 import type { Question } from './operators/questions.ts'
 import type { Outbox } from './outbox.ts'
 
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
+type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
 
 /** The parts of the session desk that a revocation uses. */
 export interface RevocationsContext {
@@ -49,7 +50,7 @@ export class Revocations {
   }
 
   /** Frees the locks, unless the program may not have heard of one that was granted below them in the meantime. */
-  onGivenUp(session: SessionNumber, locks: readonly number[], now: Instant): void {
+  onGivenUp(session: SessionNumber, { locks, lost = [] }: GiveUp, now: Instant): void {
     const { engine, outbox, isOpen } = this.#desk
     const all = new Set<number>()
     for (const lock of locks) {
@@ -57,7 +58,7 @@ export class Revocations {
     }
     // While the session leaves a lockspace, a request below these locks may still wait in the engine.
     const isWhole = [...all].every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
-    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
+    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks, lost }, now)
     if (isWhole || !isOpen(session)) return
     const detail = 'taken with the lock above it'
     if (all.size > REVOKED_MAX) this.#takeSession(session, detail, now)

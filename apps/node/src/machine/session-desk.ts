@@ -331,7 +331,7 @@ export class SessionDesk {
     const { session, call } = next
     const { engine } = this.#context
     if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
-    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call.locks, now)
+    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
     else if (this.#sessions.has(session) || countsAfterEnd(call))
       engine.handle({ kind: 'call', session, call }, now)
     return true

@@ -24,6 +24,7 @@ import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
 import { InheritedCalls } from './inherited-calls.ts'
 import { byCall, resumed } from './lost-answers.ts'
+import { LostLocks } from './lost-locks.ts'
 import type { SurvivalOptions } from './machine-face.ts'
 import { MovingLocks } from './moving-locks.ts'
 import { addLocksBelow } from './revocation.ts'
@@ -45,6 +46,7 @@ export class Continuation implements FormerSession {
   isAdrift = false
   isSaved = false
   readonly saved: SavedLocks
+  readonly lost: LostLocks
   readonly repeated: Set<number> = new Set()
   /** True when the node has begun to move the locks. */
   #isMoving = false
@@ -77,9 +79,10 @@ export class Continuation implements FormerSession {
     this.#survival = survival
     if (backups !== undefined) this.backed = new BackedLocks(services, backups)
     this.backups = new Backups(services)
-    this.saved = new SavedLocks(services, options)
+    this.lost = new LostLocks(services)
+    this.saved = new SavedLocks(services, options, this.lost)
     this.#calls = new InheritedCalls(services)
-    this.#unwanted = new UnwantedLocks(services)
+    this.#unwanted = new UnwantedLocks(services, this.lost)
     this.#moving = new MovingLocks(services.held, services.pending)
   }
 
@@ -146,6 +149,7 @@ export class Continuation implements FormerSession {
 
   /** The session has ended. */
   end(): void {
+    this.lost.add(this.#services.held.keys().filter((lock) => !this.backups.has(lock)))
     this.backed?.end()
     this.#services.trust.forget(Number.POSITIVE_INFINITY)
     for (const former of this.#formers.all) this.#services.put({ kind: 'continued', former }) // S1
@@ -307,6 +311,7 @@ export class Continuation implements FormerSession {
       return
     }
     former.release(this.#services.trust)
+    this.lost.follow(former.lost.sets)
     this.saved.isWanted ||= former.saved.isWanted
     this.#takeBackedUp(former, now)
     // These requests go first. They tell the node that the former session does not need these locks any

@@ -9,6 +9,7 @@ import type { NumberMap } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import { REVOKED_MAX } from '../limits.ts'
 import { endedLost, isNewLock, isOfLock } from './call-ends.ts'
+import type { SentCall } from './outgoing.ts'
 import type { Asked, Event, LockListener, MovedLock, SessionOutput } from './session-words.ts'
 
 interface Locks {
@@ -17,7 +18,7 @@ interface Locks {
 }
 
 export interface RevocationServices extends Locks {
-  nextNumber(): number
+  giveUpCall(locks: readonly number[]): SentCall
   put(output: SessionOutput): void
   lose(lock: number, end: LockEnd): void
   stop(end: SessionEnd): void
@@ -43,7 +44,7 @@ export function giveUp(session: RevocationServices, { locks, detail }: Event<'re
   }
   loseLocks(session, gone, end)
   const named = [...gone].slice(0, REVOKED_MAX)
-  put({ kind: 'send', call: { kind: 'give-up', call: session.nextNumber(), locks: named } })
+  put({ kind: 'send', call: session.giveUpCall(named) })
 }
 
 /** Tells the program that these locks are lost, and ends their calls. */

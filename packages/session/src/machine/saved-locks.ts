@@ -20,6 +20,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
+import type { LostLocks } from './lost-locks.ts'
 import { addLocksBelow, loseLocks } from './revocation.ts'
 import type { Answer } from './session-words.ts'
 import { trustUntil } from './trust.ts'
@@ -39,6 +40,7 @@ export class SavedLocks {
   /** True once the program has asked for a save, in this session or in a former one. */
   isWanted = false
   readonly #services: ContinuationServices
+  readonly #lost: LostLocks
   readonly #outlives: boolean
   readonly #mayBreak: boolean
   /** How the connection has ended, while locks that are not saved wait for an heir. */
@@ -57,8 +59,13 @@ export class SavedLocks {
       }
     | undefined
 
-  constructor(services: ContinuationServices, { survival, mayBreak }: ContinuationOptions) {
+  constructor(
+    services: ContinuationServices,
+    { survival, mayBreak }: ContinuationOptions,
+    lost: LostLocks,
+  ) {
     this.#services = services
+    this.#lost = lost
     this.#outlives = (survival?.outliveMs ?? 0) > 0
     this.#mayBreak = mayBreak
   }
@@ -142,6 +149,7 @@ export class SavedLocks {
     }
     const { keptMs, at } = this.#promise
     if (!trust.outlast(keptMs, now, this.#outlives ? at : undefined)) return false // V5
+    this.#lost.add(gone)
     loseLocks(this.#services, gone, end)
     return true
   }

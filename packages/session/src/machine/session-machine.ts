@@ -104,6 +104,7 @@ class OwnedSession implements SessionMachine {
       stop: (end) => this.#stop(end),
       awaitsBackup: (lock) => this.backupOf(lock) === 'asked',
       takeArriving: (gone) => this.#continuation.takeArriving(gone),
+      giveUpCall: (locks) => this.#continuation.lost.giveUpCall(locks),
       trust: this.#trust,
     }
   }
@@ -165,8 +166,7 @@ class OwnedSession implements SessionMachine {
 
   get canGrant(): boolean {
     const { isLeaving, isAdrift } = this.#continuation
-    const isOver = isLeaving || isAdrift || this.#ended !== undefined
-    return this.#hasAuthority && !isOver
+    return this.#hasAuthority && !isLeaving && !isAdrift && this.#ended === undefined
   }
 
   get canSave(): boolean {

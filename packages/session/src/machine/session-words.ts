@@ -69,6 +69,9 @@ export interface Credentials {
   readonly ticket: string
 }
 
+/** The numbers of the lost locks, for each of several sessions. */
+export type LostSets = ReadonlySet<ReadonlySet<number>>
+
 /** A session, in the form that its heir uses. */
 export interface FormerSession {
   /** True when the session only waits for the next one. */
@@ -81,6 +84,8 @@ export interface FormerSession {
   readonly hadBackups: boolean
   /** The locks whose first request an older session may still have. */
   readonly repeated: ReadonlySet<number>
+  /** The locks that the program has held and lost, and that may still come to the heir. */
+  readonly lost: { readonly sets: LostSets }
   /** `undefined` when no other session can continue this one. */
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */

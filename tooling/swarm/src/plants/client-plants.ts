@@ -115,6 +115,6 @@ export const clientPlants: readonly Bug[] = [
     find: 'if (waiting === undefined && !this.#backed.has(call.lock)) return false',
     replace: 'if (waiting === undefined) return false',
     note: 'a client converts a lock whose backup is still there, and waits for itself',
-    schedule: 'one-node-fails',
+    schedule: 'lasting-backups',
   },
 ]

@@ -109,6 +109,22 @@ export const lateConversions: Schedule = inRounds({
   round: delayLink,
 })
 
+/**
+ * Workers convert locks that have backups, also between PR and CW, and nothing fails. In other worlds a broken connection soon
+ * ends each backup, and so frees a conversion that waits for its own backup.
+ */
+export const lastingBackups: Schedule = {
+  name: 'lasting-backups',
+  prepare(options) {
+    const world = lateConversions.prepare(options)
+    const modes = ['CR', 'CW', 'PR', 'EX'] as const
+    const workload = { ...world.workload, modes, closeShare: 0 }
+    const faultMs = 6 * options.timing.promiseMs
+    return { ...world, workload, faultMs, connectionMs: 1_000 * faultMs, allBackUp: true }
+  },
+  run: runWithoutFaults,
+}
+
 /** A master dies after one node has not heard it for a while. So that node's backups are on their way in a move. */
 export const masterDiesUnheard: Schedule = inRounds({
   name: 'master-dies-unheard',

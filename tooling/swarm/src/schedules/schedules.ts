@@ -22,6 +22,7 @@ import {
   brokenMoves,
   estatesLag,
   estatesMove,
+  lastingBackups,
   lateConversions,
   masterDiesUnheard,
   movesInFaults,
@@ -118,6 +119,7 @@ export const schedules: readonly Schedule[] = [
   estatesLag,
   crashesAlone,
   killedAlone,
+  lastingBackups,
 ]
 
 export function findSchedule(name: string): Schedule {

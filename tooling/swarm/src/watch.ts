@@ -106,7 +106,7 @@ export function createWatch(setup: WatchSetup): Watch {
         setup.onEnd(node, why)
       },
     },
-    tell: { ...tell, onOrphan: (fact) => tell.onOrphan(keptBy(trusts.of(fact.incarnation), fact)) },
+    tell: withKeptOrphans(tell, trusts),
     onShortcut: (node, session, call) =>
       tellShortcut([onlooker, tell], { at: now(), process: processOf(node), session, call }),
     inspect(nodes) {
@@ -135,9 +135,16 @@ function tellShortcut(
 }
 
 /** Nobody believes in an orphan any more, so it lasts as long as its node may act. */
-function keptBy(trust: Trust, fact: OrphanFact): OrphanFact {
-  const client = `nobody, left by ${fact.belief.client}`
-  return { ...fact, belief: { ...fact.belief, client, trust } }
+function withKeptOrphans(tell: Hooks, trusts: Records<Incarnation, Trust>): Hooks {
+  const kept = (fact: OrphanFact): OrphanFact => {
+    const client = `nobody, left by ${fact.belief.client}`
+    return { ...fact, belief: { ...fact.belief, client, trust: trusts.of(fact.incarnation) } }
+  }
+  return {
+    ...tell,
+    onOrphan: (fact) => tell.onOrphan(kept(fact)),
+    onOrphanConfirmed: (fact) => tell.onOrphanConfirmed(kept(fact)),
+  }
 }
 
 type SessionInput = Extract<NodeInput, { kind: 'session-gone' | 'session-call' }>
@@ -191,6 +198,7 @@ function createTeller(checkers: readonly Checker[]): Hooks {
     onMoved: hook('onMoved'),
     onWritten: hook('onWritten'),
     onOrphan: hook('onOrphan'),
+    onOrphanConfirmed: hook('onOrphanConfirmed'),
     onAdopting: hook('onAdopting'),
     onPurging: hook('onPurging'),
     onWaits: hook('onWaits'),

@@ -43,6 +43,8 @@ export interface Checker {
   onWritten?(belief: Belief): void
   onLoss?(fact: LossFact): void
   onOrphan?(fact: OrphanFact): void
+  /** A node has made an orphan that was doubtful before. Both facts have the same `former`. */
+  onOrphanConfirmed?(fact: OrphanFact): void
   /** A client has called for an adoption, the adoption has failed, or its result will never be heard. */
   onAdopting?(belief: Belief, step: 'asked' | 'failed' | 'unheard'): void
   /** A client has called for a purge, the purge has dropped its orphans, or the purge was refused. */

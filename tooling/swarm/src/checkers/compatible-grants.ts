@@ -1,4 +1,4 @@
-import type { Belief, KeptFact } from '../facts.ts'
+import type { Belief, KeptFact, OrphanFact } from '../facts.ts'
 import { Records } from '../records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
@@ -35,15 +35,17 @@ export function createCompatibleGrants(): Checker {
     }
     others.add(belief)
   }
+  const onOrphan = (fact: OrphanFact): void => {
+    orphans.add(fact.belief)
+    if (fact.certain) compare(fact)
+  }
   return {
     name: NAME,
     onGrant: compare,
     onKept: compare,
     onMoved: compare,
-    onOrphan(fact) {
-      orphans.add(fact.belief)
-      if (fact.certain) compare(fact)
-    },
+    onOrphan,
+    onOrphanConfirmed: onOrphan,
   }
 }
 

@@ -13,6 +13,8 @@ interface Left {
   readonly certain: Map<Belief, Incarnation>
   /** The number of orphans that may also exist, in an unknown mode. */
   doubtful: number
+  /** The former beliefs of doubtful orphans that no known adoption or purge can have taken. */
+  readonly untouched: Set<Belief>
   /** True when an adoption was sent and its result was not heard. The master may still carry it out. */
   contested: boolean
   /** The beliefs of the clients that adopted an orphan here. */
@@ -26,21 +28,19 @@ interface Left {
  * The checker `compatible-grants` covers that an orphan blocks conflicting locks until it is adopted or purged.
  */
 export function createOrphans(): Checker {
-  const resources = new Records<string, Left>(() => ({
-    certain: new Map(),
-    doubtful: 0,
-    contested: false,
-    adopted: new Set(),
-  }))
+  const resources = new Records<string, Left>(nothingLeft)
   const purges = new Purges()
   return {
     name: NAME,
-    onOrphan({ belief, certain, incarnation }: OrphanFact) {
+    onOrphan({ belief, former, certain, incarnation }: OrphanFact) {
       const left = resources.of(belief.resource)
       if (certain) left.certain.set(belief, incarnation)
       else left.doubtful += 1
       if (left.contested || purges.mayTake(belief.resource, incarnation)) doubt(left, belief)
+      // A move may take the lock to any node before it becomes an orphan.
+      if (!certain && !purges.mayTake(belief.resource)) left.untouched.add(former)
     },
+    onOrphanConfirmed: (fact) => confirm(resources.of(fact.belief.resource), fact),
     onGrant(fact) {
       if (fact.adopted && fact.belief.mode !== undefined)
         adopt(resources.of(fact.belief.resource), fact, fact.belief.mode)
@@ -72,6 +72,7 @@ export function createOrphans(): Checker {
       }
       purges.asked(scope)
       for (const [resource, left] of resources) {
+        if (purges.mayTake(resource)) left.untouched.clear()
         for (const [orphan, incarnation] of [...left.certain]) {
           if (purges.mayTake(resource, incarnation)) doubt(left, orphan)
         }
@@ -91,8 +92,27 @@ export function createOrphans(): Checker {
   }
 }
 
+function nothingLeft(): Left {
+  return {
+    certain: new Map(),
+    doubtful: 0,
+    untouched: new Set(),
+    contested: false,
+    adopted: new Set(),
+  }
+}
+
+/** Makes a doubtful orphan certain, unless it may have gone before its client heard of it. */
+function confirm(left: Left, { at, belief, former, incarnation }: OrphanFact): void {
+  if (left.untouched.delete(former) && !left.contested && belief.trust.until > at) {
+    left.doubtful -= 1
+    left.certain.set(belief, incarnation)
+  } else belief.mode = undefined
+}
+
 function adopt(left: Left, { at, belief }: GrantFact, mode: LockMode): void {
   left.adopted.add(belief)
+  left.untouched.clear()
   doubtPowerless(left, at)
   const alike = [...left.certain].filter(
     ([orphan]) =>
@@ -148,8 +168,8 @@ class Purges {
     this.#scopes.delete(scope)
   }
 
-  /** Whether a purge may drop an orphan, also one that was left after the call for the purge. */
-  mayTake(resource: string, left: Incarnation): boolean {
+  /** Whether a purge may drop an orphan, also one that was left after the call for the purge. Without `left`: on any node. */
+  mayTake(resource: string, left: Incarnation = ''): boolean {
     for (const { space, node } of this.#scopes) {
       const ofSpace = space === undefined || resource.startsWith(`${space}/`)
       const ofNode = node === undefined || (this.#ids.get(left) ?? node) === node

@@ -30,6 +30,7 @@ import type {
   RequestOptions,
   UnlockOptions,
 } from './contract.ts'
+import { ExpectedOrphans } from './expected-orphans.ts'
 
 export interface BookSetup {
   readonly client: string
@@ -42,11 +43,13 @@ export interface BookSetup {
 
 export class LockBook {
   readonly locks = new Map<number, ClientLock>()
+  readonly orphans: ExpectedOrphans
   readonly #setup: BookSetup
   #lastLock = 0
 
   constructor(setup: BookSetup) {
     this.#setup = setup
+    this.orphans = new ExpectedOrphans(setup)
   }
 
   add(options: RequestOptions | AdoptOptions, trust: Trust = { until: 0 }): ClientLock {
@@ -130,12 +133,13 @@ export class LockBook {
     for (const one of locks) this.#stopsUsing(one)
   }
 
-  /** The orphan is not certain, because the session may end before its node has the call. */
+  /** The orphan is not certain yet, because the session may end before its node has the call. */
   #bequeaths(lock: ClientLock, incarnation: Incarnation): void {
     const { tell, now } = this.#setup
     const { belief } = lock
     if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
     tell.onOrphan({ at: now(), belief: { ...belief }, former: belief, certain: false, incarnation })
+    this.orphans.add(lock, 'unlock')
     lock.persistent = undefined
   }
 

@@ -3,7 +3,7 @@
  * node with their locks. The next session of such a client continues the former ones, as in the client library.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { SessionOutput } from '@holdfast/session'
+import type { SessionEvent, SessionOutput } from '@holdfast/session'
 import { drawExponential } from '@holdfast/simulator'
 import { Violation } from '../checkers/checker.ts'
 import type { Completion } from './completion.ts'
@@ -101,7 +101,7 @@ export class Sessions {
       onEvent: (event) => {
         if (event.kind === 'continued' && !event.isKnown && event.call > 0) this.#assertNotSaved()
         if (session.threadTakes(event)) return
-        process.whenRunning(() => session.put({ kind: 'event', event }))
+        process.whenRunning(() => this.#read(event, session))
       },
       onExpired: () => {
         if (session === this.current && !this.isMoving) this.#setup.onExpired(session)
@@ -112,6 +112,12 @@ export class Sessions {
     session.awaitOpening()
     if (outliveMs !== undefined && (outliveMs > 0 || backups)) this.#cutLater(session)
     return session
+  }
+
+  #read(event: SessionEvent, session: VirtualSession): void {
+    session.put({ kind: 'event', event })
+    if (session === this.current)
+      this.#setup.book.orphans.onEvent(event, session, this.#numbers.last)
   }
 
   /** The next start of a node does not know the former session. Then the client must not trust a saved lock any more. */
@@ -186,8 +192,11 @@ export class Sessions {
   #hearOfFormer(output: SessionOutput, session: VirtualSession): void {
     if (output.kind === 'completed') this.#loseUnanswered(output.completion)
     if (output.kind === 'lost') {
+      const { locks, orphans } = this.#setup.book
+      const lock = locks.get(output.lock)
       // The session may have had only a backup of the lock.
-      if (this.#setup.book.locks.get(output.lock)?.home !== session.trust) return
+      if (lock?.home !== session.trust) return
+      if (lock.persistent === true) orphans.add(lock, 'loss')
       if (output.end.reason === 'continued') this.#assertNotLeftBehind(output.lock, session)
       this.lose(output.lock)
     } else if (output.kind === 'ended') {

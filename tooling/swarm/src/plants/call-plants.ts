@@ -109,4 +109,12 @@ export const callPlants: readonly Bug[] = [
     replace: 'const asked = members',
     note: 'a purge of what one node has left takes the orphans of all nodes',
   },
+  {
+    name: 'unlock-leaves-no-orphan',
+    file: 'packages/lock-engine/src/holder/session-calls.ts',
+    find: 'else if (unlock.orphan === true) {',
+    replace: 'else if (unlock.orphan === true && lock.granted === undefined) {',
+    note: 'an unlock with `orphan` gives back only a pending adoption, and frees a granted lock',
+    schedule: 'estates-move',
+  },
 ]

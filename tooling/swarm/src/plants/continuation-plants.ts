@@ -139,6 +139,14 @@ export const continuationPlants: readonly Bug[] = [
     schedule: 'estates-move',
   },
   {
+    name: 'late-lock-leaves-no-orphan',
+    file: 'packages/session/src/machine/continuation.ts',
+    find: 'this.lost.follow(former.lost.sets)',
+    replace: '',
+    note: 'the next session frees a persistent lock that comes after its program has lost it',
+    schedule: 'estates-lag',
+  },
+  {
     name: 'adopted-beside-its-backup',
     file: 'packages/lock-engine/src/master/survival.ts',
     find: 'isOrphan(copy) && partnerOf(copy) === undefined',

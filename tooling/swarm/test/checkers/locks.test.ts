@@ -133,6 +133,19 @@ describe('compatible-grants', () => {
     checker.onGrant?.(grant(belief('b'), 'EX'))
   })
 
+  test.each(['nothing', 'an adoption', 'a purge'])('an orphan is confirmed after %s', (between) => {
+    const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
+    const left = belief('nobody', { mode: 'PR' })
+    const fact = { at: 100, belief: left, former: belief('a'), certain: true, incarnation: 'n1-1' }
+    orphans.onOrphan?.({ ...fact, belief: { ...left }, certain: false })
+    if (between === 'an adoption') orphans.onGrant?.(grant(belief('b'), 'PR', { adopted: true }))
+    if (between === 'a purge') orphans.onPurging?.({}, 'asked')
+    for (const one of [orphans, checker]) one.onOrphanConfirmed?.(fact)
+    const write = () => checker.onGrant?.(grant(belief('c'), 'EX'))
+    if (between === 'nothing') expect(write).toThrow(/of nobody/)
+    else expect(write).not.toThrow()
+  })
+
   test('a purge of one node takes nothing that a session of another has left', () => {
     const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
     const nodes = [process('n1'), process('n2')]

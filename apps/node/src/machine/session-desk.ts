@@ -18,14 +18,13 @@ import type { NodeInput, SessionNumber } from './inputs.ts'
 import type { NodeLimits } from './options.ts'
 import type { Outbox } from './outbox.ts'
 import { Promises } from './promises.ts'
-import { type OrphanRevoked, Revocations } from './revocations.ts'
+import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
 import { type KnownSession, Sessions } from './sessions.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** The calls with which an operator changes something. */
 export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
-type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
 export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 
@@ -333,7 +332,7 @@ export class SessionDesk {
     const { session, call } = next
     const { engine } = this.#context
     if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
-    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call.locks, now)
+    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
     else if (call.kind === 'orphan-revoked') engine.handle(call, now)
     else if (this.#sessions.has(session) || countsAfterEnd(call))
       engine.handle({ kind: 'call', session, call }, now)

@@ -43,23 +43,30 @@ export async function convertInTime(
   void lock.cancel()
   const from = lock.claim
   const range = flags.range === undefined ? from.range : rangeOf(flags.range)
-  const canUndo =
+  const isHarmless =
     lock.conversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
+  // Later conversions wait from now on, because the undoing would take their grants back, too.
+  const end = holdBackConversions(lock)
   const late = await before(performance.now() + ANSWER_MS, converting)
   if (late !== undefined) {
+    end()
     const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
     return isTimedOut ? { ...late, outcome: 'timed-out' } : late
   }
   const outcome = converting.then((completion) => completion.outcome)
-  abandon(lock, finish(lock, outcome, canUndo ? from : undefined))
+  // A conversion through the handle does not wait.
+  const canUndo = isHarmless && lock.conversions === 1
+  void finish(lock, outcome, canUndo ? from : undefined).then(end)
   if (canUndo) return
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
 }
 
-function abandon(lock: EnqueuedLock, finishing: Promise<void>): void {
+/** Returns the function that lets the conversions go on. */
+function holdBackConversions(lock: EnqueuedLock): () => void {
   const ends = abandoned.get(lock) ?? new Set()
-  const end: Promise<boolean> = finishing.then(() => ends.delete(end))
-  abandoned.set(lock, ends.add(end))
+  const { promise, resolve } = Promise.withResolvers<boolean>()
+  abandoned.set(lock, ends.add(promise))
+  return () => resolve(ends.delete(promise))
 }
 
 /** Waits for the late answer. After a grant, converts the lock back to `undo`. */

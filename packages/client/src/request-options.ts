@@ -61,6 +61,7 @@ export interface AcquireOptions extends PlaceOptions {
 /**
  * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the call
  * also while its node does not answer. The lock is then an orphan again, although it may have a new token.
+ * Only with `persistent` does the orphan also stay when the connection is silent until the session has ended.
  */
 export interface AcquireOrphanOptions
   extends Omit<PlaceOptions, 'range'>,

@@ -43,6 +43,19 @@ test('the call ends with its signal, and the next conversion comes after the und
   expect(lock.mode).toBe('PW')
 })
 
+test('the client does not undo a conversion that the program makes right after an abort', async () => {
+  await using play = await slowNode()
+  const { nodes, space, lock } = play
+  const aborted = lock.convert('EX', { signal: AbortSignal.timeout(1) }).catch(() => undefined)
+  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'cancel'), 'the cancel')
+  const next = lock.convert('EX')
+  await aborted
+  nodes.goOn()
+  await next
+  expect(await space.tryAcquire('a', { mode: 'PR' })).toBe(undefined)
+  expect(lock.mode).toBe('EX')
+})
+
 async function doubtOf(converting: Promise<void>): Promise<LockInDoubtError> {
   const error = await converting.catch((reason: unknown) => reason)
   if (LockInDoubtError.is(error)) return error

@@ -22,7 +22,11 @@ function startThread(): Worker {
   }
   // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
   const start = `import(${JSON.stringify(file.href)})`
-  const started = new Worker(start, { eval: true, name: 'holdfast connections' })
+  const started = new Worker(start, {
+    eval: true,
+    name: 'holdfast connections',
+    ...withoutDebugger(),
+  })
   started.on('error', (error) => process.emitWarning(error, 'HoldfastThreadWarning'))
   started.once('exit', () => {
     thread = undefined
@@ -30,6 +34,13 @@ function startThread(): Worker {
   // Open connections keep the process alive, as sockets do; the thread alone does not.
   started.unref()
   return started
+}
+
+/** With `--inspect-brk` or `--inspect-wait`, the thread would wait for a debugger of its own. */
+function withoutDebugger(): { readonly execArgv?: string[] } {
+  const { execArgv } = process
+  if (!execArgv.some((flag) => /^--inspect-(brk|wait)/.test(flag))) return {}
+  return { execArgv: execArgv.filter((flag) => flag.startsWith('--conditions=')) }
 }
 
 /** `url` is absent in a CommonJS bundle. */

@@ -17,6 +17,15 @@ export function typedName({ space, path = [], name }: LockReport['resource']): s
   return [...flag, ...[...path, name].map(writeName)].map(shellWord).join(' ')
 }
 
+/** The command that takes the resource from its holders. A name that looks like a flag must stand behind `--`. */
+export function releaseCommand(resource: LockReport['resource']): string {
+  const { space, path = [], name } = resource
+  if (![...path, name].some((one) => one.startsWith('-')))
+    return `holdfast release ${typedName(resource)} --force`
+  const names = typedName({ ...resource, space: 'default' })
+  return `holdfast release --force --space ${shellWord(writeName(space))} -- ${names}`
+}
+
 /** Quotes a word for the shell if it needs that. */
 function shellWord(word: string): string {
   return /^[\w./:@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -1,4 +1,4 @@
-/** `release` meets a program that lives and does not answer, as one that blocks with `mayBlockMs`. */
+/** `release` meets a program that lives and does not answer, as one that blocks with `mayBlockMs`. It also meets lists that mislead. */
 import type { Cluster, LockQueryFilter } from '@holdfast/client'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { release } from '../src/commands/release.ts'
@@ -20,8 +20,12 @@ const below = held(2, 'page', { resource: { space: 'default', path: ['payroll'],
 const request = held(3, 'payroll', { queue: 'waiting', granted: undefined, wanted: 'EX' })
 
 /** Takes `payroll` from a program that also has these locks, and wakes up after `blockMs`. */
-async function releaseBeside(others: readonly ReturnType<typeof held>[], blockMs = 600_000) {
-  let locks = [held(1, 'payroll'), ...others]
+async function releaseBeside(
+  others: readonly ReturnType<typeof held>[],
+  blockMs = 600_000,
+  own = held(1, 'payroll'),
+) {
+  let locks = [own, ...others]
   const steps: string[] = []
   const since = performance.now()
   const note = (step: string) =>
@@ -79,3 +83,49 @@ test.each([3_000, 20_000])(
     ])
   },
 )
+
+test('the NL lock above a web lock does not count as another lock', async () => {
+  const root = held(2, 'all', { granted: 'NL' })
+  const own = held(1, 'payroll', { resource: { space: 'default', path: ['all'], name: 'payroll' } })
+  expect((await releaseBeside([root], 600_000, own)).code).toBe(0)
+})
+
+const payroll = held(1, 'payroll', { program: { name: 'cruncher', pid: 1 } })
+
+test.each([
+  ['a partial list does not show that the lock is free', ['partial', payroll], 0, ['n1/3#1']],
+  [
+    'another program with the number of the session keeps its lock',
+    [{ ...payroll, program: { name: 'innocent', pid: 2 } }],
+    0,
+    [],
+  ],
+  [
+    'a lock that may have moved is not called free',
+    [
+      { ...payroll, session: '4' },
+      { ...payroll, session: '4' },
+    ],
+    75,
+    [],
+  ],
+])('%s', async (_, later, code, revoked) => {
+  const lists = [payroll, ...later]
+  const targets: string[] = []
+  const cluster = {
+    status: async () => ({}),
+    locks({ onPartial }: { onPartial?: () => void }) {
+      const list = lists.splice(0, 1)
+      if (list[0] !== 'partial') return list
+      onPartial?.()
+      return []
+    },
+    revoke: async (target: string) => targets.push(target),
+  }
+  const flags = { names: ['payroll'], space: 'default', force: true, yes: true }
+  const ended = release(cluster as unknown as Cluster, flags, {
+    tell: vi.fn(),
+  } as unknown as Terminal)
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect([await ended, targets]).toEqual([code, revoked])
+})

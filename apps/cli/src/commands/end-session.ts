@@ -7,14 +7,16 @@ import {
 } from '@holdfast/client'
 import { confirm } from '../confirm.ts'
 import { EXIT, usageError } from '../exit-code.ts'
-import { typedName } from '../lock-words.ts'
+import { releaseCommand } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions, isSameProgram, sessionId } from './find-sessions.ts'
+import { findSessions, isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
 import { readLocksFlags } from './locks-flags.ts'
 import { whose } from './show.ts'
 import {
   ANSWER_MS,
+  assertReason,
+  findDoubtful,
   listTaken,
   namesOf,
   PATIENCE_MS,
@@ -33,6 +35,7 @@ export async function endSession(
   { session, why, yes }: TakeFlags & { readonly session: string },
   terminal: Terminal,
 ): Promise<number> {
+  assertReason(why)
   const { filter } = readLocksFlags({ session })
   const taken = await listTaken(() => findLocks(cluster, filter))
   const all = await findSessions(cluster)
@@ -47,12 +50,14 @@ export async function endSession(
     const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
     terminal.tell([question, ...others.map(siblingWords)].join('\n'), { event: 'asked' })
     if (yes !== true) await confirm(terminal)
-    await revoke(cluster, session, why)
+    await revoke(cluster, open, why)
   } else if (held.length > 0) {
     const sentence = `Session ${session} has no connection any more. Its program may trust ${namesOf(held)} for some seconds. This command waits.`
     terminal.tell(sentence, { event: 'waiting' })
   }
-  const left = await awaitEnd(cluster, target, taken)
+  // The program may have got more locks while the operator read the question.
+  const locks = [...taken.locks, ...(await findLocks(cluster, filter))]
+  const left = await awaitEnd(cluster, target, { ...taken, locks })
   const kept = left.filter(({ orphan }) => orphan !== true)
   if (kept.length > 0) return tellHeld(terminal, `The program still holds ${namesOf(kept)}.`, kept)
   const sessions = others.map(sessionId)
@@ -62,7 +67,15 @@ export async function endSession(
 }
 
 /** The session may have ended by itself while the operator read the question. */
-async function revoke(cluster: Cluster, session: string, why: string | undefined): Promise<void> {
+async function revoke(cluster: Cluster, shown: Target, why: string | undefined): Promise<void> {
+  const session = sessionId(shown)
+  if (
+    (await findSessions(cluster)).some(
+      (one) => sessionId(one) === session && isOtherProgram(one, shown),
+    )
+  ) {
+    throw usageError(`session ${session} belongs to another program now; see holdfast sessions`)
+  }
   try {
     await cluster.revoke(session, why)
   } catch (error) {
@@ -91,7 +104,7 @@ async function awaitEnd(
     const hasMoved = kept.every((lock) => sessionId(lock) !== sessionId(target))
     if (kept.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
   }
-  return []
+  return await findDoubtful(taken, find)
 }
 
 /** The other sessions of the same program. */
@@ -111,7 +124,7 @@ function restWords(siblings: readonly string[], orphans: readonly LockReport[]):
   if (siblings.length > 0)
     rest.push(`the program keeps the locks and requests of ${siblings.join(', ')}`)
   if (first !== undefined) {
-    const way = `holdfast release ${typedName(first.resource)} --force`
+    const way = releaseCommand(first.resource)
     rest.push(`its persistent locks stay as orphans: ${namesOf(orphans)}. To free one: ${way}`)
   }
   return rest.length === 0 ? 'and its locks are free' : `but ${rest.join(', and ')}`

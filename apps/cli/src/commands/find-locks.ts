@@ -1,7 +1,7 @@
 /** Finds locks for the commands of an operator. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
-import { usageError } from '../exit-code.ts'
+import { EXIT, ExitError, usageError } from '../exit-code.ts'
 import { typedName, writeResource } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { readLocksFlags } from './locks-flags.ts'
@@ -17,6 +17,8 @@ export interface NamedLock {
 const LOCKS_MAX = 10_000
 /** How often a command that lists locks makes sure that the cluster still has a majority, in ms. */
 const LOOK_MS = 2_000
+/** How long a command waits for a whole list of locks, in ms. */
+const RECOVERY_MS = 30_000
 
 /** All locks on one name, in the order of its queues. When there are none, tells where such a name is locked. */
 export async function locksOn(
@@ -42,7 +44,8 @@ export async function tellElsewhere(
 ): Promise<void> {
   const typed = names.join(' > ')
   const all = (await findLocks(cluster, {})).map(({ resource }) => resource)
-  const isTyped = (shown: string): boolean => shown === typed || shown.endsWith(`/${typed}`)
+  const isTyped = (shown: string): boolean =>
+    shown === typed || shown.endsWith(`/${typed}`) || shown.endsWith(` > ${typed}`)
   const named = all.filter(({ space }) => space !== '')
   const copied = named.find((resource) => writeResource(resource) === typed)
   if (copied !== undefined) {
@@ -61,18 +64,36 @@ export async function tellElsewhere(
   terminal.tell(`${what} on ${writeResource(meant)}. Name it as: ${resource}`, { resource })
 }
 
-export function findLocks(
+/** Asks again while locks may be missing, because a command would take a missing lock for a free one. */
+export async function findLocks(
   cluster: Cluster,
   filter: LockQueryFilter,
 ): Promise<readonly LockReport[]> {
-  return whileActing(cluster, async () => {
-    const found: LockReport[] = []
-    for await (const lock of cluster.locks({ filter })) {
-      found.push(lock)
-      if (found.length === LOCKS_MAX) break
-    }
-    return found
-  })
+  const until = performance.now() + RECOVERY_MS
+  while (performance.now() < until) {
+    const found = await whileActing(cluster, () => readWhole(cluster, filter))
+    if (found !== undefined) return found
+    await delay(100)
+  }
+  const sentence =
+    'the nodes do not know all locks yet after a change of the cluster: see holdfast status'
+  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+/** `undefined` when locks may be missing. */
+async function readWhole(
+  cluster: Cluster,
+  filter: LockQueryFilter,
+): Promise<readonly LockReport[] | undefined> {
+  const found: LockReport[] = []
+  let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
+  for await (const lock of cluster.locks({ filter, onPartial })) {
+    if (found.push(lock) === LOCKS_MAX) break
+  }
+  return isPartial ? undefined : found
 }
 
 /**

@@ -19,3 +19,9 @@ type OfProgram = Pick<LockReport, 'program'>
 export function isSameProgram({ program: a }: OfProgram, { program: b }: OfProgram): boolean {
   return a?.pid !== undefined && a.pid === b?.pid && a.host === b.host && a.name === b.name
 }
+
+/** True when the programs are known to differ. Each start of a node gives out the same session numbers again. */
+export function isOtherProgram({ program: a }: OfProgram, { program: b }: OfProgram): boolean {
+  if (a === undefined || b === undefined) return false
+  return a.pid !== b.pid || a.host !== b.host || a.name !== b.name
+}

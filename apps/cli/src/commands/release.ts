@@ -11,6 +11,8 @@ import { idOf } from './locks-table.ts'
 import { whoHas, whose } from './show.ts'
 import {
   ANSWER_MS,
+  assertReason,
+  findDoubtful,
   listTaken,
   namesOf,
   PATIENCE_MS,
@@ -29,6 +31,7 @@ export async function release(
   { why, yes, force, ...named }: ReleaseFlags & NamedLock,
   terminal: Terminal,
 ): Promise<number> {
+  assertReason(why)
   const taken = await listTaken(() => locksOn(cluster, named, terminal))
   if (taken.locks.length === 0) {
     terminal.tell(`no program holds ${named.space}/${named.names.join(' > ')}`, { event: 'free' })
@@ -43,11 +46,18 @@ export async function release(
   terminal.tell(`This takes ${name} from\n${who}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
   const { filter } = readLocksFlags({ resource: named.names, space: named.space })
+  const find = (): Promise<readonly LockReport[]> => findLocks(cluster, filter)
   const revoker = new Revoker(cluster, why, terminal)
-  for await (const { left, waitedMs } of whileHeld(taken, () => findLocks(cluster, filter))) {
+  for await (const { left, waitedMs } of whileHeld(taken, find)) {
     if (waitedMs >= PATIENCE_MS) return tellHeld(terminal, `${name} is still held.`, left)
     for (const lock of left) await revoker.revoke(lock)
     for (const locks of Map.groupBy(left, sessionId).values()) await revoker.endIfSilent(locks)
+  }
+  const doubtful = await findDoubtful(taken, find)
+  if (doubtful.length > 0) {
+    const sentence = `The same program holds ${name} in another session now. To take that lock, repeat this command.`
+    terminal.tell(sentence, { event: 'held', sessions: doubtful.map(sessionId) })
+    return EXIT.busy
   }
   terminal.tell(`done: the holders have lost ${name}`, { event: 'free' })
   return EXIT.ok
@@ -98,8 +108,10 @@ class Revoker {
     const all = await findLocks(this.#cluster, { session })
     const rest = all.filter((one) => !taken.some((gone) => gone.lock === one.lock))
     if (rest.length === all.length) return
-    const below = `${writeResource(lock.resource)} > `
-    const others = rest.filter(({ resource }) => !writeResource(resource).startsWith(below))
+    // An NL lock above only serves as a parent, as the root of web locks does.
+    const isParent = (one: LockReport): boolean =>
+      one.granted === 'NL' && one.queue === 'granted' && isBelow(lock, one)
+    const others = rest.filter((one) => !isBelow(one, lock) && !isParent(one))
     const silence = `${whose(lock)} does not answer. Its session ${session}`
     const fields = { event: 'no-answer', sessions: [session] }
     if (others.length > 0) {
@@ -123,4 +135,8 @@ class Revoker {
 /** A lock that has moved, or has become an orphan, needs another revocation. */
 function stateOf(lock: LockReport): string {
   return lock.orphan === true ? `orphan ${idOf(lock)}` : idOf(lock)
+}
+
+function isBelow(lock: LockReport, above: LockReport): boolean {
+  return writeResource(lock.resource).startsWith(`${writeResource(above.resource)} > `)
 }

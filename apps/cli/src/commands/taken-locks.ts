@@ -1,10 +1,11 @@
 /** Follows the locks that an operator takes, until they are free. Meanwhile a lock may move to another session of its program. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
-import { EXIT } from '../exit-code.ts'
+import { EXIT, usageError } from '../exit-code.ts'
 import { writeResource } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
-import { isSameProgram, sessionId } from './find-sessions.ts'
+import { isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
+import { idOf } from './locks-table.ts'
 
 /** How long a command waits for the locks, in ms. */
 export const PATIENCE_MS = 30_000
@@ -23,13 +24,16 @@ type Find = () => Promise<readonly LockReport[]>
 /** The granted locks that the operator has seen. */
 export interface Taken {
   readonly locks: readonly LockReport[]
-  /** When the command asked for them. */
+  /** The requests that waited at that time. */
+  readonly waiting: readonly LockReport[]
+  /** When the command asked for the list. */
   readonly listedAt: number
 }
 
 export async function listTaken(find: Find): Promise<Taken> {
   const listedAt = performance.now()
-  return { locks: (await find()).filter(isGranted), listedAt }
+  const all = await find()
+  return { locks: all.filter(isGranted), waiting: all.filter((one) => !isGranted(one)), listedAt }
 }
 
 /** Gives the taken locks as `find` shows them now, again and again. Ends when none is left. */
@@ -60,9 +64,29 @@ function isGranted({ granted }: LockReport): boolean {
  * may have that number, too. But that grant has a new token, and is younger than the operator's list.
  */
 function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
-  if (sessionId(lock) === sessionId(taken)) return true
-  if (!isSameProgram(lock, taken) || namesOf([lock]) !== namesOf([taken])) return false
+  if (sessionId(lock) === sessionId(taken)) return !isOtherProgram(lock, taken)
+  if (!isAlike(lock, taken)) return false
   return lock.forMs > listAgeMs || (lock.token !== undefined && lock.token === taken.token)
+}
+
+function isAlike(lock: LockReport, taken: LockReport): boolean {
+  return (
+    lock.lock === taken.lock && isSameProgram(lock, taken) && namesOf([lock]) === namesOf([taken])
+  )
+}
+
+/** The locks that may be new grants, or taken locks whose age and token have changed. Only the operator can decide on them. */
+export async function findDoubtful(
+  { locks, waiting }: Taken,
+  find: Find,
+): Promise<readonly LockReport[]> {
+  const waited = new Set(waiting.map(idOf))
+  const granted = (await find()).filter((lock) => isGranted(lock) && !waited.has(idOf(lock)))
+  return granted.filter((lock) => locks.some((taken) => isAlike(lock, taken)))
+}
+
+export function assertReason(why = ''): void {
+  if (why.length > 1_000) throw usageError('--why must have 1,000 characters at most')
 }
 
 export function namesOf(locks: readonly LockReport[]): string {

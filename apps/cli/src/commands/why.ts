@@ -1,6 +1,6 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import { EXIT } from '../exit-code.ts'
-import { typedName, writeResource } from '../lock-words.ts'
+import { releaseCommand, writeResource } from '../lock-words.ts'
 import { formatMillis } from '../table.ts'
 import { type Terminal, toJson } from '../terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
@@ -114,7 +114,7 @@ function inWords(
     return [
       ...lines,
       'This is a circle: each program waits for the next one, for ever.',
-      `To break it: holdfast release ${typedName(last.holder.resource)} --force`,
+      `To break it: ${releaseCommand(last.holder.resource)}`,
     ]
   }
   return [...lines, ...endWords(last)]
@@ -129,7 +129,7 @@ function waitWords(holder: LockReport, wait: LockReport): string {
 
 function endWords({ holder, isConnected }: Step): readonly string[] {
   const { node, session, orphan, resource } = holder
-  if (orphan === true) return [`To free it: holdfast release ${typedName(resource)} --force`]
+  if (orphan === true) return [`To free it: ${releaseCommand(resource)}`]
   if (!isConnected) {
     const fate = holder.persistent === true ? 'becomes an orphan' : 'is free'
     return [

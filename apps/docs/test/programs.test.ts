@@ -27,7 +27,8 @@ let addresses: readonly string[]
 let cluster: Cluster
 
 beforeAll(async () => {
-  const port = String(randomInt(20_000, 40_000))
+  // From 32,768 on, the system gives ports to outgoing connections, and one of them could take the port of a node.
+  const port = String(randomInt(20_000, 32_000))
   const flags = ['--json', '--port', port, '--data', join(folder, 'nodes')]
   nodes = startProgram(pathOf('../cli/src/main.ts'), ['up', ...flags])
   addresses = JSON.parse(await nodes.said(/^{"addresses"/)).addresses

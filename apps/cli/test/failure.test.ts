@@ -107,7 +107,8 @@ describe('a node that dies', () => {
     await using after = await waiting
     expect(before.signal.aborted).toBe(true)
     expect(after.token ?? 0n).toBeGreaterThan(before.token ?? 0n)
-    expect(kept.held).toBe(true)
+    const lastLines = cluster.log.slice(-30).map((line) => JSON.stringify(line))
+    expect(kept.held, [kept.signal.reason, ...lastLines].join('\n')).toBe(true)
     await kept.unlock()
   })
 

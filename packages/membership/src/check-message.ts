@@ -73,7 +73,7 @@ const bodies: Shapes<MessageBody> = {
     { leading: isBallot },
   ],
   support: [{ supported: isIncarnation, echo: isUint(), active: isEpoch }, {}],
-  'pre-vote': [{ ballot: isBallot }, {}],
+  'pre-vote': [{ ballot: isBallot }, { isUrgent: isFlag }],
   'pre-vote-granted': [{ ballot: isBallot }, {}],
   prepare: [{ ballot: isBallot }, { founding: isText(64) }],
   promise: [

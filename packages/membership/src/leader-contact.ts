@@ -16,6 +16,19 @@ export function restartElectionTimer(state: State): void {
   state.timers.set('election', state.now + electionWaitMs(state))
 }
 
+/**
+ * True when this voter has accepted the next view, and has not heard of its decision. Such a voter supports no member
+ * (`heartbeat.ts`). If the leader dies now, all leases could end during an ordinary wait for an election.
+ */
+export function isElectionUrgent({ memory: { view, accepted } }: State): boolean {
+  return accepted !== undefined && accepted.view.clusterId === view?.clusterId
+}
+
+/** A leader that is silent for so long counts as gone. It repeats an open proposal each `retryMs`, so its death shows sooner then. */
+export function leaderSilenceMs({ timing }: State, isUrgent: boolean): Millis {
+  return isUrgent ? Math.min(timing.electionMs, 2 * timing.retryMs) : timing.electionMs
+}
+
 /** Sets the timer that repeats unanswered messages. */
 export function retryLater(state: State): void {
   state.timers.set('retry', state.now + state.timing.retryMs)
@@ -38,8 +51,13 @@ export function noteLeader(state: State, node: NodeName, ballot: Ballot): void {
   if (state.leader?.node !== node) state.out.observe({ kind: 'leader-changed', leader: node })
   state.leader = { node, ballot }
   state.election.leaderHeardAt = state.now
+  if (node === state.self.node) return
   // A leader or candidate has promised its own ballot, so that of the other leader is higher.
-  if (node !== state.self.node) stepDown(state)
+  stepDown(state)
+  if (!isElectionUrgent(state)) return
+  // Only the first attempt comes so soon. Otherwise candidates with slow disks could interrupt each other for ever.
+  const spread = 2 + state.random.below(1000) / 1000
+  state.timers.set('election', state.now + spread * leaderSilenceMs(state, true))
 }
 
 export function forgetLeader(state: State): void {

@@ -65,7 +65,12 @@ export type MessageBody =
       readonly echo: number
       readonly active: Epoch
     }
-  | { readonly kind: 'pre-vote'; readonly ballot: Ballot }
+  | {
+      readonly kind: 'pre-vote'
+      readonly ballot: Ballot
+      /** True when the leader has left the sender with an open proposal. */
+      readonly isUrgent?: boolean
+    }
   | { readonly kind: 'pre-vote-granted'; readonly ballot: Ballot }
   | {
       readonly kind: 'prepare'

@@ -22,6 +22,7 @@ export interface MembershipTiming {
   readonly guardMs: Millis
   /**
    * How long a voter waits for a leader before it asks for votes: once to twice this time. Default 1500.
+   * In the middle of a change of view, a voter waits only four to six times `retryMs`.
    */
   readonly electionMs: Millis
   /** How long a leader gathers evidence before it proposes a view. Default 100. */

@@ -4,6 +4,8 @@ import { firstView } from '../founding.ts'
 import {
   electionWaitMs,
   forgetLeader,
+  isElectionUrgent,
+  leaderSilenceMs,
   noteLeader,
   retryLater,
   stepDown,
@@ -52,7 +54,7 @@ export function onElectionTimeout(state: State): void {
   // The pre-vote comes first, so that a voter that was cut off does not disturb a leader that all others
   // hear.
   state.role.current = { kind: 'pre-candidate', ballot, granted: [] }
-  askVoters(state, { kind: 'pre-vote', ballot })
+  askVoters(state, { kind: 'pre-vote', ballot, ...(isElectionUrgent(state) && { isUrgent: true }) })
 }
 
 function nextBallot(state: State): Ballot {
@@ -70,7 +72,7 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
     state.leader !== undefined &&
     state.leader.node !== from.node &&
     heardAt !== undefined &&
-    state.now - heardAt < state.timing.electionMs
+    state.now - heardAt < leaderSilenceMs(state, message.isUrgent === true)
   if (hearsLeader || compareBallots(message.ballot, state.memory.promised) <= 0) {
     const { promised } = state.memory
     if (!hearsLeader && promised !== undefined)

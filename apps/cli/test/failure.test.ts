@@ -83,6 +83,8 @@ async function staysAfter(signal: 'SIGTERM' | 'SIGKILL'): Promise<boolean> {
   const held = await holding.lockspace('test').acquire(`until ${signal}`)
   const next = waiting.lockspace('test').acquire(`until ${signal}`)
   await new Promise((resolve) => held.onBlocking(resolve))
+  // Only a backup saves a lock in a crash. Without this wait, chance would decide whether the lock has one by then.
+  if (signal === 'SIGKILL') await expect.poll(() => held.backUp()).toBe(true)
   await cluster.restartNode('n3', signal)
   const stays = held.held
   if (stays) await held.unlock()
@@ -90,13 +92,14 @@ async function staysAfter(signal: 'SIGTERM' | 'SIGKILL'): Promise<boolean> {
   return stays
 }
 
-test('a held lock outlives an orderly stop of its node, and is passed on after a crash', async () => {
-  expect([await staysAfter('SIGTERM'), await staysAfter('SIGKILL')]).toEqual([true, false])
+test('a held lock outlives an orderly stop of its node, and with a backup also a crash', async () => {
+  expect([await staysAfter('SIGTERM'), await staysAfter('SIGKILL')]).toEqual([true, true])
 })
 
 describe('a node that dies', () => {
   test('takes the locks that it mastered nowhere: others master them, tokens rise, holders keep theirs', async () => {
-    await using first = await cluster.connect(0)
+    // This program gets no backup, so its lock goes with the node.
+    await using first = await cluster.connect(0, { reconnect: false })
     await using second = await cluster.connect(1)
     const kept = await second.lockspace('test').acquire('kept', { mode: 'PR' })
     const before = await first.lockspace('test').acquire('mastered')

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { connect } from '@holdfast/client'
+import { type ConnectOptions, connect } from '@holdfast/client'
 import { afterAll } from 'vitest'
 import type { Access } from '../src/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
@@ -123,10 +123,11 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     /** Runs a fixture of this folder, in the same way. */
     script: (file: URL, args: readonly string[], more?: NodeJS.ProcessEnv) =>
       spawned([SOURCE, fileURLToPath(file), ...args], more),
-    connect: (index = 0) =>
+    connect: (index = 0, options: ConnectOptions = {}) =>
       connect([...addresses.slice(index), ...addresses.slice(0, index)], {
         cluster: 'play',
         token: clientToken,
+        ...options,
       }),
     /** Resolves when these nodes are exactly the members of an active view, and all say so. */
     async gathered(expected: readonly string[]): Promise<void> {

@@ -153,3 +153,34 @@ test('watch refuses a pause that would keep the nodes busy', async () => {
   const watching = said((terminal) => watch(operator, { every: '0', once: true }, terminal))
   await expect(watching).rejects.toMatchObject({ exitCode: 64 })
 })
+
+test('release names the orphans that an adoption has parted from their parent', async () => {
+  await using store = await program('parted')
+  const parent = await store.space.acquire('-shelf')
+  await store.space.acquire('book', { parent, persistent: true })
+  await end(parent.handle.session)
+  await (await rival.acquireOrphan('-shelf')).handle.unlock({ orphan: true })
+  expect(await force(['-shelf'])).toContain(
+    'orphans: default/-shelf > book. To free one: holdfast release --force --space default -- -shelf book\nexit 0',
+  )
+})
+
+test('end-session spares another program that has got the number of the session since the question', async () => {
+  await using heir = await program('after a restart')
+  const lock = await heir.space.acquire('spared')
+  let lists = 0
+  async function* sessions() {
+    lists += 1
+    for await (const one of operator.sessions()) {
+      yield lists === 1 ? { ...one, program: { name: 'before a restart' } } : one
+    }
+  }
+  const cluster = { ...racing(() => Promise.resolve()), sessions } as Cluster
+  await expect(end(lock.handle.session, cluster)).rejects.toThrow('belongs to another program now')
+  expect(lock.held).toBe(true)
+})
+
+test('a reason that is too long is a wrong call', async () => {
+  const flags = { names: ['any'], space: 'default', why: 'x'.repeat(1_001) }
+  await expect(said((terminal) => release(operator, flags, terminal))).rejects.toThrow('--why')
+})

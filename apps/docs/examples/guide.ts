@@ -129,7 +129,7 @@ export async function leaving(orders: Lockspace): Promise<Lock> {
 }
 
 export async function adopting(orders: Lockspace): Promise<Lock> {
-  const job = await orders.acquireOrphan('migration', { persistent: true })
+  const job = await orders.acquireOrphan('migration')
   return job
 }
 

@@ -124,3 +124,24 @@ test('a program that `node` gets as a text has a thread, too', async ({ expect }
   })
   expect(stdout).toBe('n1\n')
 })
+
+test.concurrent.for([
+  { name: 'a flag', flags: ['--inspect-wait=0'], options: '' },
+  { name: 'NODE_OPTIONS', flags: [], options: '--inspect-wait=0' },
+])(
+  'the thread does not wait for the debugger of $name',
+  async ({ name, flags, options }, { expect }) => {
+    const order = { address: node.address, token, name, mayBlockMs: LONG_MS, blockMs: 0 }
+    const args = [...flags, '--conditions=@holdfast/source', file, JSON.stringify(order)]
+    const program = spawn(process.execPath, args, {
+      env: { ...process.env, NODE_OPTIONS: options },
+    })
+    const [invitation] = await once(createInterface(program.stderr), 'line')
+    const inspector = new WebSocket(/ws:\S+/.exec(invitation)?.[0] ?? '')
+    await once(inspector, 'open')
+    inspector.send(JSON.stringify({ id: 1, method: 'Runtime.runIfWaitingForDebugger' }))
+    expect(await once(createInterface(program.stdout), 'line')).toEqual(['"blocked"'])
+    inspector.close()
+    program.kill()
+  },
+)

@@ -23,7 +23,7 @@ export async function takeOver(
 async function takeOrContinue(jobs: Lockspace): Promise<readonly [boolean, Lock]> {
   for (;;) {
     try {
-      return [true, await jobs.acquireOrphan('nightly', { persistent: true })]
+      return [true, await jobs.acquireOrphan('nightly')]
     } catch (error) {
       if (!OrphanNotFoundError.is(error)) throw error
     }

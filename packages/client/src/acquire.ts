@@ -7,10 +7,13 @@
  * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
+import { randomInt } from 'node:crypto'
+import { orphanNotReady } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
+import { abortable } from './abortable.ts'
 import { assertObject, assertSignal } from './check-options.ts'
 import { ConnectError, LockDeniedError, LockTimeoutError } from './errors.ts'
 import { firstCall, newLock, parentOf, type Wish } from './first-call.ts'
@@ -28,6 +31,8 @@ import { busyError, UNREAD } from './who-has.ts'
 
 interface AcquireWish extends Wish {
   readonly options: AcquireOptions
+  /** How often an adoption has found its orphan not ready. */
+  readonly tries?: number
 }
 
 export function acquire(
@@ -51,7 +56,8 @@ export function acquireOrphan(
 ): Promise<Lock> {
   assertObject(given, 'a lock', 'mode: "PR"')
   assertSignal(given.signal)
-  const { timeoutMs, ...options } = given
+  const { timeoutMs, persistent = true, ...terms } = given
+  const options = { ...terms, persistent }
   return timeoutMs === undefined
     ? adopt(context, name, options)
     : askInTime(context, { name, options, timeoutMs }, adopt)
@@ -64,6 +70,13 @@ async function adopt(
 ): Promise<Lock> {
   options.signal?.throwIfAborted()
   return acquireLater(context, { kind: 'adopt', name, options, notify: true, alone: false })
+}
+
+/** Pauses for 5 to 10 ms at first, and for 160 to 320 ms at last. */
+async function adoptAgain(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
+  const { tries = 0, options } = wish
+  await abortable(delay(randomInt(5, 11) * 2 ** Math.min(tries, 5)), options.signal)
+  return acquireLater(context, { ...wish, tries: tries + 1 })
 }
 
 interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
@@ -256,6 +269,8 @@ class Asking {
     // The session granted nothing, so another session can safely ask again.
     if (context.keeper.reconnect && mayMove(completion, wish, ended)) {
       resolve(acquireLater(context, wish))
+    } else if (completion.reason === orphanNotReady) {
+      resolve(adoptAgain(context, wish))
     } else if (outcome === 'denied' && wish.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
     } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {

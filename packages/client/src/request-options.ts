@@ -61,11 +61,16 @@ export interface AcquireOptions extends PlaceOptions {
 /**
  * The options for taking over an orphan, which keeps its range and its priority. `signal` and `timeoutMs` end the call
  * also while its node does not answer. The lock is then an orphan again, although it may have a new token.
- * Only with `persistent` does the orphan also stay when the connection is silent until the session has ended.
  */
 export interface AcquireOrphanOptions
   extends Omit<PlaceOptions, 'range'>,
-    Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'persistent' | 'signal' | 'timeoutMs'> {}
+    Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'signal' | 'timeoutMs'> {
+  /**
+   * Leaves an orphan again when the session ends. Default true, because the work is still unfinished then.
+   * With false, the end of the session frees the lock, even if the program has not heard of the grant.
+   */
+  readonly persistent?: boolean
+}
 
 interface HandleOptions extends PlaceOptions {
   readonly name: Name
@@ -81,5 +86,5 @@ interface HandleOptions extends PlaceOptions {
 
 /** All flags of a request. `notify` defaults to true when there is an `onBlocking`. */
 export interface EnqueueOptions extends HandleOptions, Omit<Flags<'request'>, 'keep'> {}
-/** All flags of an adoption. Options that are left out keep the values of the orphan. */
+/** All flags of an adoption. The orphan keeps its range, owner and priority. It stays persistent only with `persistent`. */
 export interface AdoptOptions extends Omit<HandleOptions, 'range'>, Flags<'adopt'> {}

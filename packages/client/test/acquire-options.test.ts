@@ -1,4 +1,6 @@
 import { getEventListeners } from 'node:events'
+import { orphanNotReady } from '@holdfast/lock-engine/rules'
+import { defined } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
 import {
   LockCancelledError,
@@ -350,4 +352,23 @@ test('an orphan is acquired as a lock', async () => {
   expect(call).not.toHaveProperty('alone')
   node.complete(call, { mode: 'PW', token: 4n, range: { start: 0n, end: 0n } })
   expect(await acquiring).toMatchObject({ token: 4n, range: { start: 0n, end: 0n }, held: true })
+})
+
+test.for([undefined, false])('an adopted lock is persistent by default: %s', async (persistent) => {
+  const { node, cluster } = await setting()
+  const acquiring = cluster
+    .lockspace('orders')
+    .acquireOrphan('a', defined<{ persistent?: boolean }>({ persistent }))
+  const call = await node.next('adopt')
+  expect(call.persistent).toBe(persistent ?? true)
+  node.complete(call, { mode: 'EX', token: 4n })
+  await acquiring
+})
+
+test('the client asks again for an orphan that is not ready', async () => {
+  const { node, cluster } = await setting()
+  const acquiring = cluster.lockspace('orders').acquireOrphan('a')
+  node.complete(await node.next('adopt'), { outcome: 'not-found', reason: orphanNotReady })
+  void node.next('adopt').then((call) => node.complete(call, { mode: 'EX', token: 4n }))
+  expect((await acquiring).token).toBe(4n)
 })

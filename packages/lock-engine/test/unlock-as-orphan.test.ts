@@ -1,5 +1,6 @@
 /** An unlock with `orphan` leaves an orphan while its session goes on. */
 import { beforeEach, expect, test } from 'vitest'
+import { orphanNotReady } from '../src/orphan-not-ready.ts'
 import { allBut } from './harness/cluster.ts'
 import { outcomes, type Session, World } from './harness/world.ts'
 
@@ -114,4 +115,30 @@ test('the node refuses the flag for a waiting request, and beside another flag',
   expect(held.completions.at(-1)?.reason).toMatch(/^orphan: not with .*: leave them out/)
   expect(waiting.completions.at(-1)?.reason).toMatch(/^orphan: the lock is not granted: wait/)
   expect(orphans()).toBe(0)
+})
+
+test.each([0, 1, 2, 3, 4, 5, 6])(
+  'an orphan stays when the session of a persistent adopter ends after %i messages',
+  (count) => {
+    leaveOrphan(other)
+    world.adopt(giver, 'r', 'EX', { persistent: true })
+    for (let step = 0; step < count; step += 1) world.cluster.deliverOne()
+    world.close(giver)
+    world.settle()
+    expect(orphans()).toBe(1)
+  },
+)
+
+test('an adoption hears whether the orphan is on its way back, or has a new holder', () => {
+  leaveOrphan(other)
+  world.unlock(world.adopt(giver, 'r', 'EX'), { orphan: true })
+  const early = world.adopt(giver, 'r', 'EX')
+  world.settle()
+  const [first, second] = [world.adopt(giver, 'r', 'EX'), world.adopt(giver, 'r', 'EX')]
+  world.settle()
+  expect([early, first, second].flatMap(({ completions }) => completions)).toMatchObject([
+    { outcome: 'not-found', reason: orphanNotReady },
+    { outcome: 'granted' },
+    { outcome: 'not-found', reason: 'there is no orphan of that name and owner' },
+  ])
 })

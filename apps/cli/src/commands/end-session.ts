@@ -7,7 +7,6 @@ import {
 } from '@holdfast/client'
 import { confirm } from '../confirm.ts'
 import { EXIT, usageError } from '../exit-code.ts'
-import { releaseCommand } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions, isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
@@ -19,6 +18,7 @@ import {
   findDoubtful,
   listTaken,
   namesOf,
+  orphanWords,
   PATIENCE_MS,
   type TakeFlags,
   type Taken,
@@ -120,12 +120,8 @@ function siblingWords(sibling: SessionReport): string {
 
 function restWords(siblings: readonly string[], orphans: readonly LockReport[]): string {
   const rest: string[] = []
-  const [first] = orphans
   if (siblings.length > 0)
     rest.push(`the program keeps the locks and requests of ${siblings.join(', ')}`)
-  if (first !== undefined) {
-    const way = releaseCommand(first.resource)
-    rest.push(`its persistent locks stay as orphans: ${namesOf(orphans)}. To free one: ${way}`)
-  }
+  if (orphans.length > 0) rest.push(`its persistent locks stay as ${orphanWords(orphans)}`)
   return rest.length === 0 ? 'and its locks are free' : `but ${rest.join(', and ')}`
 }

@@ -15,6 +15,7 @@ import {
   findDoubtful,
   listTaken,
   namesOf,
+  orphanWords,
   PATIENCE_MS,
   type TakeFlags,
   tellHeld,
@@ -59,7 +60,13 @@ export async function release(
     terminal.tell(sentence, { event: 'held', sessions: doubtful.map(sessionId) })
     return EXIT.busy
   }
-  terminal.tell(`done: the holders have lost ${name}`, { event: 'free' })
+  // An adoption parts an orphan from those below it, so they outlive it.
+  const orphans = (await findLocks(cluster, { ...filter, below: true })).filter(
+    ({ orphan }) => orphan,
+  )
+  const rest = orphans.length === 0 ? '' : `, but some locks stay as ${orphanWords(orphans)}`
+  const fields = { event: 'free', orphans: orphans.map(({ resource }) => resource) }
+  terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
   return EXIT.ok
 }
 

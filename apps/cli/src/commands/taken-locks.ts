@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
 import { EXIT, usageError } from '../exit-code.ts'
-import { writeResource } from '../lock-words.ts'
+import { releaseCommand, writeResource } from '../lock-words.ts'
 import type { Terminal } from '../terminal.ts'
 import { isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
@@ -93,6 +93,12 @@ export function namesOf(locks: readonly LockReport[]): string {
   const names = locks.slice(0, NAMED_MAX).map(({ resource }) => writeResource(resource))
   const more = locks.length - names.length
   return more > 0 ? `${names.join(', ')} and ${more} more` : names.join(', ')
+}
+
+/** Names the orphans, and the command that frees the first one. */
+export function orphanWords(orphans: readonly LockReport[]): string {
+  const [way] = orphans.slice(0, 1).map(({ resource }) => releaseCommand(resource))
+  return `orphans: ${namesOf(orphans)}. To free one: ${way}`
 }
 
 /** Tells the operator that the locks are not free, and which commands would take them. Returns the exit code. */

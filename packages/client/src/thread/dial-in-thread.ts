@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker, type WorkerOptions } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives'
 import type { StandInLimits } from '@holdfast/session'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
@@ -37,10 +37,15 @@ function startThread(): Worker {
 }
 
 /** With `--inspect-brk` or `--inspect-wait`, the thread would wait for a debugger of its own. */
-function withoutDebugger(): { readonly execArgv?: string[] } {
-  const { execArgv } = process
-  if (!execArgv.some((flag) => /^--inspect-(brk|wait)/.test(flag))) return {}
-  return { execArgv: execArgv.filter((flag) => flag.startsWith('--conditions=')) }
+function withoutDebugger(): WorkerOptions {
+  const { execArgv, env } = process
+  const waiting = /--inspect-(brk|wait)\S*/g
+  const options = env['NODE_OPTIONS'] ?? ''
+  if (!waiting.test([...execArgv, options].join(' '))) return {}
+  return {
+    execArgv: execArgv.filter((flag) => flag.startsWith('--conditions=')),
+    env: { ...env, NODE_OPTIONS: options.replaceAll(waiting, '') },
+  }
 }
 
 /** `url` is absent in a CommonJS bundle. */

@@ -135,7 +135,9 @@ export function onDenied(
       endPending(engine, lock, 'deadlock', details)
       break
     case 'no-orphan':
-      endPending(engine, lock, 'not-found', { reason: 'there is no orphan of that name and owner' })
+      endPending(engine, lock, 'not-found', {
+        reason: words ?? 'there is no orphan of that name and owner',
+      })
       break
     case 'other-orphan': {
       const reason = 'the orphans of that name and owner have other modes'

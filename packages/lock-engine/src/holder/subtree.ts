@@ -49,6 +49,15 @@ export function keptAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> 
   return kept
 }
 
+/**
+ * The master may have given an orphan to this persistent lock already, so the end of its session must leave an orphan again.
+ * The lock keeps no parent alive, because the master may also have found no orphan.
+ */
+export function isAdoptingPersistently({ pending, traits, unlock }: HeldLock): boolean {
+  if (pending === undefined || pending.former !== undefined || unlock !== undefined) return false
+  return has(pending.flags, flag.adopt) && has(traits, flag.persistent)
+}
+
 /** The master may have given the lock of a former session to this one already. Then the former session leaves no orphan. */
 export function isBeingInherited({ pending }: HeldLock): boolean {
   return pending?.former !== undefined && has(pending.flags, flag.adopt)

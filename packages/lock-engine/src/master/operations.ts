@@ -5,6 +5,7 @@ import { flag, has } from '../flags.ts'
 import type { HolderMessage, RequestFields, Terms } from '../lock-messages.ts'
 import { canWrite, canWriteValue, type LockMode, lockModes } from '../lock-mode.ts'
 import { wholeMs } from '../lock-times.ts'
+import { orphanNotReady } from '../orphan-not-ready.ts'
 import type { MasterServices } from '../services.ts'
 import { invalidated, valueMove, written } from '../value-block.ts'
 import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
@@ -325,7 +326,9 @@ export function adopt(
   // A used backup may have become an orphan, while a later session has inherited its partner.
   if (orphan === undefined || resource.isBlocked(orphan, mode, orphan.range)) {
     const others = !orphan && lockModes.some((other) => resource.orphans?.oldest(other, whose))
-    deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })
+    if (resource.orphans?.hasUnready())
+      deny(master, copy, { why: 'no-orphan', words: orphanNotReady })
+    else deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })
     return undefined
   }
   if (lacksToken(master, mode, resource)) {

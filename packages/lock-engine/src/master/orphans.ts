@@ -1,7 +1,7 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../lock-mode.ts'
-import { isAbandoned, isStranded, type Survivor } from './survival.ts'
+import { isAbandoned, isOrphan, isStranded, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable extends Survivor {
@@ -22,11 +22,14 @@ export const anybody: unique symbol = Symbol('anybody')
 export class Orphans<Item extends Adoptable> {
   /** Each heap is ordered by serial. */
   readonly #byKind = new Map<string, Schedule<Item>>()
+  /** Locks that could not be adopted yet when they were added. */
+  readonly #unready = new Set<Item>()
 
   /** Call this again when the lock was taken off the resource and put back, or has lost its backup. */
   add(item: Item): void {
     const { granted, owner } = item
     if (granted === undefined) return
+    if (!isAbandoned(item)) this.#unready.add(item)
     this.#add(item, granted, anybody)
     this.#add(item, granted, owner)
   }
@@ -42,8 +45,20 @@ export class Orphans<Item extends Adoptable> {
     return this.#byKind.get(kindOf(mode, whose))?.peek()
   }
 
+  /** True while an orphan still has its backup, or an adopter that gives its lock back waits for the former holder. */
+  hasUnready(): boolean {
+    for (const item of this.#unready) {
+      const waits = isOrphan(item) ? !isAbandoned(item) : item.survival?.adopted?.from !== undefined
+      if (waits && !isStranded(item)) return true
+      this.#unready.delete(item)
+    }
+    return false
+  }
+
   /** A lock was taken off the resource. Deletes the heaps that are empty now. */
-  forget({ granted, owner }: Item): void {
+  forget(item: Item): void {
+    const { granted, owner } = item
+    this.#unready.delete(item)
     if (granted === undefined) return
     for (const kind of [kindOf(granted, anybody), kindOf(granted, owner)]) {
       const orphans = this.#byKind.get(kind)

@@ -228,8 +228,31 @@ export class Promises {
   #noteUnheard(lock: KnownLock): void {
     if (lock.pending?.kind !== 'adopt') return
     this.#unheard.push(lock)
+    if (lock.persistent === true) this.mayBeKept.push(lock)
     for (const { orphan } of this.orphans.filter((one) => mayAdopt(lock, one))) {
       if (orphan !== undefined) orphan.crowd ??= { left: 1 }
+    }
+  }
+
+  /**
+   * Call this when no message is in flight. A persistent adopter whose session ended before the answer may be an orphan now.
+   * It allows no further adoption, because the orphan that it has replaced still counts.
+   */
+  findUnheardOrphans(): void {
+    for (const known of this.#unheard) {
+      const { process, session, lock, persistent } = known
+      const held = process.engine.held().find((one) => one.session === session && one.lock === lock)
+      if (persistent !== true || process.state === 'halted' || held?.granted === undefined) continue
+      const { granted: mode, range, owner } = held
+      const orphan = { modes: [mode], ranges: [range], crowd: { left: 0 } }
+      this.locks.set(`${session}/${lock}`, {
+        ...known,
+        mode,
+        range,
+        owner,
+        orphan,
+        pending: undefined,
+      })
     }
   }
 

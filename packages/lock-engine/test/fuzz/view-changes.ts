@@ -78,6 +78,7 @@ export class Run {
     this.weather.agreeForGood()
     checkMasters(this.weather.ups())
     this.#look()
+    this.#promises.findUnheardOrphans()
     this.#promises.checkWaiters()
     this.#adoptAll()
     for (let round = 0; this.#open.size > 0 || this.#held().length > 0; round += 1) {

@@ -248,10 +248,10 @@ export class World {
     return held
   }
 
-  adopt(session: Session, name: string, mode: LockMode): Held {
+  adopt(session: Session, name: string, mode: LockMode, terms: { persistent?: true } = {}): Held {
     const held = this.newLock(session)
     const asked = { lock: held.number, resource: { space: 'test', name }, mode }
-    this.call(session, { kind: 'adopt', ...asked, useValue: false, notify: false })
+    this.call(session, { kind: 'adopt', ...asked, useValue: false, notify: false, ...terms })
     return held
   }
 

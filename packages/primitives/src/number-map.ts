@@ -93,7 +93,8 @@ export class NumberMap<Value> {
   keys(): readonly number[] {
     const keys = [...this.#others.keys()]
     for (const key of this.#keys) if (key !== FREE) keys.push(key)
-    // A typed array sorts many times faster.
+    // A typed array sorts many times faster, but creating it costs more than sorting a few keys.
+    if (keys.length <= 32) return keys.sort((a, b) => a - b)
     return Array.from(new Float64Array(keys).sort())
   }
 

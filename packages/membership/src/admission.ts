@@ -4,6 +4,7 @@ import { pauseMs } from './back-off.ts'
 import { PENDING_JOINS_MAX } from './limits.ts'
 import type { MessageOf } from './messages.ts'
 import { protocolsOf } from './protocol.ts'
+import { votesOf } from './quorum.ts'
 import { sendView } from './spread.ts'
 import {
   destination,
@@ -16,7 +17,8 @@ import {
   send,
   weightOf,
 } from './state.ts'
-import { isMember, isVoterOf, memberOf, type ProcessId } from './view.ts'
+import type { PendingJoin } from './state-parts.ts'
+import { isMember, isVoterOf, memberOf, type ProcessId, type View } from './view.ts'
 
 /** Notes that a member was heard while this process asks for admission. */
 export function noteHeard(state: State, from: ProcessId): void {
@@ -93,8 +95,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     return
   }
   if (state.role.current.kind !== 'leader') {
-    if (isRivalOfLeader(state, from)) tellDuplicate(state, from, message.address)
-    else redirect(state, from)
+    answerAsFollower(state, from, message.address)
     return
   }
   const reason = refusal(state, from)
@@ -108,6 +109,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
   if (!isKnown && state.pending.joins.size >= PENDING_JOINS_MAX) return
   if (message.role === 'witness' && isVoterOf(view, from.node, message.storageId)) return
   if (isNameInUse(state, from.node, since)) tellDuplicate(state, from, message.address)
+  if (isSecondNewWitness(view, known, message)) return
   state.pending.joins.set(from.node, {
     process: from,
     role: message.role,
@@ -121,6 +123,21 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     askedAt: state.now,
     since,
   })
+}
+
+function answerAsFollower(state: State, from: ProcessId, address: string): void {
+  if (isRivalOfLeader(state, from)) tellDuplicate(state, from, address)
+  else redirect(state, from)
+}
+
+/** Two new witnesses of one name would restart each other's probation for ever. So the first request stays. */
+function isSecondNewWitness(
+  view: View,
+  first: PendingJoin | undefined,
+  message: MessageOf<'join'>,
+): boolean {
+  if (first?.role !== 'witness' || message.role !== 'witness') return false
+  return first.storageId !== message.storageId && votesOf(view, first.process.node) === 0
 }
 
 /** Why this process is not admitted now, in words for its operator. */

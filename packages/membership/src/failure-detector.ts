@@ -41,6 +41,8 @@ export interface WatchedPeer {
   readonly node: NodeName
   /** The start of the process that is watched. Absent for a voter, which is watched by its disk. */
   readonly incarnation?: Incarnation
+  /** The disk of a voter. A new disk does not inherit the silence of the one before it. */
+  readonly storageId?: string
 }
 
 export interface Verdict {
@@ -49,7 +51,8 @@ export interface Verdict {
 }
 
 interface Peer {
-  readonly incarnation: Incarnation | undefined
+  /** The process of a member, or the disk of a voter. */
+  readonly identity: string | undefined
   readonly since: Instant
   heardAt: Instant
   gapMean: Millis
@@ -58,7 +61,7 @@ interface Peer {
   isCondemned: boolean
 }
 
-function fresh(now: Instant, { heartbeatMs }: MembershipTiming): Omit<Peer, 'incarnation'> {
+function fresh(now: Instant, { heartbeatMs }: MembershipTiming): Omit<Peer, 'identity'> {
   return {
     since: now,
     heardAt: now,
@@ -84,10 +87,11 @@ export function createFailureDetector(timing: () => MembershipTiming): FailureDe
     watch(wanted, now) {
       const before = new Map(peers)
       peers.clear()
-      for (const { node, incarnation } of wanted) {
+      for (const { node, incarnation, storageId } of wanted) {
+        const identity = incarnation ?? storageId
         const known = before.get(node)
-        const isKnown = known !== undefined && known.incarnation === incarnation
-        peers.set(node, isKnown ? known : { ...fresh(now, timing()), incarnation })
+        const isKnown = known !== undefined && known.identity === identity
+        peers.set(node, isKnown ? known : { ...fresh(now, timing()), identity })
       }
     },
     heard(node, now) {

@@ -95,7 +95,7 @@ export function watchView(state: State): void {
     state.now,
   )
   state.voters.watch(
-    view.voters.filter(({ node }) => node !== state.self.node).map(({ node }) => ({ node })),
+    view.voters.filter(({ node }) => node !== state.self.node),
     state.now,
   )
   state.timers.set('suspect', state.now + state.timing.suspectMs)

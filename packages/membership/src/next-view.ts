@@ -131,10 +131,20 @@ function admissible(state: State, base: View, stay: readonly ViewMember[]): read
   const room = Math.min(MEMBERS_MAX, GHOSTS_MAX - carried) - stay.length
   return [...state.pending.joins.values()]
     .filter((join) => join.role === 'member')
+    .filter((join) => !isRivalOfWitness(state, base, join))
     .filter((join) => !stay.some((member) => member.node === join.process.node))
     .filter((join) => join.unheard.every((node) => !stay.some((member) => member.node === node)))
     .sort((a, b) => byNode(a.process, b.process))
     .slice(0, Math.max(0, room))
+}
+
+/** True for another disk with the name of a live witness. As a member, its process would take the witness's vote. */
+function isRivalOfWitness(state: State, base: View, { process, storageId }: PendingJoin): boolean {
+  const hasName = ({ node }: { readonly node: NodeName }): boolean => node === process.node
+  // A member that has left a moment ago is not suspected yet, and its next start must not wait.
+  if (hasName(state.self) || base.names.some(hasName)) return false
+  const isOtherDisk = base.voters.some((voter) => hasName(voter) && voter.storageId !== storageId)
+  return isOtherDisk && !state.voters.isSuspect(process.node)
 }
 
 function toMember(join: PendingJoin, id: number, epoch: number): ViewMember {

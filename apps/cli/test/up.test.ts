@@ -3,7 +3,8 @@ import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { findFreePorts } from '../src/processes/free-ports.ts'
 import { folderOfTest } from './folder.ts'
 import { type Running, startCommand } from './running.ts'
 
@@ -91,4 +92,23 @@ test('up says so when it cannot keep the ports of its folder', async () => {
   await ended
   const sentence = `some of this cluster's ports (18400, ${port}) are taken; using ${new URL(address).port}, `
   expect(stderr()).toContain(sentence)
+})
+
+test('up stops the other nodes and fails when a node loses its port before it listens', async () => {
+  // This runs first in the process of n2, after `up` has found the port free.
+  const takePort = `
+    import { createServer } from 'node:net'
+    const flag = (name) => process.argv[process.argv.indexOf(name) + 1]
+    if (flag('--name') === 'n2') createServer().listen(flag('--port'), '127.0.0.1').unref()`
+  const { child, ended } = startCommand(
+    ['up', '--nodes', '2', '--port', '18400', '--data', await folderOfTest()],
+    { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(takePort)}` },
+  )
+  onTestFinished(() => void child.kill())
+  const { code, stdout, stderr } = await ended
+  expect(code).toBe(69)
+  expect(stderr).toContain('n2 cannot start: ')
+  expect(stderr).toContain('holdfast: n2 did not start (exit code 1), so all nodes have stopped')
+  const portOfN1 = Number(/:(\d+)/.exec(stdout)?.[1])
+  expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
 })

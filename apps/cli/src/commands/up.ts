@@ -63,16 +63,15 @@ async function runCluster(options: UpOptions): Promise<number> {
   const nodes = await startNodes(options, ports)
   terminal.print(terminal.json ? toJson({ addresses }) : addresses.join('\n'))
   void onRestartWanted(data, nodes.start)
-  await Promise.race([stop, nodes.noneLeft])
-  await nodes.end()
+  await Promise.race([stop, nodes.failed]).finally(nodes.end)
   return EXIT.ok
 }
 
 interface Nodes {
   /** Starts the nodes that do not run. */
   start(): void
-  /** Rejects when the last node has ended by itself. */
-  readonly noneLeft: Promise<never>
+  /** Rejects when a node ends that has never listened, or when the last node has ended by itself. */
+  readonly failed: Promise<never>
   end(): Promise<void>
 }
 
@@ -80,17 +79,24 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
   const { terminal, data, cluster, command, timing } = options
   const local = new LocalCluster({ command, cluster, ports, folder: data, timing })
   const onServing = tellReady(options, local)
-  const { promise: noneLeft, reject } = Promise.withResolvers<never>()
+  const { promise: failed, reject } = Promise.withResolvers<never>()
+  const listened = new Set<string>()
   let isEnding = false
 
   const start = (name: string): void => {
     if (isEnding || local.running.has(name)) return
     const node = local.start(name, (news) => {
       tellNews(terminal, node, news)
+      if (news.event === 'started') listened.add(name)
       if (news.event === 'recovered') onServing(name)
     })
     void node.gone.then((how) => {
       if (isEnding) return
+      // A new cluster needs all its nodes, so the others would wait for ever.
+      if (!listened.has(name)) {
+        reject(notStarted(name, how))
+        return
+      }
       tellGone(terminal, name, how)
       if (local.running.size === 0) reject(noNodeLeft())
     })
@@ -99,7 +105,7 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
   local.names.forEach(start)
   return {
     start: () => local.names.forEach(start),
-    noneLeft,
+    failed,
     end() {
       isEnding = true
       return local.end()
@@ -120,6 +126,11 @@ async function lockData(data: string): Promise<FolderLock> {
     const sentence = `a cluster already runs on the folder ${data}: ${where}; it starts its dead nodes again; for a second cluster, give --data`
     throw new ExitError(sentence, { exitCode: EXIT.unavailable, cause })
   }
+}
+
+function notStarted(name: string, how: string): ExitError {
+  const sentence = `${name} did not start (${how}), so all nodes have stopped; see the lines above`
+  return new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
 function noNodeLeft(): ExitError {

@@ -26,6 +26,7 @@ describe('configuration', () => {
         permanent: false,
         join: false,
         quickStart: false,
+        skipRehearsal: false,
         restartMs: 10_000,
         sessionLeaseMs: 10_000,
         leaveMs: 5_000,

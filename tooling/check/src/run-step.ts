@@ -58,6 +58,8 @@ function childEnvironment(root: string): NodeJS.ProcessEnv {
   return {
     ...inherited,
     PATH: [join(root, 'node_modules/.bin'), process.env['PATH'] ?? ''].join(delimiter),
+    // The gates start the same tools for each package.
+    NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'),
     NO_COLOR: '1',
     DO_NOT_TRACK: '1',
     TURBO_TELEMETRY_DISABLED: '1',

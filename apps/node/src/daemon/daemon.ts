@@ -36,7 +36,7 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
     return 1
   }
   // A rehearsal that fails only leaves the first locks slower.
-  rehearse().catch(() => undefined)
+  if (!settings.skipRehearsal) rehearse().catch(() => undefined)
   renewOnSignal(node, settings, log)
   const endWatch = watchTrouble(node, log)
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])

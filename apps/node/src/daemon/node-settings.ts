@@ -19,6 +19,7 @@ interface StartSettings {
   readonly httpPort?: number
   readonly dataDir?: string
   readonly peers: readonly PeerSetting[]
+  readonly skipRehearsal: boolean
 }
 
 /** For a node that founds a cluster or joins one. */

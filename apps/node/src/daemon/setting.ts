@@ -133,6 +133,11 @@ export const settings: readonly Setting[] = [
     ...isOn,
   },
   {
+    key: 'skipRehearsal',
+    about: 'start with less processor time; the first locks are slower then',
+    ...isOn,
+  },
+  {
     key: 'dataDir',
     about: 'the folder of this node alone (default .holdfast/NAME)',
     ...absent(text('a folder', path)),

@@ -14,11 +14,19 @@ const NAME = 'own-deadlocks'
 export function createOwnDeadlocks(locks: KnownLocks): Checker {
   /** For each resource, the conversions that were open a moment ago. */
   const conversions = new Map<string, Set<string>>()
+  /** An unlock with `orphan` ends at once, but the master judges the earlier calls first. These calls waited for their own session then. */
+  const waitedForItself = new WeakSet<object>()
+  const noteWaitersBeside = (left: KnownLock | undefined): void => {
+    for (const one of locks.all()) {
+      const isBeside = one.session === left?.session && one.resource === left.resource
+      if (isBeside && one.pending && waitsForItself(locks, one)) waitedForItself.add(one.pending)
+    }
+  }
   const judge = ({ process, session, event }: EventFact): void => {
     if (event.kind !== 'completion' || event.outcome !== 'deadlock') return
     if (isOfParties(event.reason)) return
     const lock = locks.get(process.incarnation, session, event.lock)
-    if (lock === undefined) return
+    if (lock === undefined || waitedForItself.has(lock.pending ?? lock)) return
     const others = conversions.get(lock.resource)
     const isOfConversions = [...(others ?? [])].some((key) => key !== lock.key)
     // The master knows of a move before the session does.
@@ -34,6 +42,9 @@ export function createOwnDeadlocks(locks: KnownLocks): Checker {
   return {
     name: NAME,
     onCall({ process, session, call }) {
+      if (call.kind === 'unlock' && call.orphan === true) {
+        noteWaitersBeside(locks.get(process.incarnation, session, call.lock))
+      }
       if (call.kind !== 'convert') return
       const lock = locks.get(process.incarnation, session, call.lock)
       if (lock === undefined) return

@@ -43,3 +43,25 @@ test('a program with one address keeps its lock when one frame has the leave and
   await until(() => nodes.inherited === 1, 'the move')
   expect(lock.held).toBe(true)
 })
+
+test('a program that stood still finds a backup in its socket, and a callback can use that lock', async () => {
+  const nodes = new SeveralNodes(['n1', 'n2'])
+  nodes.leaseMs = 600_000
+  await using cluster = await nodes.connect({
+    limits: { pingMsMax: 60_000, backUpAfterMs: 600_000 },
+  })
+  const space = cluster.lockspace('s')
+  const [backed, plain] = [await space.acquire('a'), await space.acquire('b')]
+  const told = new Promise((resolve) =>
+    plain.signal.addEventListener('abort', () => resolve(backed.held)),
+  )
+  // Only the promise of the second node outlasts the standstill.
+  nodes.authorityMs = 600_000
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' || kind === 'inherited'
+  backed.backUp().catch(() => undefined)
+  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'continued'))
+  nodes.skipped += 61_000
+  nodes.goOn()
+  expect(await told).toBe(true)
+  await backed.convert('PR')
+})

@@ -47,6 +47,8 @@ export class VirtualSession {
   readonly #machine: SessionMachine
   readonly #thread: ConnectionThread
   readonly #heard: HeardOfSession
+  /** The outputs that `#moveFirst` has left. */
+  readonly #afterMoves: SessionOutput[] = []
   #jumps: number
   #mustEnd = false
   #executing = false
@@ -191,15 +193,24 @@ export class VirtualSession {
     if (this.#mustEnd && !isOver && input.kind !== 'call') {
       throw new Violation('client-session', `${client} slept, and went on to trust its locks`)
     }
+    this.#moveFirst()
     if (this.#executing) return
     this.#executing = true
     for (;;) {
-      const outputs = this.#machine.drain()
+      const outputs = [...this.#afterMoves.splice(0), ...this.#machine.drain()]
       if (outputs.length === 0) break
       for (const output of outputs) this.#execute(output)
     }
     this.#executing = false
     this.#arm()
+  }
+
+  /** As in `SessionDriver`. The former session may report its end while this one still hands on an earlier output. */
+  #moveFirst(): void {
+    for (const output of this.#machine.drain()) {
+      if (output.kind === 'moved') this.#execute(output)
+      else this.#afterMoves.push(output)
+    }
   }
 
   /** Ends the connection. The node hears of it after this time, or never. */

@@ -4,6 +4,7 @@ import {
   type Lockspace,
   LockTimeoutError,
   OrphanNotFoundError,
+  SessionClosedError,
 } from '@holdfast/client'
 
 /** Does a job that only one program may do. Also finishes a job that a dead program has begun. */
@@ -30,6 +31,8 @@ async function takeOrContinue(jobs: Lockspace): Promise<readonly [boolean, Lock]
     try {
       return [false, await jobs.acquire('nightly', { persistent: true, timeoutMs: 1_000 })]
     } catch (error) {
+      // The session has ended, and the request may have left an orphan.
+      if (SessionClosedError.is(error) && error.isInDoubt) continue
       // Another program has the lock. If that program dies, it leaves an orphan, which a waiting request is
       // never granted.
       if (!LockTimeoutError.is(error)) throw error

@@ -260,7 +260,7 @@ export class SessionClosedError extends Error {
   override readonly name = 'SessionClosedError'
   readonly code = 'session-closed'
   readonly reason: EndReason
-  /** True for a `purge`, `revoke` or `order` that the node may have carried out. The message tells how to find out. */
+  /** True for a `purge`, `revoke`, `order` or persistent request that the node may have carried out. The message tells how to find out. */
   readonly isInDoubt: boolean
 
   /** `doubt`: the words for a call that the node may have carried out. */

@@ -20,6 +20,9 @@ interface Failure {
   readonly code?: RefusalCode
 }
 
+const MAY_BE_ORPHAN =
+  'the node may have granted the lock, and keep it as an orphan: try `acquireOrphan` before you ask again'
+
 /** The error for an outcome that is not the requested one. */
 export function outcomeError(
   subject: LockSubject,
@@ -39,6 +42,8 @@ export function outcomeError(
       return new LockUnlockedError(subject)
     case 'not-found':
       return new OrphanNotFoundError(subject)
+    case 'unknown':
+      return new SessionClosedError(ended ?? { reason: 'connection-lost' }, MAY_BE_ORPHAN)
     case 'lost':
       if (reason !== undefined)
         return new LockLostError(subject, undefined, { reason: 'revoked', detail: reason })

@@ -19,6 +19,8 @@ export type Outcome =
   | 'unlocked'
   /** The session or the node's authority ended while the call was pending or the lock was held. */
   | 'lost'
+  /** The session ended before the answer to a persistent request, so the lock may be an orphan now. No node sends this. */
+  | 'unknown'
   /** The cancel came too late. The other call has its own completion. */
   | 'nothing-to-cancel'
   /** There is no orphan to adopt. */

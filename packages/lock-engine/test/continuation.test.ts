@@ -266,3 +266,19 @@ test('a node that lists its locks in portions sends nothing to a heir that is lo
   // The world throws when a node sends to one outside its view.
   expect(() => world.pass(100)).not.toThrow()
 })
+
+test.each([true, false])(
+  'a session ends before it offers a lock with persistent=%s',
+  (persistent) => {
+    const world = new World({ nodes: 3 })
+    world.hold(world.session(3), 'a', 'NL')
+    const former = ticketed(world, 1)
+    world.hold(former, 'a', 'EX', { persistent })
+    const heir = world.session(2)
+    const call = world.continue(heir, former, TICKET)
+    world.cluster.settle(allBut('1>3'))
+    world.close(former)
+    world.settle()
+    expect(heir.answers.get(call)).toMatchObject({ isKnown: !persistent })
+  },
+)

@@ -183,6 +183,7 @@ const isOutcome = isWord<Outcome>({
   'timed-out': true,
   unlocked: true,
   lost: true,
+  unknown: true,
   'nothing-to-cancel': true,
   'not-found': true,
   refused: true,

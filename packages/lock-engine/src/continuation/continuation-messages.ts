@@ -66,7 +66,7 @@ export type ContinuationMessage =
   | OfferedPlace
   | ({
       readonly kind: 'session-told'
-      /** The ticket was right, and the sender still had the session. */
+      /** The ticket was right, the sender still had the session, and it keeps no orphan that it has not offered. */
       readonly isKnown: boolean
       /** The session has gone, and its placeholders with it. Such a message may follow an earlier one. */
       readonly isOver?: boolean

@@ -21,6 +21,7 @@ import { canHaveBackup, lastSettledAsk } from '../holder/backups.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
+import { keptAsOrphans } from '../holder/subtree.ts'
 import type { ClusterView, Services } from '../services.ts'
 import { isWaiting } from './awaited-places.ts'
 import type { ContinuationMessage } from './continuation-messages.ts'
@@ -216,8 +217,10 @@ export class FormerSessions {
     this.#underWay.delete(session)
     for (const { to, former, heir, call, unsure, isListed } of all) {
       if (isListed && unsure.size === 0 && !hadPlaces) continue
-      const asked = { former, heir, call }
-      this.#engine.send(to, { kind: 'session-told', ...asked, isKnown: true, isOver: true })
+      const unoffered = isListed ? unsure : this.#registry.sessions.get(session)?.locks.values()
+      // The program must not take a lock for freed that stays here as an orphan.
+      const isKnown = keptAsOrphans(unoffered ?? []).size === 0
+      this.#engine.send(to, { kind: 'session-told', former, heir, call, isKnown, isOver: true })
     }
   }
 

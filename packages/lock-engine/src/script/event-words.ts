@@ -140,6 +140,7 @@ const outcomes: Readonly<Record<Outcome, true>> = {
   'timed-out': true,
   unlocked: true,
   lost: true,
+  unknown: true,
   'nothing-to-cancel': true,
   'not-found': true,
   refused: true,

@@ -20,6 +20,7 @@ import { BackedLocks } from './backed-locks.ts'
 import { Backups } from './backups.ts'
 import { endOf, endsTree, givenUp, isOfLock, toEnd } from './call-ends.ts'
 import type { ContinuationOptions, ContinuationServices } from './continuation-services.ts'
+import { Doubts } from './doubts.ts'
 import { EarlyCalls } from './early-calls.ts'
 import { FormerSessions } from './former-sessions.ts'
 import { InheritedCalls } from './inherited-calls.ts'
@@ -47,6 +48,7 @@ export class Continuation implements FormerSession {
   isSaved = false
   readonly saved: SavedLocks
   readonly lost: LostLocks
+  readonly doubts: Doubts = new Doubts()
   readonly repeated: Set<number> = new Set()
   /** True when the node has begun to move the locks. */
   #isMoving = false
@@ -148,7 +150,8 @@ export class Continuation implements FormerSession {
   }
 
   /** The session has ended. */
-  end(): void {
+  end({ reason }: SessionEnd): void {
+    if (reason !== 'continued') for (const former of this.#formers.all) former.doubts.onHeirLost()
     this.lost.add(this.#services.held.keys().filter((lock) => !this.backups.has(lock)))
     this.backed?.end()
     this.#services.trust.forget(Number.POSITIVE_INFINITY)
@@ -193,7 +196,7 @@ export class Continuation implements FormerSession {
     this.isLeaving = true
     this.#services.put({ kind: 'leaving', forMs: event.forMs })
     if (this.#survival === undefined) return
-    this.#withdrawals ??= new Withdrawals(this.#services, event, now)
+    this.#withdrawals ??= new Withdrawals({ ...this.#services, doubts: this.doubts }, event, now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
@@ -269,7 +272,7 @@ export class Continuation implements FormerSession {
   }
 
   takeBelow(parents: NumberMap<unknown>): readonly MovedLock[] {
-    return this.#moving.takeBelow(parents)
+    return this.#moving.takeBelow(parents, (call) => this.doubts.has(call))
   }
 
   leave(isKnown: boolean): readonly Asked[] {
@@ -279,7 +282,7 @@ export class Continuation implements FormerSession {
     const given = givenUp(pending.values())
     for (const asked of pending.values()) {
       const { call } = asked
-      const outcome = endOf(call, given)
+      const outcome = this.doubts.has(call) ? undefined : endOf(call, given)
       if (outcome === 'again') {
         pending.delete(call.call)
         again.push(asked)

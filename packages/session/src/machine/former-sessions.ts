@@ -98,6 +98,7 @@ export class FormerSessions {
     const all = this.#answered.splice(0)
     // A lock that has not come may have moved to a newer session unheard, and may have died there.
     const unknown = Math.min(...all.filter((one) => !one.isKnown).map((one) => one.call))
+    for (const one of all) if (one.call < unknown) one.former.doubts.onKnown()
     return all.map((one) => ({ ...one, isKnown: one.call < unknown }))
   }
 }

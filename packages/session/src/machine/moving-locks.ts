@@ -51,11 +51,11 @@ export class MovingLocks {
   }
 
   /** Takes the requests below these locks that their callers still wait for. */
-  takeBelow(parents: NumberMap<unknown>): readonly MovedLock[] {
+  takeBelow(parents: NumberMap<unknown>, stays: (call: LockCall) => boolean): readonly MovedLock[] {
     const given = givenUp(this.#pending.values())
     return this.#takeWhere((call) => {
       const parent = call.kind === 'request' ? call.parent : undefined
-      return parent !== undefined && parents.has(parent) && !given.has(call.lock)
+      return parent !== undefined && parents.has(parent) && !given.has(call.lock) && !stays(call)
     })
   }
 

@@ -197,11 +197,8 @@ class OwnedSession implements SessionMachine {
   #isCutOff(now: Instant): boolean {
     if (this.#unanswered <= UNANSWERED_MAX) return false
     if (this.#held.size > 0) return this.#continuation.outlives
-    return (
-      this.#pending.size > 0 &&
-      now >= this.#trust.until &&
-      this.#continuation.credentials !== undefined
-    )
+    const canMove = this.#continuation.credentials !== undefined
+    return canMove && this.#pending.size > 0 && now >= this.#trust.until
   }
 
   #judge(now: Instant): void {
@@ -241,6 +238,7 @@ class OwnedSession implements SessionMachine {
   }
 
   #send(call: SentCall): void {
+    this.#continuation.doubts.onSent(call)
     if (this.#outgoing.take(call)) this.#outputs.push({ kind: 'send', call })
   }
 
@@ -406,9 +404,10 @@ class OwnedSession implements SessionMachine {
   #end(end: SessionEnd): void {
     if (this.#ended !== undefined) return
     this.#ended = end
-    this.#continuation.end()
+    this.#continuation.end(end)
     for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values()) this.#outputs.push(endedLost(asked))
+    for (const asked of this.#pending.values())
+      this.#outputs.push(this.#continuation.doubts.ended(asked))
     this.#pending.clear()
     this.#parked = []
     this.#outputs.push({ kind: 'ended', end })

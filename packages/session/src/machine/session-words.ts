@@ -86,6 +86,8 @@ export interface FormerSession {
   readonly repeated: ReadonlySet<number>
   /** The locks that the program has held and lost, and that may still come to the heir. */
   readonly lost: { readonly sets: LostSets }
+  /** Hears whether a grant of a persistent request may have stayed behind as an orphan. */
+  readonly doubts: { onKnown(): void; onHeirLost(): void }
   /** `undefined` when no other session can continue this one. */
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */

@@ -10,6 +10,7 @@
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { LockCall, PlainCall } from '../messages.ts'
 import { givenUp, isForAnyNode, isWithdrawn } from './call-ends.ts'
+import type { Doubts } from './doubts.ts'
 import type { SentCall } from './outgoing.ts'
 import type { Asked, CompletionEvent, Event } from './session-words.ts'
 
@@ -18,6 +19,7 @@ const PATIENCE_MS: Millis = 3_000
 
 export interface WithdrawalsServices {
   readonly pending: NumberMap<Asked>
+  readonly doubts: Doubts
   nextNumber(): number
   send(call: SentCall): void
 }
@@ -80,6 +82,7 @@ export class Withdrawals {
   /** True when the program must not hear the completion, because the heir ends the call. */
   keeps(call: LockCall, completion: CompletionEvent): boolean {
     if (!this.#withdrawn.has(call.lock)) return false
+    this.#services.doubts.onWithdrawn(call, completion)
     if (this.#absent.has(call.lock)) return true
     const { outcome } = completion
     const isOfPlace = outcome === 'granted' || outcome === 'unlocked'

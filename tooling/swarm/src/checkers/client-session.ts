@@ -30,7 +30,7 @@ export class HeardOfSession {
       case 'completed': {
         const { call, lock, outcome } = output.completion
         this.#settle(call)
-        if (outcome === 'lost' && hasEnded) this.#hearOfEnd()
+        if ((outcome === 'lost' || outcome === 'unknown') && hasEnded) this.#hearOfEnd()
         if (outcome !== 'granted') break
         if (!isTrusted) {
           throw new Violation(NAME, `${this.#client} was granted lock ${lock}, and cannot trust it`)

@@ -209,7 +209,7 @@ export class Sessions {
   #loseUnanswered({ call, lock: number, outcome }: Completion): void {
     const lock = this.#setup.book.locks.get(number)
     const isNew = lock?.granted === undefined && lock?.pending?.call === call
-    if (isNew && outcome === 'lost') this.lose(number)
+    if (isNew && (outcome === 'lost' || outcome === 'unknown')) this.lose(number)
   }
 
   /** A move loses no lock, unless the lock had reached an earlier heir, and was lost with that one. */

@@ -78,9 +78,11 @@ export const clientPlants: readonly Bug[] = [
     name: 'loss-told-last',
     file: machine,
     find: `    for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values()) this.#outputs.push(endedLost(asked))
+    for (const asked of this.#pending.values())
+      this.#outputs.push(this.#continuation.doubts.ended(asked))
 `,
-    replace: `    for (const asked of this.#pending.values()) this.#outputs.push(endedLost(asked))
+    replace: `    for (const asked of this.#pending.values())
+      this.#outputs.push(this.#continuation.doubts.ended(asked))
     for (const lock of this.#held.keys()) this.#lose(lock, end)
 `,
     note: 'a program hears how its calls end before it hears that its locks are lost',

@@ -163,6 +163,8 @@ export interface CopyFact {
   readonly owner: string | undefined
   readonly token?: bigint | undefined
   readonly orphan: boolean
+  /** True for an orphan that stays. `orphan` is also true for each lock of a session that ends or moves. */
+  readonly stays?: boolean
   readonly unlocking: boolean
 }
 

@@ -265,7 +265,8 @@ function copiesOf(machine: NodeMachine): readonly CopyFact[] {
     if (mode === undefined || resource.space === '') continue
     const [key, above] = [pathKey(resource), keyAbove(resource)]
     const claim = { mode, range, owner, token }
-    copies.push({ resource: key, above, session, lock, ...claim, orphan, unlocking })
+    const stays = orphan && !unlocking && machine.engine.isOrphan(session, lock)
+    copies.push({ resource: key, above, session, lock, ...claim, orphan, stays, unlocking })
   }
   return copies
 }

@@ -272,7 +272,7 @@ export class World {
   /** Uses its own random stream, so that the rest of a world does not depend on it. */
   #drawOutliveMs(client: string): Millis | undefined {
     const { opened, terms } = this.options.workload
-    if (opened !== undefined || terms.persistent > 0) return undefined
+    if (opened !== undefined || (terms.persistent > 0 && !this.options.allBackUp)) return undefined
     // The connections of such a client are cut at random, and in a calm world nothing fails.
     const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])

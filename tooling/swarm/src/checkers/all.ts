@@ -14,6 +14,7 @@ import { createOnePower } from './one-power.ts'
 import { createOneViewPerEpoch } from './one-view-per-epoch.ts'
 import { createOrphans } from './orphans.ts'
 import { createOwnDeadlocks } from './own-deadlocks.ts'
+import { createOwnOrphans } from './own-orphans.ts'
 import { createServiceExclusion } from './service-exclusion.ts'
 import { createTimeLimits } from './time-limits.ts'
 import { createTokensRise } from './tokens-rise.ts'
@@ -38,6 +39,7 @@ export function createCheckers(
     createOnePower(),
     createNoActAfterEviction(),
     createOrphans(),
+    createOwnOrphans(),
     createCompatibleGrants(),
     createServiceExclusion(),
     createTokensRise(),

@@ -147,6 +147,14 @@ export const continuationPlants: readonly Bug[] = [
     schedule: 'estates-lag',
   },
   {
+    name: 'request-behind-own-orphan',
+    file: 'packages/session/src/machine/doubts.ts',
+    find: 'return this.#calls.has(call)',
+    replace: 'return false',
+    note: 'the next session repeats a persistent request whose grant has become an orphan',
+    schedule: 'estates-come-late',
+  },
+  {
     name: 'adopted-beside-its-backup',
     file: 'packages/lock-engine/src/master/survival.ts',
     find: 'isOrphan(copy) && partnerOf(copy) === undefined',

@@ -194,6 +194,26 @@ export const estatesLag: Schedule = inRounds({
   },
 })
 
+/**
+ * Workers hold persistent locks, and their moves take longer than they may trust these locks. No client adopts before the end,
+ * so each orphan must go on blocking the other workers.
+ */
+export const estatesComeLate: Schedule = inRounds({
+  name: 'estates-come-late',
+  prepare(options) {
+    const world = lateConversions.prepare(options)
+    const terms = { ...world.workload.terms, persistent: 60 }
+    const holdMs = 2 * options.timing.promiseMs
+    return {
+      ...world,
+      workload: { ...world.workload, terms, holdMs, convertShare: 0, closeShare: 0 },
+      allBackUp: true,
+    }
+  },
+  promises: 2,
+  round: delayLink,
+})
+
 /** The connections of clients break often, in a world with its own nodes, network and faults. */
 export const movesInFaults: Schedule = {
   name: 'moves-in-faults',

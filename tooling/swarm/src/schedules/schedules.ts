@@ -20,6 +20,7 @@ import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import {
   brokenMoves,
+  estatesComeLate,
   estatesLag,
   estatesMove,
   lastingBackups,
@@ -120,6 +121,7 @@ export const schedules: readonly Schedule[] = [
   crashesAlone,
   killedAlone,
   lastingBackups,
+  estatesComeLate,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -139,6 +139,8 @@ export interface WriteFact {
 /** The orphans that a purge drops: those that match all given fields. Each purge has an object of its own. */
 export interface PurgeScope {
   readonly space?: string | undefined
+  /** For the revocation of one orphan: its resource. Those below it match, too. */
+  readonly resource?: string
   /** The small number of the node whose sessions left the orphans. */
   readonly node?: NodeId | undefined
 }

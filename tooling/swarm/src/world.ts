@@ -197,6 +197,13 @@ export class World {
     this.#watch.forgetEpochs()
   }
 
+  /** Tells the checkers that an operator may free orphans on this resource, until the returned function is called. */
+  revokesOrphan(resource: string): () => void {
+    const scope = { resource }
+    this.#watch.tell.onPurging(scope, 'asked')
+    return () => this.#watch.tell.onPurging(scope, 'purged')
+  }
+
   inspect(): void {
     this.#watch.inspect(this.nodes)
   }

@@ -170,10 +170,10 @@ class Purges {
 
   /** Whether a purge may drop an orphan, also one that was left after the call for the purge. Without `left`: on any node. */
   mayTake(resource: string, left: Incarnation = ''): boolean {
-    for (const { space, node } of this.#scopes) {
-      const ofSpace = space === undefined || resource.startsWith(`${space}/`)
+    for (const { space, resource: top = space, node } of this.#scopes) {
+      const isBelow = top === undefined || `${resource}/`.startsWith(`${top}/`)
       const ofNode = node === undefined || (this.#ids.get(left) ?? node) === node
-      if (ofSpace && ofNode) return true
+      if (isBelow && ofNode) return true
     }
     return false
   }

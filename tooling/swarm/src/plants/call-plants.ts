@@ -110,6 +110,14 @@ export const callPlants: readonly Bug[] = [
     note: 'a purge of what one node has left takes the orphans of all nodes',
   },
   {
+    name: 'revocation-frees-other-orphans',
+    file: 'packages/lock-engine/src/holder/session-calls.ts',
+    find: 'atOrBelow(orphan)',
+    replace: '[...this.#registry.orphans].filter((one) => one.session === session)',
+    note: 'the revocation of one orphan frees all orphans of its session',
+    schedule: 'orphans-revoked',
+  },
+  {
     name: 'unlock-leaves-no-orphan',
     file: 'packages/lock-engine/src/holder/session-calls.ts',
     find: 'else if (unlock.orphan === true) {',

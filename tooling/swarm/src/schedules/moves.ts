@@ -240,7 +240,7 @@ export function withMovingClients(options: SwarmOptions): SwarmOptions {
 }
 
 /** The lock messages of one node to another one are lost for a while, and then sent again. */
-function delayLink(stage: Stage): void {
+export function delayLink(stage: Stage): void {
   const { promiseMs, random, world } = stage
   const healsAt = world.simulation.now + promiseMs * random.pick([0.5, 1, 1.5])
   const from = random.pick(stage.others())

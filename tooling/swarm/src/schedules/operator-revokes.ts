@@ -1,5 +1,6 @@
 import { callAsOperator, drawSession } from '../faults/orders.ts'
-import { withMovingClients } from './moves.ts'
+import { pathKey } from '../path-key.ts'
+import { delayLink, estatesLag, withMovingClients } from './moves.ts'
 import type { Schedule } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
@@ -41,4 +42,33 @@ function revokeOne(stage: Stage, dies: boolean): void {
     target,
   })
   if (dies) stage.after(random.below(20), () => node.crash())
+}
+
+/** An operator frees single orphans, while clients adopt them or go on with their backups. Orphans on other names must stay. */
+export const orphansRevoked: Schedule = inRounds({
+  name: 'orphans-revoked',
+  prepare: estatesLag.prepare,
+  promises: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    delayLink(stage)
+    for (let at = 0; at < 4; at += 1)
+      stage.after(random.below(2 * promiseMs), () => revokeOrphan(stage))
+  },
+})
+
+function revokeOrphan(stage: Stage): void {
+  const { promiseMs, random, world } = stage
+  const node = random.pick(stage.others())
+  const engine = node.machine?.engine
+  const orphans = () =>
+    engine?.held().filter((one) => !one.unlocking && engine.isOrphan(one.session, one.lock)) ?? []
+  if (orphans().length === 0) return
+  const { session, lock, resource } = random.pick(orphans())
+  const target = `${node.name}/${session}#${lock}`
+  const stays = () => orphans().some((one) => one.session === session && one.lock === lock)
+  const end = world.revokesOrphan(pathKey(resource))
+  callAsOperator(node, drawSession(random), { kind: 'revoke', call: 1, target })
+  stage.when(() => !stays(), end)
+  stage.expect(2 * promiseMs, () => (stays() ? `the revoked orphan ${target} stays` : undefined))
 }

@@ -34,7 +34,7 @@ import {
 } from './moves.ts'
 import { namesComeAndGo } from './names-come-and-go.ts'
 import { namesakeBehindACut } from './namesake-behind-a-cut.ts'
-import { operatorRevokes } from './operator-revokes.ts'
+import { operatorRevokes, orphansRevoked } from './operator-revokes.ts'
 import { promiseShortened } from './promise-shortened.ts'
 import { quietConversions, quietRanges, quietRings } from './quiet.ts'
 import { quietCrowd } from './quiet-crowd.ts'
@@ -122,6 +122,7 @@ export const schedules: readonly Schedule[] = [
   killedAlone,
   lastingBackups,
   estatesComeLate,
+  orphansRevoked,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -228,3 +228,16 @@ test('the record takes as many locks as its bytes allow, with the longest names 
   const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
   await expect.poll(restored).toMatchObject({ programs: 1, locks: 6_200 })
 })
+
+test.concurrent('a persistent request goes on waiting, and is not in doubt', async ({ expect }) => {
+  await using node = await machine()
+  await using holder = await node.connect()
+  await using waiter = await node.connect()
+  const held = await holder.lockspace('restart').acquire('job')
+  const next = waiter.lockspace('restart').acquire('job', { persistent: true }).catch(String)
+  await listed(waiter)
+  await node.stop()
+  await node.start()
+  await held.unlock()
+  expect(await next).toHaveProperty('held', true)
+})

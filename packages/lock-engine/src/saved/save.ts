@@ -74,8 +74,12 @@ function choose(
   const { registry } = tables.holders
   const chosen = new Map<number, Chosen>()
   let room = savedBytesMax
+  const waits = (session: number): boolean =>
+    [...(registry.sessions.get(session)?.locks.values() ?? [])].some(isWaiting)
   const take = (session: number, one: Chosen | undefined): void => {
-    if (one === undefined || one.locks.size === 0) return
+    if (one === undefined) return
+    // The next start must know a session whose persistent request waits. Otherwise its program would suspect an orphan.
+    if (one.locks.size === 0 && !(withOrphans && one.ticket !== undefined && waits(session))) return
     const bytes = sessionBytes + bytesOf(one.locks) + spaceBytesOf(tables, session)
     if (bytes > room) return
     chosen.set(session, one)

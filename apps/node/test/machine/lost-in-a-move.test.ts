@@ -166,3 +166,18 @@ test('a revoked lock leaves no orphan, although its node has not heard the answe
   moveTooLate()
   expect(left()).toEqual([])
 })
+
+test('a persistent adoption that the program has not heard of leaves the orphan', () => {
+  hold('plain')
+  const unlock = { kind: 'unlock', lock: hold('kept', { persistent: true }), orphan: true } as const
+  put(first, { kind: 'call', call: { ...unlock, call: first.machine.nextNumber() } })
+  run(50)
+  const lock = first.machine.nextNumber()
+  const terms = { mode: 'EX', useValue: false, notify: false, persistent: true } as const
+  put(first, {
+    kind: 'call',
+    call: { kind: 'adopt', call: lock, lock, ...named('kept'), ...terms },
+  })
+  moveTooLate()
+  expect(left()).toEqual(['kept orphan n2'])
+})

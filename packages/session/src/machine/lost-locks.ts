@@ -25,6 +25,10 @@ export class LostLocks {
     for (const lock of locks) {
       if (this.#services.held.has(lock) && !unlocked.has(lock)) this.#own.add(lock)
     }
+    // An orphan that the node has adopted unheard must stay, too.
+    for (const { call } of this.#services.pending.each()) {
+      if (call.kind === 'adopt' && !unlocked.has(call.lock)) this.#own.add(call.lock)
+    }
   }
 
   #unlocked(): ReadonlySet<number> {

@@ -28,9 +28,6 @@ export default defineConfig({
           name: 'alone',
           include: ['{packages,apps,tooling}/*/test/**/*.test.ts'],
           exclude: sharing,
-          // Twice the processors of a small machine: tests of real processes mostly wait.
-          maxWorkers: 4,
-          sequence: { groupOrder: 1 },
         },
       },
       {
@@ -38,9 +35,6 @@ export default defineConfig({
         test: {
           name: 'together',
           include: sharing,
-          // These tests never wait, so a further process would only optimise the sources once more.
-          maxWorkers: 2,
-          sequence: { groupOrder: 2 },
           // These files share processes, because loading and optimising the sources takes longer than most tests.
           isolate: false,
           // Node.js imports the modules itself. Vite would turn each use of an imported name into the call of a getter.
@@ -54,6 +48,8 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { interval: 50, timeout: 300_000 } },
+    // One more than the processors of a small machine: tests of real processes mostly wait.
+    maxWorkers: 3,
     // Threads that the sources start resolve packages by themselves.
     execArgv: ['--conditions=@holdfast/source'],
     // The tests start hundreds of processes. Without the cache, each of them strips the types of the sources again.

@@ -177,8 +177,9 @@ test('under load, a connection that is cut again and again fails no call and los
     }
   }
   const workers = ['a', 'a', 'b', 'b', 'c'].map(work)
-  for (let times = 0; times < 12; times += 1) {
-    await delay(150 + 50 * (times % 3))
+  // A busy machine needs more cuts, with longer pauses, for as many calls.
+  for (let times = 0; times < 12 || (calls <= 20 && times < 40); times += 1) {
+    await delay(150 + 50 * (times < 12 ? times % 3 : times))
     line.cut()
   }
   isOver = true

@@ -87,7 +87,12 @@ export interface FormerSession {
   /** The locks that the program has held and lost, and that may still come to the heir. */
   readonly lost: { readonly sets: LostSets }
   /** Hears whether a grant of a persistent request may have stayed behind as an orphan. */
-  readonly doubts: { onKnown(): void; onHeirLost(): void }
+  readonly doubts: {
+    /** The nodes have answered for all locks of the session. */
+    onKnown(): void
+    /** An heir has ended during the move. */
+    onHeirLost(): void
+  }
   /** `undefined` when no other session can continue this one. */
   readonly credentials: Credentials | undefined
   /** Why the node has freed the locks of the session. Then only their backups are left. */

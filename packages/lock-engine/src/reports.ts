@@ -77,11 +77,15 @@ export function countsOf(session: SessionLocks | undefined): SessionCounts {
 export function lockReports(
   { locks }: AllLocks,
   limit: number,
-  withUnlisted: boolean,
+  {
+    withUnlisted = false,
+    onlyContended = false,
+  }: { withUnlisted?: boolean; onlyContended?: boolean },
 ): readonly EngineLockReport[] {
   const reports: EngineLockReport[] = []
   let looks = 0
-  for (const copy of locks.findWithUnlisted({ details: false })) {
+  const copies = onlyContended ? locks.findContended() : locks.findWithUnlisted({ details: false })
+  for (const copy of copies) {
     looks += 1
     if (looks > looksMax || reports.length >= limit) break
     if (copy === undefined) continue

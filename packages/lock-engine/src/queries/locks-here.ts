@@ -53,6 +53,14 @@ export class LocksHere {
     yield* this.#lone.find(filter, newest)
   }
 
+  /** All locks of the resources on which a call waits. No call waits for a lone lock. */
+  *findContended(): Generator<MasterCopy | undefined, void> {
+    for (const resource of this.masters.trees.resources) {
+      if (resource.waiting.size + resource.converting.size === 0) yield undefined
+      else yield* resource.copies()
+    }
+  }
+
   *#copiesBelow(key: ResourceKey): Generator<MasterCopy | undefined, void> {
     for (const resource of [...(this.masters.trees.treeOf(key)?.resources ?? [])]) {
       yield undefined

@@ -24,8 +24,8 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
   const { machine } = node
   const view = machine?.view
   if (machine === undefined || view === undefined) return []
-  const reports = machine.engine.locks(LOCKS_MAX, { withUnlisted: true })
-  if (!reports.some(({ queue }) => queue !== 'granted')) return []
+  const reports = machine.engine.locks(LOCKS_MAX, { withUnlisted: true, onlyContended: true })
+  if (reports.length === 0) return []
   const processes = new Map<NodeId, Incarnation>()
   for (const { id, incarnation } of view.members) processes.set(id, incarnation)
   const byResource = new Map<string, Seen[]>()

@@ -15,9 +15,11 @@ import type { KnownLock, KnownLocks } from './known-locks.ts'
 /** More locks than any world has. */
 const LOCKS_MAX = 10_000
 
+type Known = Pick<KnownLock, 'key' | 'party' | 'shielded' | 'owner' | 'pending' | 'range'>
+
 interface Seen {
   readonly report: EngineLockReport
-  readonly known: KnownLock
+  readonly known: Known
 }
 
 export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact[] {
@@ -34,7 +36,7 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
     if (incarnation === undefined) continue
     const place = [incarnation, report.session, report.lock] as const
     // The master knows of a move before the session does.
-    const known = locks.get(...place) ?? locks.arriving(...place)
+    const known = locks.get(...place) ?? locks.arriving(...place) ?? ownedOrphan(report)
     if (known === undefined) continue
     const key = pathKey(report.resource)
     const others = byResource.get(key)
@@ -49,6 +51,17 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
     })
   }
   return waits
+}
+
+/**
+ * A master gives the orphans of a node that has left new sessions, which no call has named. Such an orphan still counts
+ * for its owner. Its report does not tell whether the search may skip it, so it is no certain blocker.
+ */
+function ownedOrphan(report: EngineLockReport): Known | undefined {
+  const { orphan, owner, range, holder, session, lock } = report
+  if (orphan !== true || owner === undefined) return undefined
+  const key = `${holder}/${session}/${lock}`
+  return { key, party: `=${owner}`, shielded: true, owner, pending: undefined, range }
 }
 
 function waitOf(
@@ -78,7 +91,7 @@ function waitOf(
 interface Want {
   readonly modes: readonly LockMode[]
   readonly range: LockRange | undefined
-  readonly known: KnownLock
+  readonly known: Known
   readonly anyOrder: boolean
 }
 

@@ -10,9 +10,12 @@ export const leaderDiesAtCommit: Schedule = inRounds({
   prepare: (options) => staged(options, voters(3)),
   promises: 7,
   round(stage, leader) {
-    const { random } = stage
+    const { random, world, promiseMs } = stage
     const epoch = epochOf(leader)
     stage.lose(['commit', 'view', 'activate'], { from: leader })
+    // An early successor does not suspect the leader yet, so it would choose the same view anyway.
+    const electionAt = world.simulation.now + random.pick([0, promiseMs])
+    stage.lose(['pre-vote'], { until: () => world.simulation.now >= electionAt })
     random.pick(stage.others(leader)).give({ kind: 'leave' })
     stage.when(
       () => epochOf(leader) > epoch,

@@ -98,7 +98,7 @@ function listen(path: string): Promise<Server> {
   const server = createServer((socket) => socket.destroy())
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen(path, () => {
+    server.listen({ path, exclusive: true }, () => {
       server.off('error', reject)
       server.unref()
       resolve(server)

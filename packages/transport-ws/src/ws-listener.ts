@@ -192,7 +192,8 @@ export class Listener {
     }
     signal?.addEventListener('abort', onAbort, { once: true })
     this.#server.once('error', onError)
-    this.#server.listen({ host, port }, () => {
+    // Without `exclusive` the workers of `node:cluster` would share the port, each as a node of its own.
+    this.#server.listen({ host, port, exclusive: true }, () => {
       signal?.removeEventListener('abort', onAbort)
       this.#server.off('error', onError)
       const address = this.#server.address() as AddressInfo

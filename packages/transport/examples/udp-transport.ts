@@ -126,7 +126,7 @@ class UdpTransport implements Transport {
       socket.on('message', (bytes, { port, address }) => {
         this.#onDatagram(bytes, { socket, port, address })
       })
-      socket.bind(port, host, () => {
+      socket.bind({ port, address: host, exclusive: true }, () => {
         // From here on an error concerns one datagram, and datagrams may be lost.
         socket.on('error', () => undefined)
         resolve(socket)

@@ -4,14 +4,10 @@ packages:
   - tooling/*
 
 catalog:
-  '@arethetypeswrong/cli': 0.18.5
-  '@biomejs/biome': 2.6.8
   '@bomb.sh/tab': 0.0.23
-  '@changesets/cli': 3.0.3
   '@msgpack/msgpack': 3.1.3
   '@stryker-mutator/api': 10.1.1
   '@stryker-mutator/core': 10.1.1
-  '@types/node': ^24.19.2
   '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1
   '@types/ws': 8.18.2
@@ -19,16 +15,11 @@ catalog:
   commander: 15.1.0
   etcd3: 1.1.2
   ioredis: 6.2.0
-  knip: 6.44.2
-  node: 24.21.0
   node-zookeeper-client: 1.1.3
   pg: 8.23.1
   picocolors: 1.1.1
   prom-client: 15.1.3
-  publint: 0.3.25
-  turbo: 2.11.11
   typedoc: 0.28.20
-  typescript: 7.0.2
   vitest: 5.1.1
   ws: ^8.23.3
   yaml: 2.9.1
@@ -41,5 +32,4 @@ pmOnFail: ignore
 # Takes out of a package what only the repository needs.
 pnpmfile: tooling/publish/pnpmfile.mjs
 allowBuilds:
-  node: true
   protobufjs: false

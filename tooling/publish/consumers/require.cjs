@@ -15,4 +15,4 @@ async function main() {
   console.log('done')
 }
 
-main()
+void main()

@@ -7,9 +7,9 @@ import { readVocabulary, type Word } from './vocabulary.ts'
 const folder = new URL('..', import.meta.url)
 const readPage = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
 const types = [
-  'lock-engine/src/calls.ts',
-  'lock-engine/src/events.ts',
-  'lock-engine/src/space-attributes.ts',
+  'lock-engine/src/model/calls.ts',
+  'lock-engine/src/model/events.ts',
+  'lock-engine/src/model/space-attributes.ts',
   'session/src/messages.ts',
   'session/src/node-status.ts',
 ]

@@ -1,35 +1,40 @@
 /** The lock tables of one node, as a pure machine. */
 
-export type { Census } from './census.ts'
 export type { SearchLimits } from './deadlock/search-limits.ts'
-export type { LockEngineOptions } from './engine.ts'
-export { createLockEngine } from './engine.ts'
-export { counterMax } from './fencing-tokens.ts'
-export { flagsMax } from './flags.ts'
-export type { EngineLimits } from './limits.ts'
-export { defaultLimits, nameBytesMax, valueBytesMax } from './limits.ts'
+export type { LockEngineOptions } from './engine/engine.ts'
+export { createLockEngine } from './engine/engine.ts'
 export type {
   EngineInput,
   EngineOutput,
   LockEngine,
   Portion,
   Rest,
-} from './lock-engine.ts'
-export type { LockMessage } from './lock-messages.ts'
-export { isLockMessage } from './lock-messages.ts'
-export type { LockMode } from './lock-mode.ts'
-export { canWrite, isCompatible, isDownConversion, lockModes } from './lock-mode.ts'
-export type { LockTimes, TimeCounts } from './lock-times.ts'
-export { timeBoundsMs } from './lock-times.ts'
-export type { EngineCall, LockCall } from './messages.ts'
+} from './engine/lock-engine.ts'
+export type {
+  SavedLock,
+  SavedRequest,
+  SavedSession,
+  SavedSpace,
+} from './engine/saved/saved-lock.ts'
+export { asStale, isSavedSession, savedLocksMax } from './engine/saved/saved-lock.ts'
+export type { Census } from './inspect/census.ts'
+export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
+export { counterMax } from './model/fencing-tokens.ts'
+export { flagsMax } from './model/flags.ts'
+export type { EngineLimits } from './model/limits.ts'
+export { defaultLimits, nameBytesMax, valueBytesMax } from './model/limits.ts'
+export type { LockMode } from './model/lock-mode.ts'
+export { canWrite, isCompatible, isDownConversion, lockModes } from './model/lock-mode.ts'
+export type { EngineCall, LockCall } from './model/messages.ts'
+export { isKey, keyLengthMax, showKey } from './model/resource-key.ts'
+export type { ValueMove } from './model/value-block.ts'
+export { valueMove } from './model/value-block.ts'
+export type { EngineMember, EngineView } from './model/view.ts'
+export type { LockMessage } from './protocol/lock-messages.ts'
+export { isLockMessage } from './protocol/lock-messages.ts'
+export type { Transfer, TransferRecord } from './protocol/transfer.ts'
+export { isTransferRecord } from './protocol/transfer.ts'
 export type { MasteryTuning } from './remastering/activity.ts'
-export type { EngineLockReport, HeldReport } from './reports.ts'
-export { isKey, keyLengthMax, showKey } from './resource-key.ts'
-export type { SavedLock, SavedRequest, SavedSession, SavedSpace } from './saved/saved-lock.ts'
-export { asStale, isSavedSession, savedLocksMax } from './saved/saved-lock.ts'
-export type { EngineFact, EngineMessage } from './services.ts'
-export type { Transfer, TransferRecord } from './takeover/transfer.ts'
-export { isTransferRecord } from './takeover/transfer.ts'
-export type { ValueMove } from './value-block.ts'
-export { valueMove } from './value-block.ts'
-export type { EngineMember, EngineView } from './view.ts'
+export type { LockTimes, TimeCounts } from './services/lock-times.ts'
+export { timeBoundsMs } from './services/lock-times.ts'
+export type { EngineFact, EngineMessage } from './services/services.ts'

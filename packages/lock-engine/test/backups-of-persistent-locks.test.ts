@@ -1,8 +1,8 @@
 /** A persistent lock and its backup leave one orphan, and only when the program can use neither of them. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
+import { keyOf } from '../src/model/resource-key.ts'
 import { noteOf } from '../src/remastering/move.ts'
-import { keyOf } from '../src/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { type Play, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, lastOutcome, outcomes, textOf, type ViewOptions, World } from './harness/world.ts'

@@ -1,7 +1,7 @@
 /** Backups of locks while mastership moves, nodes die, and both connections of a program break. */
 import { describe, expect, test } from 'vitest'
+import { keyOf } from '../src/model/resource-key.ts'
 import { noteOf } from '../src/remastering/move.ts'
-import { keyOf } from '../src/resource-key.ts'
 import { type Play, read, TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, type Session, World } from './harness/world.ts'
 

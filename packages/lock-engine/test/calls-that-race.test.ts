@@ -1,7 +1,7 @@
 /** Two things at once: exactly one of the outcomes, whatever arrives first. */
 import type { NodeId } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { allBut, type Link } from './harness/cluster.ts'
 import { type ConvertOptions, type Held, type RequestOptions, World } from './harness/world.ts'
 import { inWords, range } from './tables/bench.ts'

@@ -9,8 +9,8 @@ import {
   type EngineMember,
   isLockMessage,
 } from '../src/index.ts'
-import type { LockMode } from '../src/lock-mode.ts'
-import { keyOf } from '../src/resource-key.ts'
+import type { LockMode } from '../src/model/lock-mode.ts'
+import { keyOf } from '../src/model/resource-key.ts'
 import { nameIndexedBy } from './harness/directory-node.ts'
 import { openFirstView } from './harness/first-view.ts'
 import { visitsOf } from './harness/visits.ts'

@@ -1,8 +1,8 @@
 /** Tokens near the end of a view, and near the end of all time. Only a peer's message brings a counter so far. */
 import { describe, expect, test } from 'vitest'
-import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/fencing-tokens.ts'
 import type { LockMode } from '../src/index.ts'
-import { keyOf } from '../src/resource-key.ts'
+import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/model/fencing-tokens.ts'
+import { keyOf } from '../src/model/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
 import { holdersIn, queuesIn } from './harness/tables.ts'

@@ -1,8 +1,8 @@
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import { flag } from '../src/flags.ts'
 import { isLockMessage, isTransferRecord } from '../src/index.ts'
-import { keyOf } from '../src/resource-key.ts'
+import { flag } from '../src/model/flags.ts'
+import { keyOf } from '../src/model/resource-key.ts'
 import { drawMessage, drawRecord } from './harness/junk.ts'
 import { outcomes, World } from './harness/world.ts'
 

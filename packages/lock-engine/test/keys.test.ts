@@ -1,7 +1,7 @@
 /** Names that would be taken for one another. */
 import { expect, test } from 'vitest'
 import { isLockMessage, isTransferRecord } from '../src/index.ts'
-import { keyBelow, keyOf, nameOf, rootOf } from '../src/resource-key.ts'
+import { keyBelow, keyOf, nameOf, rootOf } from '../src/model/resource-key.ts'
 
 const odd = ['b', 'b\u0000', '\u0000', 'b\u0001c', '\u00ff'.repeat(255)]
 

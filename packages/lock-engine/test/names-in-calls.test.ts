@@ -1,6 +1,6 @@
 /** Which names are one name, and which are not. A name is bytes, each as one character. */
 import { describe, expect, test } from 'vitest'
-import type { LockCall, ResourceName } from '../src/messages.ts'
+import type { LockCall, ResourceName } from '../src/model/messages.ts'
 import { type Session, World } from './harness/world.ts'
 
 type Request = Extract<LockCall, { readonly kind: 'request' }>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { nameOfBytes, nameOfText, textOfName } from '../src/messages.ts'
+import { nameOfBytes, nameOfText, textOfName } from '../src/model/messages.ts'
 
 const bytesOf = (name: string): number[] => Array.from(name, (character) => character.charCodeAt(0))
 

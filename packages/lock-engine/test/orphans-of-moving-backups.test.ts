@@ -1,6 +1,6 @@
 /** An orphan stays when its node leaves while a third session inherits its backup. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { allBut } from './harness/cluster.ts'
 import { TICKET, ticketed } from './harness/tickets.ts'
 import { type Session, type ViewOptions, World } from './harness/world.ts'

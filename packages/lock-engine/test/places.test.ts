@@ -1,6 +1,6 @@
 /** A waiting request keeps its place in the queue when another session continues its own. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { TICKET, ticketed } from './harness/tickets.ts'
 import { bytesOf, type Held, lastOutcome, type Session, World } from './harness/world.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { LoneTable } from '../src/lone/lone-table.ts'
-import { Room } from '../src/room.ts'
+import { Room } from '../src/services/room.ts'
 import { World } from './harness/world.ts'
 
 function masteredAt({ process }: ReturnType<World['session']>): number {

@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import { SmallSet } from '../src/small-set.ts'
+import { SmallSet } from '../src/services/small-set.ts'
 
 test('does what a set does', () => {
   const random = createRandom('small set')

@@ -1,6 +1,6 @@
 /** Lockspaces on several nodes, where more than one result is right. The other cases are scenarios. */
 import { describe, expect, test } from 'vitest'
-import type { EngineEvent } from '../src/messages.ts'
+import type { EngineEvent } from '../src/model/messages.ts'
 import { lastOutcome, World } from './harness/world.ts'
 import { internalLocks, leave, masteredBy3, open, openAt, settleUpTo } from './spaces/calls.ts'
 

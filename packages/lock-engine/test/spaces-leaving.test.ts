@@ -1,6 +1,6 @@
 /** Leaving a lockspace, with each force, and what remains on the node. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { World } from './harness/world.ts'
 import { type Force, internalLocks, leave, masteredBy3, open, openAt } from './spaces/calls.ts'
 

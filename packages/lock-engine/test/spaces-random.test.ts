@@ -1,7 +1,7 @@
 /** Opens, leaves, locks, deaths and views in any order. */
 import { createRandom, type Random } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import type { EngineEvent } from '../src/messages.ts'
+import type { EngineEvent } from '../src/model/messages.ts'
 import { modes } from './harness/specification.ts'
 import { type Session, World } from './harness/world.ts'
 import { type Answered, internalLocks, leave, open } from './spaces/calls.ts'

@@ -1,6 +1,6 @@
 /** The matrix of 36, with what else decides whether two locks conflict, and what follows if they do. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { mayShare, modePairs, modes } from './harness/specification.ts'
 import {
   atTheMaster,

@@ -1,6 +1,6 @@
 /** The refused calls, row by row. Each refusal names the flag, and changes nothing. */
 import { describe, expect, test } from 'vitest'
-import type { LockMode } from '../src/messages.ts'
+import type { LockMode } from '../src/model/messages.ts'
 import { type Completion, type Held, type Session, type Words, World } from './harness/world.ts'
 import {
   atTheMaster,

@@ -1,9 +1,9 @@
 /** The rule by which names move when the view changes. */
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import { keyOf } from '../src/resource-key.ts'
+import { keyOf } from '../src/model/resource-key.ts'
+import type { EngineMember, EngineView } from '../src/model/view.ts'
 import { changeTo } from '../src/takeover/rule.ts'
-import type { EngineMember, EngineView } from '../src/view.ts'
 
 const keys = Array.from({ length: 50 }, (_, name) => keyOf({ space: 's', name: `n${name}` }))
 

@@ -1,6 +1,6 @@
 /** An unlock with `orphan` leaves an orphan while its session goes on. */
 import { beforeEach, expect, test } from 'vitest'
-import { orphanNotReady } from '../src/orphan-not-ready.ts'
+import { orphanNotReady } from '../src/model/orphan-not-ready.ts'
 import { allBut } from './harness/cluster.ts'
 import { outcomes, type Session, World } from './harness/world.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type LockMode, lockModes } from '../src/lock-mode.ts'
+import { type LockMode, lockModes } from '../src/model/lock-mode.ts'
 import { whileConverting } from '../src/rules.ts'
 
 // The common part of two modes, written from the published compatibility matrix. It is the strongest mode that is

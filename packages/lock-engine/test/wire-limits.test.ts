@@ -3,9 +3,9 @@
  * rows have the values. Each message is accepted with the last good value, and refused with the first bad one.
  */
 import { expect, test } from 'vitest'
-import { isDeadlockMessage } from '../src/deadlock/deadlock-messages.ts'
 import { isLockMessage, isTransferRecord } from '../src/index.ts'
-import { isQueryMessage } from '../src/queries/query-messages.ts'
+import { isDeadlockMessage } from '../src/protocol/deadlock-messages.ts'
+import { isQueryMessage } from '../src/protocol/query-messages.ts'
 
 const part = (text: string): string => String.fromCharCode(text.length) + text
 const key = part('test') + part('r')

@@ -7,10 +7,11 @@
  * node repeats the request and names the placeholder. The master then moves the request up (`../master/places.ts`). So a
  * program never names a place itself.
  */
-import { flag, has } from '../flags.ts'
+
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
-import type { FormerLock } from '../lock-messages.ts'
+import { flag, has } from '../model/flags.ts'
+import type { FormerLock } from '../protocol/lock-messages.ts'
 
 export class AwaitedPlaces {
   readonly #holders: HolderTable

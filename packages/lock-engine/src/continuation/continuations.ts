@@ -12,8 +12,8 @@
 import { type NodeId, unreachable } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
-import type { ClusterView, Services } from '../services.ts'
-import type { ContinuationMessage } from './continuation-messages.ts'
+import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { type FormerOrders, FormerSessions } from './former-sessions.ts'
 import { type ContinueCall, type HeirOrders, HeirSessions } from './heir-sessions.ts'
 

@@ -16,15 +16,15 @@
  *       it leaves neither an orphan nor a value that is not valid.
  */
 import { isSameSecret, type NodeId } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
 import { canHaveBackup, lastSettledAsk } from '../holder/backups.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import { keptAsOrphans } from '../holder/subtree.ts'
-import type { ClusterView, Services } from '../services.ts'
+import { flag, has } from '../model/flags.ts'
+import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { isWaiting } from './awaited-places.ts'
-import type { ContinuationMessage } from './continuation-messages.ts'
 
 /** How many tickets of taken sessions a node remembers. That is enough for all sessions that it serves by default. */
 const takenMax = 10_000

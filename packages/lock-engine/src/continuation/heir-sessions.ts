@@ -16,13 +16,17 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
-import type { EngineCall } from '../messages.ts'
-import { ownRange } from '../ranges/range.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { ClusterView, Services } from '../services.ts'
-import { ownBytes } from '../value-block.ts'
+import type { EngineCall } from '../model/messages.ts'
+import { ownRange } from '../model/range.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { ownBytes } from '../model/value-block.ts'
+import type {
+  ContinuationMessage,
+  OfferedLock,
+  OfferedPlace,
+} from '../protocol/continuation-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { AwaitedPlaces, isWaiting } from './awaited-places.ts'
-import type { ContinuationMessage, OfferedLock, OfferedPlace } from './continuation-messages.ts'
 
 export type ContinueCall = Extract<EngineCall, { readonly kind: 'continue' }>
 type Told = Extract<ContinuationMessage, { readonly kind: 'session-told' }>

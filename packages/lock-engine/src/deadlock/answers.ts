@@ -1,7 +1,6 @@
 /** The answers of a node to the searcher, from its own tables. */
 import { type Instant, invariant } from '@holdfast/primitives'
-import { type LockId, lockKey } from '../lock-id.ts'
-import { bytesOf } from './cycle-words.ts'
+import { type LockId, lockKey } from '../model/lock-id.ts'
 import {
   blockersPerWaitMax,
   blockerWordsMax,
@@ -12,7 +11,8 @@ import {
   toldBytesMax,
   waitsPerMessageMax,
   waitWordsMax,
-} from './deadlock-messages.ts'
+} from '../protocol/deadlock-messages.ts'
+import { bytesOf } from './cycle-words.ts'
 import {
   type Blocker,
   crowdMark,

@@ -12,15 +12,15 @@
  *   B2  An answer counts once, only from the node that was asked, and only for the question.
  */
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { lockKey } from '../lock-id.ts'
-import { wordsOfCycle } from './cycle-words.ts'
-import { type Deadlock, findCycles } from './cycles.ts'
+import { lockKey } from '../model/lock-id.ts'
 import {
   type DeadlockMessage,
   locksPerCheckMax,
   partiesPerMessageMax,
   waitsPerMessageMax,
-} from './deadlock-messages.ts'
+} from '../protocol/deadlock-messages.ts'
+import { wordsOfCycle } from './cycle-words.ts'
+import { type Deadlock, findCycles } from './cycles.ts'
 import type { LockVersion, Suspect } from './graph.ts'
 import { Reading } from './reading.ts'
 import type { SearchLimits } from './search-limits.ts'

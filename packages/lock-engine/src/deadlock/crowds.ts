@@ -2,12 +2,13 @@
  * Finds the holders that block calls, for one answer to the searcher. Calls that want the same share one *crowd*
  * of holders. So a thousand calls behind ten thousand holders cost eleven thousand looks, and not ten million.
  */
-import { alternateOf } from '../conversion.ts'
-import { flag, has } from '../flags.ts'
-import { isCompatible } from '../lock-mode.ts'
+
 import { isBlocking } from '../master/grant-test.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isOfSession } from '../master/self-wait.ts'
+import { alternateOf } from '../model/conversion.ts'
+import { flag, has } from '../model/flags.ts'
+import { isCompatible } from '../model/lock-mode.ts'
 import type { Blocker, Party } from './graph.ts'
 import { blockerOf, isBlockSeen, partyOf } from './seen.ts'
 import { walk } from './walk.ts'

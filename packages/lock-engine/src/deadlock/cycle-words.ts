@@ -1,5 +1,5 @@
+import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-messages.ts'
 import type { Step } from './cycles.ts'
-import { cycleBytesMax, stepBytesMax, stepsMax } from './deadlock-messages.ts'
 import { wordsOfParty } from './graph.ts'
 
 /** Bytes that are kept for the last line. */

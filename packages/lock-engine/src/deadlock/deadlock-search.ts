@@ -8,10 +8,10 @@
  * Long work is done in portions, one in each tick, so that other inputs come in between.
  */
 import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
-import type { EngineView } from '../view.ts'
+import type { EngineView } from '../model/view.ts'
+import { type DeadlockMessage, partiesPerMessageMax } from '../protocol/deadlock-messages.ts'
 import { Answer, changedOf } from './answers.ts'
 import { Batch, type BatchTally } from './batch.ts'
-import { type DeadlockMessage, partiesPerMessageMax } from './deadlock-messages.ts'
 import type { Party, Suspect, WaitGraph } from './graph.ts'
 import { defaultSearchLimits, type SearchLimits } from './search-limits.ts'
 

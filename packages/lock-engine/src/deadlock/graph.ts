@@ -3,7 +3,7 @@
  * blocks it.
  */
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
+import type { LockId } from '../model/lock-id.ts'
 
 /**
  * The party that a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a session, and

@@ -9,12 +9,13 @@
  * each mode, which stands for the later ones. One exception: a request with `alone` may stand between two calls of one
  * party. Then that request closes a cycle, so the list of the later call names it.
  */
-import { alternateOf } from '../conversion.ts'
-import { flag, has } from '../flags.ts'
-import type { LockMode } from '../lock-mode.ts'
+
 import { keepsOrder } from '../master/blockers.ts'
 import { orderOf } from '../master/pending-call.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { alternateOf } from '../model/conversion.ts'
+import { flag, has } from '../model/flags.ts'
+import type { LockMode } from '../model/lock-mode.ts'
 import type { Blocker, Looked } from './graph.ts'
 import { blockerOf, isBlockSeen, isWaitSeen, partyOf } from './seen.ts'
 import { walk } from './walk.ts'

@@ -1,7 +1,7 @@
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { type LockId, lockKey } from '../lock-id.ts'
+import { type LockId, lockKey } from '../model/lock-id.ts'
+import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { ReadWait } from './cycles.ts'
-import type { DeadlockMessage } from './deadlock-messages.ts'
 import { isCrowd, nodeOfParty, type Party, type Suspect } from './graph.ts'
 import type { SearchLimits } from './search-limits.ts'
 

@@ -1,8 +1,9 @@
 /** Decides which locks and calls the search takes into account, and names them. */
-import { flag, has } from '../flags.ts'
-import { deadlockMsDefault } from '../limits.ts'
+
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isOrphan, isStranded } from '../master/survival.ts'
+import { flag, has } from '../model/flags.ts'
+import { deadlockMsDefault } from '../model/limits.ts'
 import type { Blocker, Party } from './graph.ts'
 
 export function partyOf(copy: MasterCopy): Party {

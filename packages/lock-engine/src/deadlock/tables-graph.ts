@@ -1,19 +1,19 @@
 /** The wait-for graph as the tables of one node know it. */
 import type { Instant } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry } from '../holder/registry.ts'
-import { deadlockMsDefault } from '../limits.ts'
-import type { LockId } from '../lock-id.ts'
-import { wordsLengthMax } from '../lock-messages.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, WantingCopy } from '../master/resource.ts'
 import { wordsOfOwnLock } from '../master/self-wait.ts'
-import { showKey } from '../resource-key.ts'
-import type { ClusterView, Services } from '../services.ts'
+import { flag, has } from '../model/flags.ts'
+import { deadlockMsDefault } from '../model/limits.ts'
+import type { LockId } from '../model/lock-id.ts'
+import { showKey } from '../model/resource-key.ts'
+import { waitWordsMax } from '../protocol/deadlock-messages.ts'
+import { wordsLengthMax } from '../protocol/lock-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { Crowds } from './crowds.ts'
-import { waitWordsMax } from './deadlock-messages.ts'
 import {
   type LockVersion,
   type Looked,

@@ -1,11 +1,11 @@
 /** Applies the answers of masters to the locks of this node. */
 
-import { flag, has, traits } from '../flags.ts'
-import { priorityDefault } from '../limits.ts'
-import type { Held, MasterMessage } from '../lock-messages.ts'
-import { canWrite, isCompatible } from '../lock-mode.ts'
-import type { Services } from '../services.ts'
-import { valueMove } from '../value-block.ts'
+import { flag, has, traits } from '../model/flags.ts'
+import { priorityDefault } from '../model/limits.ts'
+import { canWrite, isCompatible } from '../model/lock-mode.ts'
+import { valueMove } from '../model/value-block.ts'
+import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
+import type { Services } from '../services/services.ts'
 import { type Details, endCancel, endCancelInVain, endPending, endUnlock } from './completions.ts'
 import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
 

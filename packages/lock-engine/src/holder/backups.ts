@@ -1,7 +1,7 @@
 /** Which locks can have a backup. `master/backups.ts` says what a backup is. */
-import { givesUp, leastMode } from '../conversion.ts'
-import { flag, has } from '../flags.ts'
-import { canWriteValue } from '../lock-mode.ts'
+import { givesUp, leastMode } from '../model/conversion.ts'
+import { flag, has } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
 import type { HeldLock } from './lock.ts'
 
 /** True for a lock that is certain to have its mode and range: it has no pending call, or waits in a queue for more. */

@@ -1,9 +1,9 @@
 /** Ends calls. Each call ends in exactly one completion. */
 
 import type { Draft } from '@holdfast/primitives'
-import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../messages.ts'
-import { ownRange } from '../ranges/range.ts'
-import type { Services } from '../services.ts'
+import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'
+import { ownRange } from '../model/range.ts'
+import type { Services } from '../services/services.ts'
 import type { Group, HeldLock } from './lock.ts'
 
 export interface Details {

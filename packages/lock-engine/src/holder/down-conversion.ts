@@ -1,8 +1,8 @@
-import { flag, has, traits } from '../flags.ts'
-import { priorityDefault } from '../limits.ts'
-import { canWrite } from '../lock-mode.ts'
-import type { Services } from '../services.ts'
-import { valueMove } from '../value-block.ts'
+import { flag, has, traits } from '../model/flags.ts'
+import { priorityDefault } from '../model/limits.ts'
+import { canWrite } from '../model/lock-mode.ts'
+import { valueMove } from '../model/value-block.ts'
+import type { Services } from '../services/services.ts'
 import { endPending } from './completions.ts'
 import { type HeldLock, type Pending, seenValue } from './lock.ts'
 

@@ -12,13 +12,13 @@
  *       that names another master is a late one.
  */
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
-import { internalSession } from '../lock-id.ts'
-import type { FormerLock } from '../lock-messages.ts'
-import type { ValueBlock } from '../messages.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { ClusterView, Services } from '../services.ts'
-import { isMemberSince, type Mastery } from '../view.ts'
+import { flag, has } from '../model/flags.ts'
+import { internalSession } from '../model/lock-id.ts'
+import type { ValueBlock } from '../model/messages.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { isMemberSince, type Mastery } from '../model/view.ts'
+import type { FormerLock } from '../protocol/lock-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import {
   type Answer,
   isAnswerToLast,

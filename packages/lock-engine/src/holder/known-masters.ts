@@ -1,5 +1,5 @@
-import type { ResourceKey } from '../resource-key.ts'
-import type { Mastery } from '../view.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { Mastery } from '../model/view.ts'
 
 /**
  * The masters of resources on which this node has no lock at present, so that the next use of a name costs no

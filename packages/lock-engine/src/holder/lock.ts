@@ -1,13 +1,13 @@
 /** A lock as its holder keeps it (`HeldLock`), with the calls on it that have no answer yet. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
-import type { FormerLock, Terms } from '../lock-messages.ts'
-import type { LockMode } from '../lock-mode.ts'
-import type { LockRange, Outcome, ValueBlock } from '../messages.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { SmallSet } from '../small-set.ts'
-import { emptyValue, ownBytes } from '../value-block.ts'
-import type { Mastery } from '../view.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import type { LockRange, Outcome, ValueBlock } from '../model/messages.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { emptyValue, ownBytes } from '../model/value-block.ts'
+import type { Mastery } from '../model/view.ts'
+import type { FormerLock, Terms } from '../protocol/lock-messages.ts'
+import type { SmallSet } from '../services/small-set.ts'
 
 /** A request or conversion that the master has not answered finally. */
 export interface Pending extends Terms {

@@ -1,8 +1,8 @@
 /** The holder's side of lone locks. `lone/` changes the holder's table only through this class. */
 import type { NumberMap } from '@holdfast/primitives'
-import { flag } from '../flags.ts'
-import { priorityDefault } from '../limits.ts'
-import { internalSession } from '../lock-id.ts'
+import { flag } from '../model/flags.ts'
+import { priorityDefault } from '../model/limits.ts'
+import { internalSession } from '../model/lock-id.ts'
 import {
   isAlone,
   isNotified,
@@ -10,9 +10,9 @@ import {
   modeOf,
   onlyAsk,
   tokenOfLone,
-} from '../lone/lone-lock.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { ClusterView } from '../services.ts'
+} from '../model/lone-lock.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { ClusterView } from '../services/services.ts'
 import { defaultAttributes as attributes } from '../spaces/attributes.ts'
 import type { HeldLock } from './lock.ts'
 import { newLock } from './new-lock.ts'

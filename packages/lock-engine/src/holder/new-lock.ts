@@ -1,10 +1,10 @@
 import type { Draft } from '@holdfast/primitives'
-import { flag, flagsOf, has, traits } from '../flags.ts'
-import { deadlockMsDefault, priorityDefault } from '../limits.ts'
-import type { EngineCall, LockRange, SpaceAttributes } from '../messages.ts'
-import { ownRange, spelled } from '../ranges/range.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import { ownBytes } from '../value-block.ts'
+import { flag, flagsOf, has, traits } from '../model/flags.ts'
+import { deadlockMsDefault, priorityDefault } from '../model/limits.ts'
+import type { EngineCall, LockRange, SpaceAttributes } from '../model/messages.ts'
+import { ownRange, spelled } from '../model/range.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { ownBytes } from '../model/value-block.ts'
 import { type HeldLock, type KnownTree, noValue, type Pending } from './lock.ts'
 
 export type NewLockCall = Extract<EngineCall, { readonly kind: 'request' | 'adopt' }>

@@ -1,7 +1,7 @@
 import { BusyMap, NumberMap } from '@holdfast/primitives'
-import type { LoneLock } from '../lone/lone-lock.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import { SmallSet } from '../small-set.ts'
+import type { LoneLock } from '../model/lone-lock.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { SmallSet } from '../services/small-set.ts'
 import { KnownMasters } from './known-masters.ts'
 import type { HeldLock, KnownTree } from './lock.ts'
 

@@ -1,5 +1,5 @@
 /** Locks and the locks below them. */
-import { flag, has } from '../flags.ts'
+import { flag, has } from '../model/flags.ts'
 import type { HeldLock } from './lock.ts'
 
 /** The lock and all locks below it. Each comes after its parent. */

@@ -1,7 +1,7 @@
 import type { Epoch } from '@holdfast/primitives'
-import { eraOf } from '../fencing-tokens.ts'
-import type { EngineView } from '../view.ts'
-import { type Common, counterOf, type LoneLock } from './lone-lock.ts'
+import { eraOf } from '../model/fencing-tokens.ts'
+import { type Common, counterOf, type LoneLock } from '../model/lone-lock.ts'
+import type { EngineView } from '../model/view.ts'
 
 /** The table remembers so many shared records. Otherwise lockspaces that are used once would fill the memory. */
 const COMMONS_MAX = 4_096

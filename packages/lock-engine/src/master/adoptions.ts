@@ -16,9 +16,9 @@
  *   A3  Until step 4 the adopter gets no backup. The backup would not know the former lock, so it could not wait for it.
  */
 import type { NodeId } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
-import type { HolderMessage } from '../lock-messages.ts'
-import type { Services } from '../services.ts'
+import { flag, has } from '../model/flags.ts'
+import type { HolderMessage } from '../protocol/lock-messages.ts'
+import type { Services } from '../services/services.ts'
 import type { MasterCopy } from './resource.ts'
 import { isOrphan, isStranded, noteAdopted, noteSurvival } from './survival.ts'
 

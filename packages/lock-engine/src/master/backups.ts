@@ -8,9 +8,9 @@
  *   a queued conversion of the first lock waits only for the backup ──► the master notifies the backup, and grants after its end
  *   the first lock becomes an orphan ──► no other program can adopt it before the backup has ended
  */
-import { flag, has } from '../flags.ts'
-import { isCompatible } from '../lock-mode.ts'
-import { isSame } from '../ranges/range.ts'
+import { flag, has } from '../model/flags.ts'
+import { isCompatible } from '../model/lock-mode.ts'
+import { isSame } from '../model/range.ts'
 import type { MasterCopy } from './resource.ts'
 import { isOrphan, isStranded, noteSurvival, partnerOf } from './survival.ts'
 

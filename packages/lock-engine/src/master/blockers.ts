@@ -1,5 +1,5 @@
 /** Which locks block a queued call, and which queued calls a lock blocks. */
-import { flag, has } from '../flags.ts'
+import { flag, has } from '../model/flags.ts'
 import { isBlocking } from './grant-test.ts'
 import type { MasterCopy } from './resource.ts'
 

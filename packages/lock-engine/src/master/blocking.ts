@@ -1,9 +1,15 @@
 /** Blocking notices: the master notifies a holder that its lock blocks another call. `docs/calls.md` has the rules. */
-import { flag, has } from '../flags.ts'
-import { conflictsWith, isCompatible, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
-import type { Job } from '../long-work.ts'
-import { overlaps } from '../ranges/range.ts'
-import type { MasterServices } from '../services.ts'
+import { flag, has } from '../model/flags.ts'
+import {
+  conflictsWith,
+  isCompatible,
+  type LockMode,
+  lockModes,
+  rankOf,
+} from '../model/lock-mode.ts'
+import { overlaps } from '../model/range.ts'
+import type { Job } from '../services/long-work.ts'
+import type { MasterServices } from '../services/services.ts'
 import { backsConversion } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'

@@ -1,7 +1,7 @@
 import { invariant } from '@holdfast/primitives'
-import { conflictsWith, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
-import type { LockRange } from '../messages.ts'
-import { IntervalTree } from '../ranges/interval-tree.ts'
+import { conflictsWith, type LockMode, lockModes, rankOf } from '../model/lock-mode.ts'
+import type { LockRange } from '../model/messages.ts'
+import { IntervalTree } from './interval-tree.ts'
 
 /** The field of a lock that decides, besides mode and range, whether two locks conflict. */
 export interface Claimant {

@@ -5,10 +5,10 @@
  * queue of a resource has locks of such a type.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
-import type { Terms } from '../lock-messages.ts'
-import type { LockMode } from '../lock-mode.ts'
-import type { LockRange } from '../messages.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import type { LockRange } from '../model/messages.ts'
+import type { Terms } from '../protocol/lock-messages.ts'
 import type { Survivor } from './survival.ts'
 
 /** From the first message about the lock to its end. */

@@ -1,5 +1,5 @@
 import { BusyMap, type NodeId } from '@holdfast/primitives'
-import type { LockId } from '../lock-id.ts'
+import type { LockId } from '../model/lock-id.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import { Tally } from './tally.ts'
 

@@ -1,4 +1,4 @@
-import type { MasterServices } from '../services.ts'
+import type { MasterServices } from '../services/services.ts'
 import { grantsMax, pass } from './granting.ts'
 import type { Freed, Resource } from './resource.ts'
 

@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/primitives'
-import { lockKey } from '../lock-id.ts'
-import type { HolderMessage } from '../lock-messages.ts'
+import { lockKey } from '../model/lock-id.ts'
+import type { HolderMessage } from '../protocol/lock-messages.ts'
 import type { Tree } from './resource.ts'
 
 interface EarlyMessage {

@@ -1,7 +1,7 @@
-import { conflictsWith, type LockMode, rankOf } from '../lock-mode.ts'
-import type { LockRange } from '../messages.ts'
-import { IntervalTree } from '../ranges/interval-tree.ts'
-import { SmallSet } from '../small-set.ts'
+import { conflictsWith, type LockMode, rankOf } from '../model/lock-mode.ts'
+import type { LockRange } from '../model/messages.ts'
+import { SmallSet } from '../services/small-set.ts'
+import { IntervalTree } from './interval-tree.ts'
 
 /** Granted locks whose holders want to be notified, by mode. So a notice costs no look at other locks. */
 export class Listeners<Item extends object> {

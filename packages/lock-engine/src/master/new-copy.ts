@@ -1,7 +1,7 @@
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { traits } from '../flags.ts'
-import { priorityDefault } from '../limits.ts'
-import type { RequestFields } from '../lock-messages.ts'
+import { traits } from '../model/flags.ts'
+import { priorityDefault } from '../model/limits.ts'
+import type { RequestFields } from '../protocol/lock-messages.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 
 /** The fields that requests and records of locks have in common. */

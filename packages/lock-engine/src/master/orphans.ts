@@ -1,6 +1,6 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives'
-import type { LockMode } from '../lock-mode.ts'
+import type { LockMode } from '../model/lock-mode.ts'
 import { isAbandoned, isOrphan, isStranded, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */

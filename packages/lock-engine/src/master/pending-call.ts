@@ -3,7 +3,7 @@
  * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or a former master
  * granted the conversion. Each answer of the master carries the corrections.
  */
-import type { Held } from '../lock-messages.ts'
+import type { Held } from '../protocol/lock-messages.ts'
 import type { DueWrite, PendingCall } from './copy-fields.ts'
 import type { MasterCopy } from './resource.ts'
 

@@ -5,9 +5,9 @@
  * No session ever hears of the grant of a placeholder. The former session's node frees the placeholder when the heir
  * has its place.
  */
-import { alternateOf } from '../conversion.ts'
-import type { Terms } from '../lock-messages.ts'
-import { isSame } from '../ranges/range.ts'
+import { alternateOf } from '../model/conversion.ts'
+import { isSame } from '../model/range.ts'
+import type { Terms } from '../protocol/lock-messages.ts'
 import { noteOrder, orderOf } from './pending-call.ts'
 import type { MasterCopy } from './resource.ts'
 

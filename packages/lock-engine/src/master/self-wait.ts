@@ -1,5 +1,5 @@
-import { flag, has } from '../flags.ts'
-import { showKey } from '../resource-key.ts'
+import { flag, has } from '../model/flags.ts'
+import { showKey } from '../model/resource-key.ts'
 import { isBlocking } from './grant-test.ts'
 import type { MasterCopy, WantingCopy } from './resource.ts'
 import { isOrphan } from './survival.ts'

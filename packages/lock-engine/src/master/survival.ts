@@ -2,8 +2,8 @@
  * The fields of a copy that only orphans, stranded locks, adopters and partners have. These fields are in an object of their
  * own, so that an ordinary copy stays small.
  */
-import type { LockId } from '../lock-id.ts'
-import type { Adopted } from '../lock-messages.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { Adopted } from '../protocol/lock-messages.ts'
 
 interface Survival<Copy> {
   /** The session has ended, and the lock stays. */

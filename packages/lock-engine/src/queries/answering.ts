@@ -1,15 +1,15 @@
 /** Answers queries of other members for the locks that this node masters. */
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { internalSession } from '../lock-id.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import type { ClusterView, Services } from '../services.ts'
-import type { LocksHere } from './locks-here.ts'
+import { internalSession } from '../model/lock-id.ts'
 import {
   type AskedFilter,
   type QueryMessage,
   type ToldLock,
   toldBytesMax,
-} from './query-messages.ts'
+} from '../protocol/query-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
+import type { LocksHere } from './locks-here.ts'
 import { Scan, Scans } from './scans.ts'
 import { sizeOf, tellLock } from './told-lock.ts'
 

@@ -1,9 +1,10 @@
 /** Makes the queries of this node's sessions. Asks the members one after the other, or this node alone. */
 
 import type { NodeId } from '@holdfast/primitives'
-import { type LockReport, refusalOf } from '../messages.ts'
-import { rootOf } from '../resource-key.ts'
-import type { ClusterView, Services } from '../services.ts'
+import { type LockReport, refusalOf } from '../model/messages.ts'
+import { rootOf } from '../model/resource-key.ts'
+import type { QueryMessage, ToldLock } from '../protocol/query-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { reportOf } from './lock-report.ts'
 import type { NodeNames } from './node-names.ts'
 import {
@@ -14,7 +15,6 @@ import {
   type Wanted,
   writePlace,
 } from './query-call.ts'
-import type { QueryMessage, ToldLock } from './query-messages.ts'
 import { sizeOf } from './told-lock.ts'
 
 type Told = Extract<QueryMessage, { readonly kind: 'query-told' }>

@@ -1,10 +1,10 @@
 import type { NodeName } from '@holdfast/primitives'
-import type { LockDetails, LockName, LockReport } from '../messages.ts'
-import { ownRange } from '../ranges/range.ts'
-import { nameOf } from '../resource-key.ts'
-import { ownBytes } from '../value-block.ts'
+import type { LockDetails, LockName, LockReport } from '../model/messages.ts'
+import { ownRange } from '../model/range.ts'
+import { nameOf } from '../model/resource-key.ts'
+import { ownBytes } from '../model/value-block.ts'
+import type { ToldDetails, ToldLock, ToldName } from '../protocol/query-messages.ts'
 import type { NodeNames } from './node-names.ts'
-import type { ToldDetails, ToldLock, ToldName } from './query-messages.ts'
 
 /** Turns a lock as its master sent it into the report for a session. */
 export function reportOf(

@@ -2,8 +2,8 @@ import type { LoneReader } from '../lone/lone-reader.ts'
 import { isBackup } from '../master/backups.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { AskedFilter } from './query-messages.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { AskedFilter } from '../protocol/query-messages.ts'
 
 /** All locks that one node masters, lone or not, for code that reads them one by one. */
 export class LocksHere {

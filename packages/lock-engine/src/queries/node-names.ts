@@ -1,5 +1,5 @@
 import type { NodeId, NodeName } from '@holdfast/primitives'
-import type { EngineView } from '../view.ts'
+import type { EngineView } from '../model/view.ts'
 
 /** Names of members, and of nodes that were members while this node was one. */
 export class NodeNames {

@@ -6,10 +6,10 @@ import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import { isThere } from '../holder/subtree.ts'
-import { nameBytesMax } from '../limits.ts'
-import { type EngineCall, refusalOf } from '../messages.ts'
-import type { ClusterView, Services } from '../services.ts'
-import type { QueryMessage } from './query-messages.ts'
+import { nameBytesMax } from '../model/limits.ts'
+import { type EngineCall, refusalOf } from '../model/messages.ts'
+import type { QueryMessage } from '../protocol/query-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 
 export type PurgeCall = Extract<EngineCall, { readonly kind: 'purge' }>
 type Ask = Extract<QueryMessage, { readonly kind: 'purge-ask' }>

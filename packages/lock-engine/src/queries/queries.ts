@@ -10,14 +10,14 @@
 import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
-import type { ClusterView, Services } from '../services.ts'
+import type { QueryMessage } from '../protocol/query-messages.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import { Answering } from './answering.ts'
 import { Asking } from './asking.ts'
 import type { LocksHere } from './locks-here.ts'
 import { NodeNames } from './node-names.ts'
 import { type PurgeCall, Purges } from './purges.ts'
 import type { QueryCall } from './query-call.ts'
-import type { QueryMessage } from './query-messages.ts'
 
 export class Queries {
   readonly #engine: Services & ClusterView

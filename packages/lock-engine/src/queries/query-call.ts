@@ -2,10 +2,10 @@
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import type { EngineCall, LockFilter } from '../messages.ts'
-import { isKey, keyOfPath } from '../resource-key.ts'
+import type { EngineCall, LockFilter } from '../model/messages.ts'
+import { isKey, keyOfPath } from '../model/resource-key.ts'
+import { type AskedFilter, pageLocksMax } from '../protocol/query-messages.ts'
 import type { NodeNames } from './node-names.ts'
-import { type AskedFilter, pageLocksMax } from './query-messages.ts'
 
 export type QueryCall = Extract<EngineCall, { readonly kind: 'query' }>
 

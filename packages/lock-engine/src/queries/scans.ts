@@ -1,6 +1,6 @@
 import type { MasterCopy } from '../master/resource.ts'
+import type { AskedFilter } from '../protocol/query-messages.ts'
 import type { LocksHere } from './locks-here.ts'
-import type { AskedFilter } from './query-messages.ts'
 
 /** A search for locks that another node reads page by page. */
 export class Scan {

@@ -2,21 +2,21 @@
 
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
-import type { LockMode } from '../lock-mode.ts'
-import { wholeMs } from '../lock-times.ts'
 import { isBackup } from '../master/backups.ts'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isAbandoned } from '../master/survival.ts'
+import { flag, has } from '../model/flags.ts'
+import type { LockMode } from '../model/lock-mode.ts'
 import {
   type LockFacts,
   namesMax,
   type ToldDetails,
   type ToldLock,
   type ToldName,
-} from './query-messages.ts'
+} from '../protocol/query-messages.ts'
+import { wholeMs } from '../services/lock-times.ts'
 
 export function factsOf(copy: MasterCopy): LockFacts {
   const { queue, granted, wanted, token, range, owner, priority, traits, parent } = copy

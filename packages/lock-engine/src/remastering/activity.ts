@@ -16,9 +16,9 @@
  * has no record at all, and an unused tree loses its record.
  */
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
-import { candidatesOf } from '../rendezvous.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { EngineView } from '../view.ts'
+import { candidatesOf } from '../model/rendezvous.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { EngineView } from '../model/view.ts'
 import { type Move, moveIn, noteOf } from './move.ts'
 
 /** How many locks there are in a tree, and who holds them. */

@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { Tree } from '../master/resource.ts'
-import type { ClusterView } from '../services.ts'
+import type { ClusterView } from '../services/services.ts'
 import type { Interest } from './activity.ts'
 
 /**

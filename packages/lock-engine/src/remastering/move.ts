@@ -1,5 +1,5 @@
 import type { NodeId } from '@holdfast/primitives'
-import type { ResourceKey } from '../resource-key.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
 
 /** The change of a tree from one master to another. */
 export interface Move {

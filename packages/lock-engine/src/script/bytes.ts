@@ -5,7 +5,7 @@
  *     hex:00ff              these bytes
  *     count:42              a whole number of 64 bits, in 8 bytes, highest first
  */
-import { textOfUtf8, utf8Of } from '../names.ts'
+import { textOfUtf8, utf8Of } from '../model/names.ts'
 import { Fault } from './fault.ts'
 
 const COUNT_MAX = 2n ** 64n - 1n

@@ -1,5 +1,5 @@
 /** The words of the calls on locks and lockspaces: one for each field. */
-import type { EngineCall, GrantTerms, SpaceAttributes } from '../messages.ts'
+import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
 import {
   type Kind,
   lockKind,

@@ -1,5 +1,5 @@
 /** The words for the events of a session. The shell shows events in these words, and a script expects them. */
-import type { EngineEvent, Outcome } from '../messages.ts'
+import type { EngineEvent, Outcome } from '../model/messages.ts'
 import { attributeFields } from './call-words.ts'
 import {
   bigKind,

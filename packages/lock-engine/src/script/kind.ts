@@ -1,5 +1,5 @@
 import { nearestName } from '@holdfast/primitives'
-import type { LockMode, LockRange } from '../messages.ts'
+import type { LockMode, LockRange } from '../model/messages.ts'
 import { readBytes, readName, writeBytes, writeHex, writeName } from './bytes.ts'
 import { Fault } from './fault.ts'
 import type { Names } from './names.ts'

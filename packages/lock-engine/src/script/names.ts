@@ -1,4 +1,4 @@
-import type { LockName } from '../messages.ts'
+import type { LockName } from '../model/messages.ts'
 
 /** The meaning of names in a line, for the session that the line is about. */
 export interface Names {

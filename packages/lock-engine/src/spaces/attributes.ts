@@ -1,6 +1,6 @@
 /** The attributes of a lockspace: defaults, checks, and their form in a value block. */
-import { valueBytesMax } from '../limits.ts'
-import type { SpaceAttributes } from '../messages.ts'
+import { valueBytesMax } from '../model/limits.ts'
+import type { SpaceAttributes } from '../model/messages.ts'
 
 export const defaultAttributes: SpaceAttributes = {
   valueBytes: valueBytesMax,

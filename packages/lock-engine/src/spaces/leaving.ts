@@ -1,10 +1,10 @@
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
-import { modeOf } from '../lone/lone-lock.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
-import type { Job } from '../long-work.ts'
-import { nameOf } from '../resource-key.ts'
-import type { Services } from '../services.ts'
+import { modeOf } from '../model/lone-lock.ts'
+import { nameOf } from '../model/resource-key.ts'
+import type { Job } from '../services/long-work.ts'
+import type { Services } from '../services/services.ts'
 import type { LeaveCall } from './space.ts'
 
 /** The tables that have the locks of sessions. */

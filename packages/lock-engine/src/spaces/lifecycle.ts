@@ -1,4 +1,4 @@
-import type { EngineEvent } from '../messages.ts'
+import type { EngineEvent } from '../model/messages.ts'
 
 type RecoveryEvent = Extract<EngineEvent, { readonly kind: 'recovery' }>
 /** A `recovery` event without its lockspace. */

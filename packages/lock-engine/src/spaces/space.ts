@@ -35,7 +35,7 @@ import {
   type LockCall,
   refusalOf,
   type SpaceAttributes,
-} from '../messages.ts'
+} from '../model/messages.ts'
 import {
   decodeAttributes,
   defaultAttributes,

@@ -5,11 +5,17 @@
  * The files: the life of one lockspace in `space.ts`, its attributes in `attributes.ts`, the ways to leave it in
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
-import { nameBytesMax } from '../limits.ts'
-import { internalSession } from '../lock-id.ts'
-import type { Job } from '../long-work.ts'
-import { type EngineEvent, type LockCall, refusalOf, type SpaceAttributes } from '../messages.ts'
-import type { SavedSpace } from '../saved/saved-lock.ts'
+
+import type { SavedSpace } from '../engine/saved/saved-lock.ts'
+import { nameBytesMax } from '../model/limits.ts'
+import { internalSession } from '../model/lock-id.ts'
+import {
+  type EngineEvent,
+  type LockCall,
+  refusalOf,
+  type SpaceAttributes,
+} from '../model/messages.ts'
+import type { Job } from '../services/long-work.ts'
 import { attributesFault, defaultAttributes } from './attributes.ts'
 import { discardLocks, type SessionTables } from './leaving.ts'
 import { Lifecycle, type LifecycleNews, type SpaceView } from './lifecycle.ts'

@@ -11,18 +11,19 @@
  *
  * The new master also renews the token of each such lock. `restoreOrder` puts the queues of a resource into their old order.
  */
-import type { Claim } from '../conversion.ts'
-import { lockKey } from '../lock-id.ts'
-import { canWrite, canWriteValue } from '../lock-mode.ts'
+
 import { lacksToken, nextToken } from '../master/granting.ts'
 import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import type { MasterServices } from '../services.ts'
+import type { Claim } from '../model/conversion.ts'
+import { lockKey } from '../model/lock-id.ts'
+import { canWrite, canWriteValue } from '../model/lock-mode.ts'
+import type { ConversionInFlight, WriterRecord } from '../protocol/transfer.ts'
+import type { MasterServices } from '../services/services.ts'
 import { whichMovedOn } from './fitting-claims.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'
-import type { ConversionInFlight, WriterRecord } from './transfer.ts'
 
 /** A lock with such a conversion, and the rest of its holder's record. */
 interface InFlight {

@@ -1,5 +1,5 @@
 import type { Epoch } from '@holdfast/primitives'
-import { type ResourceKey, rootOf } from '../resource-key.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { ViewChange } from './rule.ts'
 
 /** Tells which takeovers a newer view has superseded, and for which ones this node still accepts transfers. */

@@ -5,13 +5,13 @@
  */
 import type { Epoch } from '@holdfast/primitives'
 import type { Directory, Entry } from '../directory/directory.ts'
-import type { Job } from '../long-work.ts'
-import { candidatesOf } from '../rendezvous.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { ClusterView, Services } from '../services.ts'
-import type { Mastery } from '../view.ts'
+import { candidatesOf } from '../model/rendezvous.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { Mastery } from '../model/view.ts'
+import { entryFor, type Transfer } from '../protocol/transfer.ts'
+import type { Job } from '../services/long-work.ts'
+import type { ClusterView, Services } from '../services/services.ts'
 import type { ViewChange } from './rule.ts'
-import { entryFor, type Transfer } from './transfer.ts'
 
 /** After this many views without `open`, this node treats all its names as closed (D2). */
 const unopenedViewsMax = 16

@@ -7,9 +7,9 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock, KnownTree } from '../holder/lock.ts'
-import { type LockId, lockKey } from '../lock-id.ts'
+import { type LockId, lockKey } from '../model/lock-id.ts'
+import type { Transfer } from '../protocol/transfer.ts'
 import type { ViewChange } from './rule.ts'
-import type { Transfer } from './transfer.ts'
 
 interface EndedAdopter extends Pick<HeldLock, 'key' | 'number'> {
   readonly adopted: LockId

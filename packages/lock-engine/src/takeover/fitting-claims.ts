@@ -4,14 +4,15 @@
  * old claims of two such locks conflict, either lock may have moved on. So the new master tries a claim, and follows all that
  * this claim forces on other locks (2-SAT).
  */
-import type { Claim } from '../conversion.ts'
-import { isSameLock } from '../lock-id.ts'
-import { conflictsWith, isCompatible, type LockMode } from '../lock-mode.ts'
+
 import { haveSameOwner } from '../master/claims.ts'
+import { IntervalTree } from '../master/interval-tree.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { partnerOf } from '../master/survival.ts'
-import { IntervalTree } from '../ranges/interval-tree.ts'
-import { overlaps } from '../ranges/range.ts'
+import type { Claim } from '../model/conversion.ts'
+import { isSameLock } from '../model/lock-id.ts'
+import { conflictsWith, isCompatible, type LockMode } from '../model/lock-mode.ts'
+import { overlaps } from '../model/range.ts'
 
 type Claims = ReadonlyMap<MasterCopy, Claim>
 

@@ -8,18 +8,18 @@
  * not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
-import { flag, has } from '../flags.ts'
+import type { Tables } from '../engine/tables.ts'
 import type { HeldLock } from '../holder/lock.ts'
-import { canWriteValue } from '../lock-mode.ts'
-import type { Job } from '../long-work.ts'
 import { isBackupInUse, pairAgain } from '../master/backups.ts'
 import { newCopy } from '../master/new-copy.ts'
 import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
-import { rootOf } from '../resource-key.ts'
-import type { Tables } from '../tables.ts'
-import { invalidated } from '../value-block.ts'
+import { flag, has } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import { rootOf } from '../model/resource-key.ts'
+import { invalidated } from '../model/value-block.ts'
+import type { Job } from '../services/long-work.ts'
 
 /** The part of the tables that this step changes. */
 type OrphanTables = Pick<Tables, 'masters' | 'holders' | 'view' | 'put'>

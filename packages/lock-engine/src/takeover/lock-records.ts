@@ -6,13 +6,11 @@
 
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import { givesUp, leastMode } from '../conversion.ts'
-import { flag, has } from '../flags.ts'
 import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
-import { priorityDefault } from '../limits.ts'
-import { canWriteValue } from '../lock-mode.ts'
-import { wholeMs } from '../lock-times.ts'
-import type { ViewChange } from './rule.ts'
+import { givesUp, leastMode } from '../model/conversion.ts'
+import { flag, has } from '../model/flags.ts'
+import { priorityDefault } from '../model/limits.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
 import {
   type ConversionInFlight,
   entryFor,
@@ -20,7 +18,9 @@ import {
   type Transfer,
   type TransferRecord,
   type UnlockInFlight,
-} from './transfer.ts'
+} from '../protocol/transfer.ts'
+import { wholeMs } from '../services/lock-times.ts'
+import type { ViewChange } from './rule.ts'
 
 type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 

@@ -3,11 +3,12 @@
  * becomes an ordinary `HeldLock` with a copy. The ordinary steps of master and holder then hand that lock over (L2 in
  * `../lone/lone-locks.ts`). For the names that stay, the node sends entries to their new directory nodes.
  */
-import { keyOfLone, type LoneLock } from '../lone/lone-lock.ts'
+
 import type { LoneLocks } from '../lone/lone-locks.ts'
-import type { Job } from '../long-work.ts'
+import { keyOfLone, type LoneLock } from '../model/lone-lock.ts'
+import { entryFor, type Transfer } from '../protocol/transfer.ts'
+import type { Job } from '../services/long-work.ts'
 import type { ViewChange } from './rule.ts'
-import { entryFor, type Transfer } from './transfer.ts'
 
 export class LoneTakeover {
   readonly #table: LoneLocks

@@ -5,22 +5,22 @@
  */
 
 import type { NodeId } from '@holdfast/primitives'
-import type { Job } from '../long-work.ts'
 import { unpair } from '../master/backups.ts'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, Tree } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
-import { type ResourceKey, rootOf } from '../resource-key.ts'
-import type { MasterServices } from '../services.ts'
-import type { Mastery } from '../view.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
+import type { Mastery } from '../model/view.ts'
+import { entryFor, type Transfer, type TransferRecord } from '../protocol/transfer.ts'
+import type { Job } from '../services/long-work.ts'
+import type { MasterServices } from '../services/services.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import { newRebuilt, type RebuiltResource } from './rebuild-state.ts'
 import type { ViewChange } from './rule.ts'
 import { freeStranded, strand } from './stranded-locks.ts'
-import { entryFor, type Transfer, type TransferRecord } from './transfer.ts'
 
 export class MasterTakeover {
   readonly #master: MasterServices

@@ -13,7 +13,7 @@ import {
   isConfirmed,
   type KnownTree,
 } from '../holder/lock.ts'
-import type { Mastery } from '../view.ts'
+import type { Mastery } from '../model/view.ts'
 import type { ViewChange } from './rule.ts'
 
 /**

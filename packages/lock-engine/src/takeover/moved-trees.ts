@@ -7,14 +7,19 @@
  * the name, and appoint a second master. A newer entry from any master replaces the repeated one.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { canWriteValue } from '../lock-mode.ts'
-import type { Job } from '../long-work.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { partnerOf } from '../master/survival.ts'
-import type { ResourceKey } from '../resource-key.ts'
-import type { Mastery } from '../view.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { Mastery } from '../model/view.ts'
+import {
+  entryFor,
+  type Transfer,
+  valueWritersMax,
+  type WriterRecord,
+} from '../protocol/transfer.ts'
+import type { Job } from '../services/long-work.ts'
 import type { ViewChange } from './rule.ts'
-import { entryFor, type Transfer, valueWritersMax, type WriterRecord } from './transfer.ts'
 
 /** The trees whose new master has not answered `taken` yet. */
 export class MovedTrees {

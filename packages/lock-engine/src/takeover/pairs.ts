@@ -2,15 +2,16 @@
  * Two holders may report one lock of a program: a backup and its partner, or an adopter and its former lock. The new
  * master joins these pairs again, before it looks for conflicts between the locks.
  */
-import { flag, has } from '../flags.ts'
-import { type LockId, lockKey } from '../lock-id.ts'
+
 import { pairAgain, pairUp } from '../master/backups.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isOrphan, noteAdopted, noteSurvival, partnerOf } from '../master/survival.ts'
+import { flag, has } from '../model/flags.ts'
+import { type LockId, lockKey } from '../model/lock-id.ts'
+import type { UnlockInFlight } from '../protocol/transfer.ts'
 import type { RebuiltResource } from './rebuild-state.ts'
-import type { UnlockInFlight } from './transfer.ts'
 
 /** The keys of the former locks that these copies have adopted. */
 export function formersOf(copies: Iterable<MasterCopy>): ReadonlySet<string> {

@@ -2,11 +2,12 @@
  * What a new master knows of a closed resource, and needs only to rebuild it. No copy and no resource points to these
  * objects. `MasterTakeover` keeps them, and drops them when it opens the tree.
  */
-import type { LockId } from '../lock-id.ts'
+
 import type { DueWrite } from '../master/copy-fields.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import type { ValueBlock } from '../messages.ts'
-import type { ConversionInFlight, UnlockInFlight, WriterRecord } from './transfer.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { ValueBlock } from '../model/messages.ts'
+import type { ConversionInFlight, UnlockInFlight, WriterRecord } from '../protocol/transfer.ts'
 
 export interface RebuiltResource {
   readonly resource: Resource

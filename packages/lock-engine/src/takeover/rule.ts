@@ -15,10 +15,15 @@
  * documentation of the recovery package has the proof.
  */
 import type { NodeId } from '@holdfast/primitives'
+import {
+  type Candidate,
+  candidatesOf,
+  directoryNode,
+  possibleMasters,
+} from '../model/rendezvous.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
+import type { EngineView, Mastery } from '../model/view.ts'
 import { type Move, moveIn } from '../remastering/move.ts'
-import { type Candidate, candidatesOf, directoryNode, possibleMasters } from '../rendezvous.ts'
-import { type ResourceKey, rootOf } from '../resource-key.ts'
-import type { EngineView, Mastery } from '../view.ts'
 
 /** A new view and the one installed before it, prepared for many questions. */
 export interface ViewChange {

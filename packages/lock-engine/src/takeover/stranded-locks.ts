@@ -3,12 +3,12 @@
  * block others until the view is active. Then the master frees all of them at once.
  */
 
-import { canWriteValue } from '../lock-mode.ts'
-import type { Job } from '../long-work.ts'
 import { isHeldTwice, unpair } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
-import { invalidated } from '../value-block.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import { invalidated } from '../model/value-block.ts'
+import type { Job } from '../services/long-work.ts'
 
 /**
  * Ends what a lost node waited for, and grants it nothing more. Returns true when the lock holds

@@ -9,15 +9,16 @@
  * older than the last write of a lost writer. Without a current value, the master keeps the newest one and marks it not valid.
  * If no survivor used the value block, the value is empty and not valid.
  */
-import { lockKey } from '../lock-id.ts'
-import { canWriteValue, rankOf } from '../lock-mode.ts'
+
 import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { partnerOf } from '../master/survival.ts'
-import type { ValueBlock } from '../messages.ts'
-import { emptyValue, invalidated } from '../value-block.ts'
+import { lockKey } from '../model/lock-id.ts'
+import { canWriteValue, rankOf } from '../model/lock-mode.ts'
+import type { ValueBlock } from '../model/messages.ts'
+import { emptyValue, invalidated } from '../model/value-block.ts'
+import type { WriterRecord } from '../protocol/transfer.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
-import type { WriterRecord } from './transfer.ts'
 
 export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   const { resource, locks, known } = rebuilt

@@ -1,7 +1,7 @@
 /** The search costs the same on any machine: the tests count the locks, parties and edges that it reads. */
 import { describe, expect, test } from 'vitest'
 import { createLockEngine, type EngineOutput } from '../../src/index.ts'
-import type { LockMode } from '../../src/messages.ts'
+import type { LockMode } from '../../src/model/messages.ts'
 import { openFirstView } from '../harness/first-view.ts'
 
 /** The bound for one turn of the engine, from `search-limits.ts`. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { DeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
+import type { DeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import type { Held } from '../harness/world.ts'
 import { Parties, type PartiesOptions } from './parties.ts'
 

@@ -1,7 +1,7 @@
 import type { Random } from '@holdfast/primitives'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import type { DeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
+import type { DeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import {
   type Draw,
   drawFlag,

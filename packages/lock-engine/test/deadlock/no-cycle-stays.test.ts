@@ -7,7 +7,7 @@ import type { Random } from '@holdfast/primitives'
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import type { EngineLockReport } from '../../src/index.ts'
-import type { EngineCall, LockMode } from '../../src/messages.ts'
+import type { EngineCall, LockMode } from '../../src/model/messages.ts'
 import { mayShare } from '../harness/specification.ts'
 import { type Session, World } from '../harness/world.ts'
 

@@ -3,10 +3,10 @@
  * Each message of the search takes a few milliseconds.
  */
 import { createRandom, type NodeId } from '@holdfast/primitives'
-import { type DeadlockMessage, isDeadlockMessage } from '../../src/deadlock/deadlock-messages.ts'
 import type { SearchFact } from '../../src/deadlock/deadlock-search.ts'
 import type { EngineLockReport, SearchLimits } from '../../src/index.ts'
-import type { LockMode } from '../../src/messages.ts'
+import type { LockMode } from '../../src/model/messages.ts'
+import { type DeadlockMessage, isDeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
 import { mayShare } from '../harness/specification.ts'
 import { type Held, type RequestOptions, type Session, World } from '../harness/world.ts'
 

@@ -1,7 +1,7 @@
 /** Random calls that are right: what must be refused is for other tests. */
 import type { Random } from '@holdfast/primitives'
 import type { LockCall } from '../../src/index.ts'
-import type { GrantTerms, LockMode, LockRange } from '../../src/messages.ts'
+import type { GrantTerms, LockMode, LockRange } from '../../src/model/messages.ts'
 import { classOf, modes, valueCell } from '../harness/specification.ts'
 import { isInside } from './claims.ts'
 import type { KnownLock } from './known-lock.ts'

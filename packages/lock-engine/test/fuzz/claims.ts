@@ -1,5 +1,5 @@
 /** The part of a resource that an owner may rely on, written from the rules and not from the engine. */
-import type { LockMode, LockRange } from '../../src/messages.ts'
+import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import { mayShare, modes } from '../harness/specification.ts'
 
 export interface Claim {

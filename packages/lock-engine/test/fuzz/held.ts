@@ -1,5 +1,5 @@
 /** Compares the locks that all nodes report as held. */
-import type { HeldReport } from '../../src/reports.ts'
+import type { HeldReport } from '../../src/inspect/reports.ts'
 import type { Process } from '../harness/cluster.ts'
 import { type Claim, conflicts } from './claims.ts'
 import type { KnownLock } from './known-lock.ts'

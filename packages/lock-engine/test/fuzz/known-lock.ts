@@ -1,5 +1,5 @@
 /** A lock as its owner knows it. */
-import type { LockMode, LockRange } from '../../src/messages.ts'
+import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from '../harness/cluster.ts'
 import type { Write } from './value-story.ts'
 

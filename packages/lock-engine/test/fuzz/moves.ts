@@ -1,6 +1,6 @@
 import { createRandom, type Random } from '@holdfast/primitives'
+import { keyOf } from '../../src/model/resource-key.ts'
 import { noteOf } from '../../src/remastering/move.ts'
-import { keyOf } from '../../src/resource-key.ts'
 import type { Process } from '../harness/cluster.ts'
 
 export interface MoveScene {

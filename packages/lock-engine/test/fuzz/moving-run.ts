@@ -2,7 +2,7 @@
  * A random life in which programs move between sessions and hold backups. Programs never trust conflicting locks, tokens
  * rise, a valid value is the last one, and a lock is lost only with one of its sessions.
  */
-import type { LockMode } from '../../src/messages.ts'
+import type { LockMode } from '../../src/model/messages.ts'
 import { modes, valueCell } from '../harness/specification.ts'
 import { ticketed } from '../harness/tickets.ts'
 import { type Session, textOf } from '../harness/world.ts'

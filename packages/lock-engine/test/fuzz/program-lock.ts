@@ -1,5 +1,5 @@
 /** What a random program knows of one of its locks. */
-import type { EngineEvent, LockMode, LockRange } from '../../src/messages.ts'
+import type { EngineEvent, LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Session, Words } from '../harness/world.ts'
 import { isSamePart } from './claims.ts'
 import { inWords } from './life.ts'

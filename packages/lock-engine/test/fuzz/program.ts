@@ -2,7 +2,7 @@
  * A program that keeps its locks over several sessions, by the rules of the real client. It holds backups in a second
  * session, and continues its session in another one. During a move it makes no call on the locks that move.
  */
-import type { EngineEvent, LockMode } from '../../src/messages.ts'
+import type { EngineEvent, LockMode } from '../../src/model/messages.ts'
 import { classOf, valueCell } from '../harness/specification.ts'
 import { TICKET, ticketed } from '../harness/tickets.ts'
 import { bytesOf, type Completion, type Session, type Words } from '../harness/world.ts'

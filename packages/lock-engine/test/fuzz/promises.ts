@@ -11,9 +11,10 @@
  * owner that asked for something that it can only get by giving up what it has relies, until it hears,
  * on what both have in common.
  */
-import { usesFrom } from '../../src/fencing-tokens.ts'
+
 import type { LockCall } from '../../src/index.ts'
-import type { LockMode, LockRange } from '../../src/messages.ts'
+import { usesFrom } from '../../src/model/fencing-tokens.ts'
+import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from '../harness/cluster.ts'
 import { classOf, mayWrite, valueCell } from '../harness/specification.ts'
 import { type Completion, textOf } from '../harness/world.ts'

@@ -21,7 +21,7 @@ import {
   type LockEngine,
   type SearchLimits,
 } from '../../src/index.ts'
-import type { EngineEvent } from '../../src/messages.ts'
+import type { EngineEvent } from '../../src/model/messages.ts'
 import type { Member, View } from './view-chain.ts'
 
 /** A process: each restart of a node is another one. */

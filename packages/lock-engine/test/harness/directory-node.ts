@@ -1,8 +1,8 @@
 /** Names that hash to a chosen directory node, and notes that move them. */
 import type { NodeId } from '@holdfast/primitives'
+import { directoryNode } from '../../src/model/rendezvous.ts'
+import { keyOf } from '../../src/model/resource-key.ts'
 import { noteOf } from '../../src/remastering/move.ts'
-import { directoryNode } from '../../src/rendezvous.ts'
-import { keyOf } from '../../src/resource-key.ts'
 
 /** The members of a view, and the member that must be the directory node. */
 export type Indexing = readonly [members: readonly NodeId[], node: NodeId]

@@ -3,7 +3,7 @@
  * go back.
  */
 import { invariant } from '@holdfast/primitives'
-import type { EngineCall, EngineEvent, LockMode, LockRange } from '../../src/messages.ts'
+import type { EngineCall, EngineEvent, LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from './cluster.ts'
 import { mayShare, mayWrite } from './specification.ts'
 

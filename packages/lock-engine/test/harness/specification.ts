@@ -2,7 +2,7 @@
  * The tables of the lock rules, written from the manuals (VMS lock manager, Linux dlm), not from the
  * engine: the tests compare the engine with these.
  */
-import type { LockMode } from '../../src/messages.ts'
+import type { LockMode } from '../../src/model/messages.ts'
 
 export const modes: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX']
 

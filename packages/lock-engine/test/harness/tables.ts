@@ -1,6 +1,6 @@
 /** Reads the tables of the engines through their reports, for tests of what no session can see. */
 import { invariant, type NodeId } from '@holdfast/primitives'
-import type { LockMode, LockRange } from '../../src/messages.ts'
+import type { LockMode, LockRange } from '../../src/model/messages.ts'
 import type { Process } from './cluster.ts'
 import { overlap } from './referee.ts'
 import { mayShare } from './specification.ts'

@@ -1,7 +1,7 @@
 /** How many items of its queues, sets, maps, trees and lists an engine looks at: what a call costs, whatever the machine. */
 import { Queue } from '@holdfast/primitives'
-import { IntervalTree } from '../../src/ranges/interval-tree.ts'
-import { SmallSet } from '../../src/small-set.ts'
+import { IntervalTree } from '../../src/master/interval-tree.ts'
+import { SmallSet } from '../../src/services/small-set.ts'
 
 /** Counts the items that iterators and filters return while `act` runs. */
 export function visitsOf(act: () => void): number {

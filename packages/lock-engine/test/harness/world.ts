@@ -11,7 +11,7 @@ import type {
   LockMode,
   LockReport,
   Outcome,
-} from '../../src/messages.ts'
+} from '../../src/model/messages.ts'
 import { Cluster, type ClusterOptions, type Process } from './cluster.ts'
 import { Referee } from './referee.ts'
 import { checkStep } from './tables.ts'

@@ -3,7 +3,7 @@
  * events, the locks and the answers of queries must be the same. Only the numbers in tokens may differ.
  */
 import { createRandom, type Random } from '@holdfast/primitives'
-import type { LockMode, LockReport } from '../../src/messages.ts'
+import type { LockMode, LockReport } from '../../src/model/messages.ts'
 import { type Held, type Session, World } from '../harness/world.ts'
 import { shorten } from '../model/shorten.ts'
 

@@ -1,6 +1,6 @@
 /** Counts what really happened in a run, so that one in which little happens cannot pass. */
 import type { LockCall } from '../../src/index.ts'
-import type { EngineEvent } from '../../src/messages.ts'
+import type { EngineEvent } from '../../src/model/messages.ts'
 import { mayShare, valueCell } from '../harness/specification.ts'
 import type { Heard } from './reference-table.ts'
 import type { Lock, Purge } from './rules.ts'

@@ -3,7 +3,7 @@
  * Written from `docs/calls.md`. Time stays below `deadlockMs`: there is no deadlock search in it.
  */
 import type { LockCall } from '../../src/index.ts'
-import type { EngineEvent, LockMode, ValueBlock } from '../../src/messages.ts'
+import type { EngineEvent, LockMode, ValueBlock } from '../../src/model/messages.ts'
 import { modes, valueCell } from '../harness/specification.ts'
 import * as rules from './rules.ts'
 import { alternateOf, blocks, isWriter, rank } from './rules.ts'

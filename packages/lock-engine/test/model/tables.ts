@@ -1,5 +1,5 @@
 /** Every lock, as holders and masters see it and as the model does, as lines of text. */
-import type { LockMode, LockRange, ResourceName } from '../../src/messages.ts'
+import type { LockMode, LockRange, ResourceName } from '../../src/model/messages.ts'
 import type { Process } from '../harness/cluster.ts'
 import type { ReferenceTable } from './reference-table.ts'
 import { allOfIt, type Lock, separator } from './rules.ts'

@@ -1,5 +1,5 @@
 /** Events, locks and steps as lines of text: to compare them, and for people to read. */
-import type { EngineEvent, LockRange, ValueBlock } from '../../src/messages.ts'
+import type { EngineEvent, LockRange, ValueBlock } from '../../src/model/messages.ts'
 import { allOfIt } from './rules.ts'
 import type { Step } from './workload.ts'
 

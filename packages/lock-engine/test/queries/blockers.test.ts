@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import type { LockReport } from '../../src/messages.ts'
+import type { LockReport } from '../../src/model/messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import { type Held, type Session, World } from '../harness/world.ts'
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest'
-import type { LockFilter, LockReport } from '../../src/messages.ts'
+import type { LockFilter, LockReport } from '../../src/model/messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import { type Session, World } from '../harness/world.ts'
 

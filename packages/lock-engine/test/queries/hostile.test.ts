@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import type { QueryMessage } from '../../src/queries/query-messages.ts'
+import type { QueryMessage } from '../../src/protocol/query-messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import {
   type Draw,

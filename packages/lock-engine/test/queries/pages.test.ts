@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import type { LockFilter, LockReport } from '../../src/messages.ts'
+import type { LockFilter, LockReport } from '../../src/model/messages.ts'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import { type Answer, type Held, type Session, World } from '../harness/world.ts'
 

@@ -1,8 +1,8 @@
 import { createRandom, type Random } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
-import type { LockRange } from '../../src/messages.ts'
-import { IntervalTree } from '../../src/ranges/interval-tree.ts'
-import { overlaps } from '../../src/ranges/range.ts'
+import { IntervalTree } from '../../src/master/interval-tree.ts'
+import type { LockRange } from '../../src/model/messages.ts'
+import { overlaps } from '../../src/model/range.ts'
 
 const last = 2n ** 64n - 1n
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { LockRange } from '../../src/messages.ts'
-import { covers, intersection, isSame, overlaps, rangeFault } from '../../src/ranges/range.ts'
+import type { LockRange } from '../../src/model/messages.ts'
+import { covers, intersection, isSame, overlaps, rangeFault } from '../../src/model/range.ts'
 
 const last = 2n ** 64n - 1n
 const whole = { start: 0n, end: last }

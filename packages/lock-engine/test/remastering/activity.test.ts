@@ -1,8 +1,8 @@
 import { createRandom, type NodeId, type Random } from '@holdfast/primitives'
 import { describe, expect, test } from 'vitest'
+import type { EngineView } from '../../src/model/view.ts'
 import { Activity, type Interest, type MasteryTuning } from '../../src/remastering/activity.ts'
 import { type Move, noteOf } from '../../src/remastering/move.ts'
-import type { EngineView } from '../../src/view.ts'
 
 const period = 8_000
 

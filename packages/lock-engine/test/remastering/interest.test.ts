@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Tree } from '../../src/master/resource.ts'
 import { Activity } from '../../src/remastering/activity.ts'
 import { interestIn } from '../../src/remastering/interest.ts'
-import type { ClusterView } from '../../src/services.ts'
+import type { ClusterView } from '../../src/services/services.ts'
 
 test('what is looked at of a tree does not grow without bound', () => {
   let looked = 0

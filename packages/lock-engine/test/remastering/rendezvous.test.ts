@@ -1,6 +1,6 @@
 import type { NodeId } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
-import { directoryNode } from '../../src/rendezvous.ts'
+import { directoryNode } from '../../src/model/rendezvous.ts'
 
 const keys = Array.from({ length: 20_000 }, (_, number) => `space\u0000name-${number}`)
 

@@ -1,7 +1,7 @@
 /** Calls on the lockspace `test` in the test world. */
 import type { NodeId } from '@holdfast/primitives'
 import { expect } from 'vitest'
-import type { EngineCall, SpaceAttributes } from '../../src/messages.ts'
+import type { EngineCall, SpaceAttributes } from '../../src/model/messages.ts'
 import { type Session, World, type WorldOptions } from '../harness/world.ts'
 
 export type Force = Extract<EngineCall, { readonly kind: 'leave-space' }>['force']

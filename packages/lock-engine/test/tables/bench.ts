@@ -1,6 +1,6 @@
 /** One resource, `r`, for tables of calls, with places for its master and for the calling session. */
 import type { NodeId } from '@holdfast/primitives'
-import type { LockCall, LockMode } from '../../src/messages.ts'
+import type { LockCall, LockMode } from '../../src/model/messages.ts'
 import {
   bytesOf,
   type Completion,

@@ -2,7 +2,7 @@
  * Every combination that is refused, as calls.md lists them: one row each, with the word that the reason
  * must have in it.
  */
-import type { LockMode } from '../../src/messages.ts'
+import type { LockMode } from '../../src/model/messages.ts'
 import { classOf, modePairs, modes, valueCell } from '../harness/specification.ts'
 import { bytesOf } from '../harness/world.ts'
 import { type ConvertFlags, type RequestFlags, range, resource, type UnlockFlags } from './bench.ts'

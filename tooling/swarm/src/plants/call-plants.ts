@@ -26,7 +26,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'overlap-missed-in-the-tree',
-    file: 'packages/lock-engine/src/ranges/interval-tree.ts',
+    file: 'packages/lock-engine/src/master/interval-tree.ts',
     find: 'while (node !== undefined && reaches(node, start, party)) {',
     replace: 'while (node !== undefined && node.end >= start) {',
     note: 'the search does not look below a range that ends before the wanted one begins',

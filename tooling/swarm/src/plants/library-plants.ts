@@ -196,7 +196,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'orphans-not-saved',
-    file: 'packages/lock-engine/src/saved/save.ts',
+    file: 'packages/lock-engine/src/engine/saved/save.ts',
     find: '[...coming, ...registry.orphans]',
     replace: 'coming.filter(({ session }) => registry.sessions.has(session))',
     note: 'a node that restarts alone forgets its orphans',

@@ -4,7 +4,7 @@ import type { Bug } from './plant.ts'
 export const lockPlants: readonly Bug[] = [
   {
     name: 'tokens-restart-with-the-master',
-    file: 'packages/lock-engine/src/fencing-tokens.ts',
+    file: 'packages/lock-engine/src/model/fencing-tokens.ts',
     find: 'return (BigInt(era) << counterBits) | BigInt(counter)',
     replace: 'return (1n << counterBits) | BigInt(counter)',
     note: 'the counter of a new master starts again, and the epoch is not in the token',
@@ -19,14 +19,14 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'two-protected-writers',
-    file: 'packages/lock-engine/src/lock-mode.ts',
+    file: 'packages/lock-engine/src/model/lock-mode.ts',
     find: "PW: ['NL', 'CR'],",
     replace: "PW: ['NL', 'CR', 'PW'],",
     note: 'one wrong cell in the matrix of modes',
   },
   {
     name: 'readers-beside-writers',
-    file: 'packages/lock-engine/src/lock-mode.ts',
+    file: 'packages/lock-engine/src/model/lock-mode.ts',
     find: "PR: ['NL', 'CR', 'PR'],",
     replace: "PR: ['NL', 'CR', 'CW', 'PR'],",
     note: 'another wrong cell: PR beside CW',

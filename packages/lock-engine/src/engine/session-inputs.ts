@@ -3,10 +3,10 @@
  * session wait behind it, and other sessions go on.
  */
 import { Fifo } from '@holdfast/primitives'
+import { type EngineCall, refusalOf } from '../model/messages.ts'
+import type { Job } from '../services/long-work.ts'
+import type { LeaveCall } from '../spaces/space.ts'
 import type { EngineInput } from './lock-engine.ts'
-import type { Job } from './long-work.ts'
-import { type EngineCall, refusalOf } from './messages.ts'
-import type { LeaveCall } from './spaces/space.ts'
 import { noView, type Tables } from './tables.ts'
 
 type SessionInput = Extract<

@@ -2,8 +2,9 @@
  * Grants a saved lock again after a restart of the node, while the node is still the only member. A saved request comes back
  * as a placeholder.
  */
+
+import { emptyValue } from '../../model/value-block.ts'
 import type { Tables } from '../tables.ts'
-import { emptyValue } from '../value-block.ts'
 import type { SavedLock, SavedRequest } from './saved-lock.ts'
 
 /** See `LockEngine.restore`. */

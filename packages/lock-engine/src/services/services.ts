@@ -1,16 +1,16 @@
 /** The services that the tables of one engine share, and their view of the cluster. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import type { ContinuationMessage } from './continuation/continuation-messages.ts'
-import type { DeadlockMessage } from './deadlock/deadlock-messages.ts'
-import type { EngineLimits } from './limits.ts'
-import type { LockMessage } from './lock-messages.ts'
+import type { Freed, MasterCopy, Resource } from '../master/resource.ts'
+import type { EngineLimits } from '../model/limits.ts'
+import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { EngineView } from '../model/view.ts'
+import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
+import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
+import type { LockMessage } from '../protocol/lock-messages.ts'
+import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { LockTimes } from './lock-times.ts'
-import type { Freed, MasterCopy, Resource } from './master/resource.ts'
-import type { EngineEvent, SpaceAttributes } from './messages.ts'
-import type { QueryMessage } from './queries/query-messages.ts'
-import type { ResourceKey } from './resource-key.ts'
 import type { Room } from './room.ts'
-import type { EngineView } from './view.ts'
 
 /** A message from the engine of one node to that of another. */
 export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | ContinuationMessage

@@ -1,8 +1,8 @@
 /** Plain calls: a request for all of a resource and nothing more, and an unlock without options. */
 import { isUint } from '@holdfast/primitives'
-import { lockModes } from '../lock-mode.ts'
-import type { LockCall } from '../messages.ts'
-import { nameFault } from '../resource-key.ts'
+import { lockModes } from './lock-mode.ts'
+import type { LockCall } from './messages.ts'
+import { nameFault } from './resource-key.ts'
 
 export type PlainRequest = Extract<LockCall, { readonly kind: 'request' }>
 /** The fields of a plain request that the tables need. */

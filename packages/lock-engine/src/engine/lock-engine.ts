@@ -1,14 +1,14 @@
 /** The lock engine as its caller sees it. */
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
-import type { Census } from './census.ts'
-import type { SearchFact } from './deadlock/deadlock-search.ts'
-import type { LockTimes } from './lock-times.ts'
-import type { EngineCall, EngineEvent, LockCall } from './messages.ts'
-import type { EngineLockReport, HeldReport, SessionCounts } from './reports.ts'
+import type { SearchFact } from '../deadlock/deadlock-search.ts'
+import type { Census } from '../inspect/census.ts'
+import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
+import type { EngineCall, EngineEvent, LockCall } from '../model/messages.ts'
+import type { EngineView } from '../model/view.ts'
+import type { Transfer } from '../protocol/transfer.ts'
+import type { LockTimes } from '../services/lock-times.ts'
+import type { EngineFact, EngineMessage } from '../services/services.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
-import type { EngineFact, EngineMessage } from './services.ts'
-import type { Transfer } from './takeover/transfer.ts'
-import type { EngineView } from './view.ts'
 
 /** What the caller tells the engine. */
 export type EngineInput =

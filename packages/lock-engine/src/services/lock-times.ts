@@ -3,7 +3,7 @@
  * counts. The fast path for lone locks counts, too, so the code only adds to existing numbers.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { type LockMode, lockModes, rankOf } from './lock-mode.ts'
+import { type LockMode, lockModes, rankOf } from '../model/lock-mode.ts'
 
 /** The clock has fractions of a millisecond, but messages have none. */
 export function wholeMs(now: Instant, since: Instant): Millis {

@@ -18,12 +18,12 @@ import {
   isUint,
   isWord,
 } from '@holdfast/primitives'
-import { nameBytesMax } from '../limits.ts'
-import { isMode, isOwner, isPriority, isValue } from '../lock-messages.ts'
-import type { LockMode } from '../lock-mode.ts'
-import type { LockCounts, LockRange, ValueBlock } from '../messages.ts'
-import { isRange } from '../ranges/range.ts'
-import { isKey, type ResourceKey } from '../resource-key.ts'
+import { nameBytesMax } from '../model/limits.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import type { LockCounts, LockRange, ValueBlock } from '../model/messages.ts'
+import { isRange } from '../model/range.ts'
+import { isKey, type ResourceKey } from '../model/resource-key.ts'
+import { isMode, isOwner, isPriority, isValue } from './lock-messages.ts'
 
 /** Locks of one page, and of one answer. */
 export const pageLocksMax = 1_000

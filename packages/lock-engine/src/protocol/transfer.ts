@@ -4,8 +4,13 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { hasShape, isFlag, isListOf, isOpenUnion, isToken, isUint } from '@holdfast/primitives'
-import { flagsMax } from '../flags.ts'
-import type { LockId } from '../lock-id.ts'
+import { flagsMax } from '../model/flags.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import type { LockRange, ValueBlock } from '../model/messages.ts'
+import { isRange } from '../model/range.ts'
+import { isKey, type ResourceKey } from '../model/resource-key.ts'
+import type { Mastery } from '../model/view.ts'
 import {
   isLockId,
   isMode,
@@ -14,12 +19,7 @@ import {
   isValue,
   type Terms,
   termShape,
-} from '../lock-messages.ts'
-import type { LockMode } from '../lock-mode.ts'
-import type { LockRange, ValueBlock } from '../messages.ts'
-import { isRange } from '../ranges/range.ts'
-import { isKey, type ResourceKey } from '../resource-key.ts'
-import type { Mastery } from '../view.ts'
+} from './lock-messages.ts'
 
 /** What one node tells another about its locks after a change of view. */
 export type TransferRecord =

@@ -1,9 +1,9 @@
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import { eraOf, tokenOf } from '../fencing-tokens.ts'
-import { flag, has } from '../flags.ts'
-import { canWrite, type LockMode, lockModes, rankOf } from '../lock-mode.ts'
-import { keyOf, type ResourceKey } from '../resource-key.ts'
-import type { EngineView } from '../view.ts'
+import { eraOf, tokenOf } from './fencing-tokens.ts'
+import { flag, has } from './flags.ts'
+import { canWrite, type LockMode, lockModes, rankOf } from './lock-mode.ts'
+import { keyOf, type ResourceKey } from './resource-key.ts'
+import type { EngineView } from './view.ts'
 
 /**
  * The only lock on a resource. This one record replaces the holder's lock, the master copy, the resource, and

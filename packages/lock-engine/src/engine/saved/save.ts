@@ -7,18 +7,18 @@
  * saves the locks that such a session would leave as orphans, and the present orphans.
  */
 import { defined } from '@holdfast/primitives'
-import { isWaiting } from '../continuation/awaited-places.ts'
-import { flag, has } from '../flags.ts'
-import type { HeldLock } from '../holder/lock.ts'
-import { keptAsOrphans } from '../holder/subtree.ts'
-import { canWriteValue } from '../lock-mode.ts'
-import { wholeMs } from '../lock-times.ts'
-import { isBackupInUse } from '../master/backups.ts'
-import type { MasterCopy, Resource } from '../master/resource.ts'
-import type { ValueBlock } from '../messages.ts'
-import { nameOf } from '../resource-key.ts'
+import { isWaiting } from '../../continuation/awaited-places.ts'
+import type { HeldLock } from '../../holder/lock.ts'
+import { keptAsOrphans } from '../../holder/subtree.ts'
+import { isBackupInUse } from '../../master/backups.ts'
+import type { MasterCopy, Resource } from '../../master/resource.ts'
+import { flag, has } from '../../model/flags.ts'
+import { canWriteValue } from '../../model/lock-mode.ts'
+import type { ValueBlock } from '../../model/messages.ts'
+import { nameOf } from '../../model/resource-key.ts'
+import { emptyValue, invalidated } from '../../model/value-block.ts'
+import { wholeMs } from '../../services/lock-times.ts'
 import type { Tables } from '../tables.ts'
-import { emptyValue, invalidated } from '../value-block.ts'
 import {
   type SavedLock,
   type SavedRequest,

@@ -44,22 +44,10 @@
  * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.
  */
 import { type Epoch, earliestOf, type Instant, invariant, type NodeId } from '@holdfast/primitives'
-import { type Census, takeCensus } from './census.ts'
-import { isContinuationMessage } from './continuation/continuation-messages.ts'
-import { isDeadlockMessage } from './deadlock/deadlock-messages.ts'
-import type { SearchLimits } from './deadlock/search-limits.ts'
-import { dispatch } from './dispatch.ts'
-import { atOrBelow } from './holder/subtree.ts'
-import { checkTables } from './invariants.ts'
-import { defaultLimits, type EngineLimits } from './limits.ts'
-import type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './lock-engine.ts'
-import { isLockMessage } from './lock-messages.ts'
-import { lockModes } from './lock-mode.ts'
-import type { LockTimes } from './lock-times.ts'
-import { tokenOfLone } from './lone/lone-lock.ts'
-import { isQueryMessage } from './queries/query-messages.ts'
-import type { MasteryTuning } from './remastering/activity.ts'
-import { interestIn } from './remastering/interest.ts'
+import type { SearchLimits } from '../deadlock/search-limits.ts'
+import { atOrBelow } from '../holder/subtree.ts'
+import { type Census, takeCensus } from '../inspect/census.ts'
+import { checkTables } from '../inspect/invariants.ts'
 import {
   countsOf,
   describeTables,
@@ -68,15 +56,27 @@ import {
   heldReports,
   lockReports,
   type SessionCounts,
-} from './reports.ts'
-import { rootOf } from './resource-key.ts'
+} from '../inspect/reports.ts'
+import { defaultLimits, type EngineLimits } from '../model/limits.ts'
+import { lockModes } from '../model/lock-mode.ts'
+import { tokenOfLone } from '../model/lone-lock.ts'
+import { rootOf } from '../model/resource-key.ts'
+import type { EngineView } from '../model/view.ts'
+import { isContinuationMessage } from '../protocol/continuation-messages.ts'
+import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
+import { isLockMessage } from '../protocol/lock-messages.ts'
+import { isQueryMessage } from '../protocol/query-messages.ts'
+import type { MasteryTuning } from '../remastering/activity.ts'
+import { interestIn } from '../remastering/interest.ts'
+import type { LockTimes } from '../services/lock-times.ts'
+import { dispatch } from './dispatch.ts'
+import type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './lock-engine.ts'
 import { restoreLock } from './saved/restore.ts'
 import { saveSessions } from './saved/save.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
-import { TakeoverSteps } from './takeover/steps.ts'
-import type { EngineView } from './view.ts'
+import { TakeoverSteps } from './takeover-steps.ts'
 
 /** The settings of one engine. */
 export interface LockEngineOptions {

@@ -1,6 +1,6 @@
 import { invariant } from '@holdfast/primitives'
-import type { LockRange } from '../messages.ts'
-import { endOf, startOf } from './range.ts'
+import type { LockRange } from '../model/messages.ts'
+import { endOf, startOf } from '../model/range.ts'
 
 class Node<Item> {
   readonly start: bigint

@@ -1,6 +1,6 @@
 import { type Claim, commonMode } from './conversion.ts'
 import type { EngineCall, LockMode } from './messages.ts'
-import { intersection } from './ranges/range.ts'
+import { intersection } from './range.ts'
 
 /** What decides about the mode and the range after a conversion. */
 export type Conversion = Pick<

@@ -10,11 +10,11 @@
  * When the heir only wants backups of some locks, `session-ask` names them, and there is no `session-taken`.
  */
 import { isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
-import { flagsMax } from '../flags.ts'
-import type { LockId } from '../lock-id.ts'
-import { isLockId, isMode, isOwner } from '../lock-messages.ts'
-import type { LockMode } from '../lock-mode.ts'
-import { isKey, type ResourceKey } from '../resource-key.ts'
+import { flagsMax } from '../model/flags.ts'
+import type { LockId } from '../model/lock-id.ts'
+import type { LockMode } from '../model/lock-mode.ts'
+import { isKey, type ResourceKey } from '../model/resource-key.ts'
+import { isLockId, isMode, isOwner } from './lock-messages.ts'
 
 /** The most characters of a ticket. */
 const ticketLengthMax = 64

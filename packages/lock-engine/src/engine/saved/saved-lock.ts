@@ -9,11 +9,11 @@ import {
   isToken,
   isUint,
 } from '@holdfast/primitives'
-import { levelsMax, nameBytesMax } from '../limits.ts'
-import { isMode, isOwner, isPriority, isValue } from '../lock-messages.ts'
-import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../messages.ts'
-import { isRange } from '../ranges/range.ts'
-import { emptyValue, invalidated } from '../value-block.ts'
+import { levelsMax, nameBytesMax } from '../../model/limits.ts'
+import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../model/messages.ts'
+import { isRange } from '../../model/range.ts'
+import { emptyValue, invalidated } from '../../model/value-block.ts'
+import { isMode, isOwner, isPriority, isValue } from '../../protocol/lock-messages.ts'
 
 /** The saved locks of a node fill at most so many bytes of its record. */
 export const savedBytesMax: number = 15 * 1_024 * 1_024

@@ -8,13 +8,13 @@
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'
-import type { Portion, Rest } from '../lock-engine.ts'
-import type { Job } from '../long-work.ts'
-import { noView, type Tables } from '../tables.ts'
-import type { EngineView } from '../view.ts'
-import { LeftOrphans } from './left-orphans.ts'
-import { changeTo, lostWithoutLeaving } from './rule.ts'
-import { isTransferRecord, type Transfer } from './transfer.ts'
+import type { EngineView } from '../model/view.ts'
+import { isTransferRecord, type Transfer } from '../protocol/transfer.ts'
+import type { Job } from '../services/long-work.ts'
+import { LeftOrphans } from '../takeover/left-orphans.ts'
+import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
+import type { Portion, Rest } from './lock-engine.ts'
+import { noView, type Tables } from './tables.ts'
 
 /** A piece of a step builds or drops all records of a lock. So it counts as this many pieces of other work. */
 const pieceWeight = 4

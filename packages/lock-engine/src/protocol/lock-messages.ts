@@ -22,14 +22,14 @@ import {
   isWord,
   type Shape,
 } from '@holdfast/primitives'
-import { counterMax } from './fencing-tokens.ts'
-import { flagsMax } from './flags.ts'
-import { ownerLengthMax, priorityMax, valueBytesMax } from './limits.ts'
-import type { LockId } from './lock-id.ts'
-import { type LockMode, lockModes } from './lock-mode.ts'
-import type { LockRange } from './messages.ts'
-import { isRange } from './ranges/range.ts'
-import { isKey, type ResourceKey } from './resource-key.ts'
+import { counterMax } from '../model/fencing-tokens.ts'
+import { flagsMax } from '../model/flags.ts'
+import { ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
+import type { LockId } from '../model/lock-id.ts'
+import { type LockMode, lockModes } from '../model/lock-mode.ts'
+import type { LockRange } from '../model/messages.ts'
+import { isRange } from '../model/range.ts'
+import { isKey, type ResourceKey } from '../model/resource-key.ts'
 
 /** The terms of a request or a conversion. */
 export interface Terms {

@@ -14,7 +14,6 @@ export type {
   SavedLock,
   SavedRequest,
   SavedSession,
-  SavedSpace,
 } from './engine/saved/saved-lock.ts'
 export { asStale, isSavedSession, savedLocksMax } from './engine/saved/saved-lock.ts'
 export type { Census } from './inspect/census.ts'
@@ -38,3 +37,4 @@ export type { MasteryTuning } from './remastering/activity.ts'
 export type { LockTimes, TimeCounts } from './services/lock-times.ts'
 export { timeBoundsMs } from './services/lock-times.ts'
 export type { EngineFact, EngineMessage } from './services/services.ts'
+export type { SavedSpace } from './spaces/spaces.ts'

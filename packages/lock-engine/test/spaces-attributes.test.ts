@@ -1,10 +1,10 @@
 /** The attributes of a lockspace, and their form in a value block. */
 import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
+import { defaultAttributes } from '../src/model/space-attributes.ts'
 import {
   attributesFault,
   decodeAttributes,
-  defaultAttributes,
   differences,
   encodeAttributes,
 } from '../src/spaces/attributes.ts'

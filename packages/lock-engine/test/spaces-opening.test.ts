@@ -1,6 +1,6 @@
 /** Opening a lockspace on node 1, while the answers of the master take their time. */
 import { describe, expect, test } from 'vitest'
-import { defaultAttributes } from '../src/spaces/attributes.ts'
+import { defaultAttributes } from '../src/model/space-attributes.ts'
 import { lastOutcome, World } from './harness/world.ts'
 import { internalLocks, leave, masteredBy3, open, openAt, settleUpTo } from './spaces/calls.ts'
 

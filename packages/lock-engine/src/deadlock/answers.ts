@@ -12,16 +12,9 @@ import {
   waitsPerMessageMax,
   waitWordsMax,
 } from '../protocol/deadlock-messages.ts'
+import type { Blocker, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import { bytesOf } from './cycle-words.ts'
-import {
-  type Blocker,
-  crowdMark,
-  type Party,
-  type QueuedCall,
-  type Wait,
-  type WaitFound,
-  type WaitGraph,
-} from './graph.ts'
+import { crowdMark, type WaitFound, type WaitGraph } from './graph.ts'
 
 type Ask = Extract<DeadlockMessage, { readonly kind: 'deadlock-ask' }>
 type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>

@@ -19,9 +19,10 @@ import {
   partiesPerMessageMax,
   waitsPerMessageMax,
 } from '../protocol/deadlock-messages.ts'
+import type { LockVersion } from '../protocol/waits.ts'
 import { wordsOfCycle } from './cycle-words.ts'
 import { type Deadlock, findCycles } from './cycles.ts'
-import type { LockVersion, Suspect } from './graph.ts'
+import type { Suspect } from './graph.ts'
 import { Reading } from './reading.ts'
 import type { SearchLimits } from './search-limits.ts'
 

@@ -9,7 +9,7 @@ import { isOfSession } from '../master/self-wait.ts'
 import { alternateOf } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import { isCompatible } from '../model/lock-mode.ts'
-import type { Blocker, Party } from './graph.ts'
+import type { Blocker, Party } from '../protocol/waits.ts'
 import { blockerOf, isBlockSeen, partyOf } from './seen.ts'
 import { walk } from './walk.ts'
 

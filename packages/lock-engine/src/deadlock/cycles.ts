@@ -1,6 +1,7 @@
 import { type Instant, invariant, type NodeId } from '@holdfast/primitives'
+import type { Blocker, Party, Wait } from '../protocol/waits.ts'
 import { stronglyConnected } from './components.ts'
-import { type Blocker, isCrowd, type Party, type Wait } from './graph.ts'
+import { isCrowd } from './graph.ts'
 
 /** A queued call as its master described it. */
 export interface ReadWait {

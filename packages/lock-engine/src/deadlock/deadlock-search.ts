@@ -10,9 +10,10 @@
 import { type Instant, type NodeId, unreachable } from '@holdfast/primitives'
 import type { EngineView } from '../model/view.ts'
 import { type DeadlockMessage, partiesPerMessageMax } from '../protocol/deadlock-messages.ts'
+import type { Party } from '../protocol/waits.ts'
 import { Answer, changedOf } from './answers.ts'
 import { Batch, type BatchTally } from './batch.ts'
-import type { Party, Suspect, WaitGraph } from './graph.ts'
+import type { Suspect, WaitGraph } from './graph.ts'
 import { defaultSearchLimits, type SearchLimits } from './search-limits.ts'
 
 export interface SearchFact extends BatchTally {

@@ -2,54 +2,9 @@
  * The wait-for graph of the deadlock search. Its nodes are parties. Each edge is a queued call and a lock that
  * blocks it.
  */
-import type { Instant, Millis, NodeId } from '@holdfast/primitives'
+import type { Instant, NodeId } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
-
-/**
- * The party that a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a session, and
- * `<node>/<session>/<lock>` a lock that is alone.
- */
-export type Party = string
-
-/**
- * A lock at its master at one moment. The version covers everything that decides whether two locks block each
- * other: queue, modes, ranges, place, party and flags. It changes with each of these, but not when other locks
- * leave. Versions come from a counter that only rises, so no version stands for two states.
- */
-export interface LockVersion extends LockId {
-  readonly version: number
-}
-
-/** A queued call, as its master knows it. */
-export interface Wait extends LockVersion {
-  readonly party: Party
-  /** 0 to 255; the lowest loses. */
-  readonly priority: number
-  /** How long the call has been queued, on the clock of its master. */
-  readonly waitedMs: Millis
-  /** True when the call has waited for `deadlockMs` of its lockspace. */
-  readonly isDue: boolean
-  /** The words after "waits for": `EX on orders/a`. At most 160 characters. */
-  readonly words: string
-}
-
-/** A lock that must go before some queued call can be granted. */
-export interface Blocker extends LockVersion {
-  readonly party: Party
-  /** True when its granted mode blocks the call, false when only its place in the queue does. */
-  readonly held: boolean
-  /**
-   * The words after "which n2/5": `holds in PR`, `holds in PR and wants in EX`, `wants in EX before it`. At most
-   * 60 characters.
-   */
-  readonly words: string
-}
-
-/** A queued call, as its holder knows it. */
-export interface QueuedCall {
-  readonly lock: number
-  readonly master: NodeId
-}
+import type { Blocker, LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 
 /** A party that may have closed a cycle. */
 export interface Suspect {

@@ -1,8 +1,9 @@
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { type LockId, lockKey } from '../model/lock-id.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
+import type { Party } from '../protocol/waits.ts'
 import type { ReadWait } from './cycles.ts'
-import { isCrowd, nodeOfParty, type Party, type Suspect } from './graph.ts'
+import { isCrowd, nodeOfParty, type Suspect } from './graph.ts'
 import type { SearchLimits } from './search-limits.ts'
 
 type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>

@@ -4,7 +4,7 @@ import type { MasterCopy, WantingCopy } from '../master/resource.ts'
 import { isOrphan, isStranded } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import { deadlockMsDefault } from '../model/limits.ts'
-import type { Blocker, Party } from './graph.ts'
+import type { Blocker, Party } from '../protocol/waits.ts'
 
 export function partyOf(copy: MasterCopy): Party {
   const { owner, holder, session, sessionLock, traits } = copy

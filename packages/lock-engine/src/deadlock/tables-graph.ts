@@ -12,19 +12,10 @@ import type { LockId } from '../model/lock-id.ts'
 import { showKey } from '../model/resource-key.ts'
 import { waitWordsMax } from '../protocol/deadlock-messages.ts'
 import { wordsLengthMax } from '../protocol/lock-messages.ts'
+import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { Crowds } from './crowds.ts'
-import {
-  type LockVersion,
-  type Looked,
-  nodeOfParty,
-  type Party,
-  type QueuedCall,
-  type Suspect,
-  type Wait,
-  type WaitFound,
-  type WaitGraph,
-} from './graph.ts'
+import { type Looked, nodeOfParty, type Suspect, type WaitFound, type WaitGraph } from './graph.ts'
 import { Line } from './line.ts'
 import { isWaitSeen, partyOf } from './seen.ts'
 

@@ -1,24 +1,9 @@
 /** Gives a message of another engine, or of this one, to the table that it is for. */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import type { Directory } from '../directory/directory.ts'
-import type { HolderTable } from '../holder/holder-table.ts'
-import type { MasterTable } from '../master/master-table.ts'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
-import type { Activity } from '../remastering/activity.ts'
-import type { ClusterView, Services } from '../services/services.ts'
-import type { EndedAdopters } from '../takeover/ended-adopters.ts'
-import type { MovedTrees } from '../takeover/moved-trees.ts'
-
-export interface LockTables extends Services, ClusterView {
-  readonly masters: MasterTable
-  readonly directory: Directory
-  readonly holders: HolderTable
-  readonly movedTrees: MovedTrees
-  readonly activity: Activity
-  readonly endedAdopters: EndedAdopters
-}
+import type { LockTables } from '../takeover/lock-tables.ts'
 
 export interface Delivery {
   readonly from: NodeId

@@ -38,7 +38,7 @@
  *   saved        ──► holder        read the locks; request a saved lock again; `restoreGrant`
  *                ──► master        read the copies; `restoreGrant`
  *                ──► lone          unfold this lock
- *   takeover     ──► each folder   rewrite the tables, or announce the view (`takeover/steps.ts`)
+ *   takeover     ──► each folder   rewrite the tables, or announce the view (`takeover-steps.ts`)
  *
  * Only `takeover/` writes to the locks of another table. All folders share the services of `services.ts`. Through them
  * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.

@@ -1,4 +1,5 @@
 /** The lock engine as its caller sees it. */
+
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import type { SearchFact } from '../deadlock/deadlock-search.ts'
 import type { Census } from '../inspect/census.ts'
@@ -8,6 +9,7 @@ import type { EngineView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { LockTimes } from '../services/lock-times.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
+import type { OrphansTaken } from '../takeover/left-orphans.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
 
 /** What the caller tells the engine. */
@@ -52,13 +54,7 @@ export type EngineOutput =
   | { readonly kind: 'session-continued'; readonly session: number }
   /** The other session has the locks, so this one may be closed now. */
   | { readonly kind: 'session-taken'; readonly session: number }
-  /** This node has become the holder of the orphans of session `former` on node `from`, which has left. */
-  | {
-      readonly kind: 'orphans-taken'
-      readonly session: number
-      readonly from: NodeId
-      readonly former: number
-    }
+  | OrphansTaken
   /** For the membership: what the next view should bring, instead of what was proposed before. */
   | { readonly kind: 'propose'; readonly notes: readonly string[] }
   | { readonly kind: 'observed'; readonly fact: EngineFact | SearchFact }

@@ -4,9 +4,10 @@ import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, Outcome, ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
+import type { Terms } from '../model/terms.ts'
 import { emptyValue, ownBytes } from '../model/value-block.ts'
 import type { Mastery } from '../model/view.ts'
-import type { FormerLock, Terms } from '../protocol/lock-messages.ts'
+import type { FormerLock } from '../protocol/lock-messages.ts'
 import type { SmallSet } from '../services/small-set.ts'
 
 /** A request or conversion that the master has not answered finally. */

@@ -12,8 +12,8 @@ import {
   tokenOfLone,
 } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
+import { defaultAttributes as attributes } from '../model/space-attributes.ts'
 import type { ClusterView } from '../services/services.ts'
-import { defaultAttributes as attributes } from '../spaces/attributes.ts'
 import type { HeldLock } from './lock.ts'
 import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'

@@ -1,6 +1,7 @@
 /** The messages of a holder to directory nodes and masters. */
 import type { Draft, Epoch } from '@holdfast/primitives'
-import type { HolderMessage, RequestFields, Terms } from '../protocol/lock-messages.ts'
+import type { Terms } from '../model/terms.ts'
+import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { forgetSending, type HeldLock, type KnownTree, type Pending } from './lock.ts'
 

@@ -1,12 +1,12 @@
 /** Counts the locks of a node for its metrics. The count is long work, so that no lock call pays for it. */
 import type { Instant } from '@holdfast/primitives'
-import type { LockTables } from '../engine/dispatch.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { modeOf } from '../model/lone-lock.ts'
 import type { Job } from '../services/long-work.ts'
+import type { LockTables } from '../takeover/lock-tables.ts'
 
 /** The locks on the resources that one node masters. Locks that come or go during the count may be missing. */
 export interface Census {

@@ -1,7 +1,6 @@
 /** Reads the tables of one node for people and for tests: counts, lists of locks, and a text of all tables. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import type { LockTables } from '../engine/dispatch.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
@@ -17,6 +16,7 @@ import type { LockFacts } from '../protocol/query-messages.ts'
 import type { LocksHere } from '../queries/locks-here.ts'
 import { factsOf } from '../queries/told-lock.ts'
 import { conversionInFlight } from '../takeover/lock-records.ts'
+import type { LockTables } from '../takeover/lock-tables.ts'
 
 interface AllLocks extends LockTables {
   readonly lone: LoneLocks

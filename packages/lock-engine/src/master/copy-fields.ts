@@ -8,7 +8,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
-import type { Terms } from '../protocol/lock-messages.ts'
+import type { Terms } from '../model/terms.ts'
 import type { Survivor } from './survival.ts'
 
 /** From the first message about the lock to its end. */

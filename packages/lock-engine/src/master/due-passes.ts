@@ -1,5 +1,5 @@
-import type { MasterServices } from '../services/services.ts'
 import { grantsMax, pass } from './granting.ts'
+import type { MasterServices } from './master-services.ts'
 import type { Freed, Resource } from './resource.ts'
 
 /**

@@ -7,7 +7,7 @@
  */
 import { alternateOf } from '../model/conversion.ts'
 import { isSame } from '../model/range.ts'
-import type { Terms } from '../protocol/lock-messages.ts'
+import type { Terms } from '../model/terms.ts'
 import { noteOrder, orderOf } from './pending-call.ts'
 import type { MasterCopy } from './resource.ts'
 

@@ -1,10 +1,10 @@
 /** The rules of conversions: which ones go down, which ones never wait, and which ones need no answer. */
 
-import type { Terms } from '../protocol/lock-messages.ts'
 import { flag, has } from './flags.ts'
 import { canWriteValue, isDownConversion, type LockMode, rankOf } from './lock-mode.ts'
 import type { LockRange } from './messages.ts'
 import { covers, isSame } from './range.ts'
+import type { Terms } from './terms.ts'
 
 /** The mode and the part of a resource that a lock has or wants. */
 export interface Claim {

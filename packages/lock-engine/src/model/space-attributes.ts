@@ -1,3 +1,5 @@
+import { valueBytesMax } from './limits.ts'
+
 /** The attributes of a lockspace. Every session that opens it agrees on them. */
 export interface SpaceAttributes {
   /** Largest value block, bytes: 0 to 1,024. Default 1,024. */
@@ -9,4 +11,9 @@ export interface SpaceAttributes {
    * `directory`.
    */
   readonly mastering: 'directory' | 'hash'
+}
+export const defaultAttributes: SpaceAttributes = {
+  valueBytes: valueBytesMax,
+  deadlockMs: 1000,
+  mastering: 'directory',
 }

@@ -9,8 +9,8 @@
  * and strings of 512 bytes.
  */
 import { hasShape, isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
-import type { Blocker, LockVersion, Party, QueuedCall, Wait } from '../deadlock/graph.ts'
 import type { LockId } from '../model/lock-id.ts'
+import type { Blocker, LockVersion, Party, QueuedCall, Wait } from './waits.ts'
 
 /** The most locks in one `ask`, which then has no parties; and the most parties in one `due` or `ask`. */
 export const waitsPerMessageMax = 1_000

@@ -30,20 +30,7 @@ import { type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
-
-/** The terms of a request or a conversion. */
-export interface Terms {
-  readonly mode: LockMode
-  readonly flags: number
-  /** Absent: all of the resource. */
-  readonly range?: LockRange
-  /** Absent: the default priority. */
-  readonly priority?: number
-  /** Absent: the default of all lockspaces. */
-  readonly deadlockMs?: Millis
-  /** The value for a conversion that writes the value block. */
-  readonly value?: Uint8Array
-}
+import type { Terms } from '../model/terms.ts'
 
 export interface RequestFields extends Terms {
   readonly lock: number

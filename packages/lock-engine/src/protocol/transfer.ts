@@ -10,16 +10,9 @@ import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
+import type { Terms } from '../model/terms.ts'
 import type { Mastery } from '../model/view.ts'
-import {
-  isLockId,
-  isMode,
-  isOwner,
-  isPriority,
-  isValue,
-  type Terms,
-  termShape,
-} from './lock-messages.ts'
+import { isLockId, isMode, isOwner, isPriority, isValue, termShape } from './lock-messages.ts'
 
 /** What one node tells another about its locks after a change of view. */
 export type TransferRecord =

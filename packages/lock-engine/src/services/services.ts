@@ -1,6 +1,5 @@
 /** The services that the tables of one engine share, and their view of the cluster. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import type { Freed, MasterCopy, Resource } from '../master/resource.ts'
 import type { EngineLimits } from '../model/limits.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -50,22 +49,4 @@ export interface ClusterView {
   /** True when a newer view was installed before the view of that takeover was active. */
   isSuperseded(takenOver: Epoch): boolean
   attributesOf(key: ResourceKey): SpaceAttributes
-}
-
-/** The services for the functions of the master. These calls report to other tables. */
-export interface MasterServices extends Services, ClusterView {
-  /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
-  watch(copy: MasterCopy): void
-  /** To the master table: one pass could not grant everything. `freed`: what was given up. */
-  passAgain(resource: Resource, freed: readonly Freed[]): void
-  /** To the long work: a pass has looked at so many queued calls. */
-  looked(calls: number): void
-  /** To the master table: a request was refused during a pass, so its copy is gone. */
-  ended(copy: MasterCopy): void
-  /** To the trees: a queued request is denied, and its holder does not know that yet. */
-  awaitHeard(copy: MasterCopy): void
-  /** To `remastering/`: a node used a tree that this node masters. */
-  used(root: ResourceKey, by: NodeId): void
-  /** To the proposals: the newest token of a tree has this counter. See `fencing-tokens.ts`. */
-  drewToken(counter: number): void
 }

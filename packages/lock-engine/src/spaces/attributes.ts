@@ -1,12 +1,7 @@
 /** The attributes of a lockspace: defaults, checks, and their form in a value block. */
 import { valueBytesMax } from '../model/limits.ts'
 import type { SpaceAttributes } from '../model/messages.ts'
-
-export const defaultAttributes: SpaceAttributes = {
-  valueBytes: valueBytesMax,
-  deadlockMs: 1_000,
-  mastering: 'directory',
-}
+import { defaultAttributes } from '../model/space-attributes.ts'
 
 const deadlockMsMax = 0xffff_ffff
 const masterings: readonly SpaceAttributes['mastering'][] = ['directory', 'hash']

@@ -36,13 +36,8 @@ import {
   refusalOf,
   type SpaceAttributes,
 } from '../model/messages.ts'
-import {
-  decodeAttributes,
-  defaultAttributes,
-  differences,
-  encodeAttributes,
-  withDefaults,
-} from './attributes.ts'
+import { defaultAttributes } from '../model/space-attributes.ts'
+import { decodeAttributes, differences, encodeAttributes, withDefaults } from './attributes.ts'
 
 export type OpenCall = Extract<EngineCall, { readonly kind: 'open-space' }>
 export type LeaveCall = Extract<EngineCall, { readonly kind: 'leave-space' }>

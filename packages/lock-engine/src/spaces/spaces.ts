@@ -6,7 +6,6 @@
  * `leaving.ts`, `recovery` events in `lifecycle.ts`.
  */
 
-import type { SavedSpace } from '../engine/saved/saved-lock.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'
 import {
@@ -15,8 +14,9 @@ import {
   refusalOf,
   type SpaceAttributes,
 } from '../model/messages.ts'
+import { defaultAttributes } from '../model/space-attributes.ts'
 import type { Job } from '../services/long-work.ts'
-import { attributesFault, defaultAttributes } from './attributes.ts'
+import { attributesFault } from './attributes.ts'
 import { discardLocks, type SessionTables } from './leaving.ts'
 import { Lifecycle, type LifecycleNews, type SpaceView } from './lifecycle.ts'
 import { type LeaveCall, type OpenCall, Space, type SpaceHost } from './space.ts'
@@ -165,4 +165,10 @@ function openFault({ space, create, attributes = {} }: OpenCall): string | undef
 function isName(space: string): boolean {
   if (space.length === 0 || space.length > nameBytesMax) return false
   return [...space].every((character) => character <= '\u00ff')
+}
+
+/** A lockspace that a session had open. */
+export interface SavedSpace {
+  readonly space: string
+  readonly attributes: SpaceAttributes
 }

@@ -13,6 +13,7 @@
  */
 
 import { lacksToken, nextToken } from '../master/granting.ts'
+import type { MasterServices } from '../master/master-services.ts'
 import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
 import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
@@ -20,7 +21,6 @@ import type { Claim } from '../model/conversion.ts'
 import { lockKey } from '../model/lock-id.ts'
 import { canWrite, canWriteValue } from '../model/lock-mode.ts'
 import type { ConversionInFlight, WriterRecord } from '../protocol/transfer.ts'
-import type { MasterServices } from '../services/services.ts'
 import { whichMovedOn } from './fitting-claims.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 import { hasWholeResource } from './surviving-value.ts'

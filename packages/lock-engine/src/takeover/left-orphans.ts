@@ -8,7 +8,6 @@
  * not valid.
  */
 import type { NodeId } from '@holdfast/primitives'
-import type { Tables } from '../engine/tables.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import { isBackupInUse, pairAgain } from '../master/backups.ts'
 import { newCopy } from '../master/new-copy.ts'
@@ -20,9 +19,20 @@ import { canWriteValue } from '../model/lock-mode.ts'
 import { rootOf } from '../model/resource-key.ts'
 import { invalidated } from '../model/value-block.ts'
 import type { Job } from '../services/long-work.ts'
+import type { LockTables } from './lock-tables.ts'
+
+/** This node has become the holder of the orphans of session `former` on node `from`, which has left. */
+export interface OrphansTaken {
+  readonly kind: 'orphans-taken'
+  readonly session: number
+  readonly from: NodeId
+  readonly former: number
+}
 
 /** The part of the tables that this step changes. */
-type OrphanTables = Pick<Tables, 'masters' | 'holders' | 'view' | 'put'>
+interface OrphanTables extends Pick<LockTables, 'masters' | 'holders' | 'view'> {
+  put(output: OrphansTaken): void
+}
 
 /** A session of the node that has left: its number here, and its orphans by their numbers in the session. */
 interface TakenSession {

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { wordsOfCycle } from '../../src/deadlock/cycle-words.ts'
 import type { Cycle } from '../../src/deadlock/cycles.ts'
 import { DeadlockSearch } from '../../src/deadlock/deadlock-search.ts'
-import type { Blocker, WaitGraph } from '../../src/deadlock/graph.ts'
+import type { WaitGraph } from '../../src/deadlock/graph.ts'
 import { type DeadlockMessage, isDeadlockMessage } from '../../src/protocol/deadlock-messages.ts'
+import type { Blocker } from '../../src/protocol/waits.ts'
 import { Parties } from './parties.ts'
 
 const enough = 1_500

@@ -14,6 +14,7 @@ import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../
 import { isRange } from '../../model/range.ts'
 import { emptyValue, invalidated } from '../../model/value-block.ts'
 import { isMode, isOwner, isPriority, isValue } from '../../protocol/lock-messages.ts'
+import type { SavedSpace } from '../../spaces/spaces.ts'
 
 /** The saved locks of a node fill at most so many bytes of its record. */
 export const savedBytesMax: number = 15 * 1_024 * 1_024
@@ -42,12 +43,6 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
 export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerms> {
   /** Rises along the queue of one resource. */
   readonly order: number
-}
-
-/** A lockspace that a session had open. */
-export interface SavedSpace {
-  readonly space: string
-  readonly attributes: SpaceAttributes
 }
 
 /** The locks of one session. */

@@ -1,0 +1,22 @@
+import type { NodeId } from '@holdfast/primitives'
+import type { ResourceKey } from '../model/resource-key.ts'
+import type { ClusterView, Services } from '../services/services.ts'
+import type { Freed, MasterCopy, Resource } from './resource.ts'
+
+/** The services for the functions of the master. These calls report to other tables. */
+export interface MasterServices extends Services, ClusterView {
+  /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
+  watch(copy: MasterCopy): void
+  /** To the master table: one pass could not grant everything. `freed`: what was given up. */
+  passAgain(resource: Resource, freed: readonly Freed[]): void
+  /** To the long work: a pass has looked at so many queued calls. */
+  looked(calls: number): void
+  /** To the master table: a request was refused during a pass, so its copy is gone. */
+  ended(copy: MasterCopy): void
+  /** To the trees: a queued request is denied, and its holder does not know that yet. */
+  awaitHeard(copy: MasterCopy): void
+  /** To `remastering/`: a node used a tree that this node masters. */
+  used(root: ResourceKey, by: NodeId): void
+  /** To the proposals: the newest token of a tree has this counter. See `fencing-tokens.ts`. */
+  drewToken(counter: number): void
+}

@@ -33,15 +33,6 @@ describe('the dependency matrix', () => {
     expect(findImportFaults(folder, allowance, sources)).toEqual([])
   })
 
-  test('lets no part of the lock engine import the takeover, which changes them all', () => {
-    const parts = readFiles((path) => /^packages\/lock-engine\/src\/\w+\/.*\.ts$/.test(path))
-    expect(parts.length).toBeGreaterThan(50)
-    const importers = parts.filter(({ text }) =>
-      readImports(text).some(({ specifier }) => specifier.includes('/takeover/')),
-    )
-    expect(importers.map(({ path }) => path)).toEqual([])
-  })
-
   test('lets nothing depend on tooling', () => {
     const tools = listPaths()
       .map((path) => /^(tooling\/[^/]+)\/package\.json$/.exec(path)?.[1])

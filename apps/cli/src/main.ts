@@ -15,8 +15,9 @@ try {
 }
 const { createProgram, judgeError, wantsJson } = await import('./program.ts')
 
-// The reader of the output has gone, so the command ends without an error message.
+// The reader of the output has gone, so the command ends without an error message. A node goes on without its log.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (process.argv[2] === 'node') return
   process.exit(error.code === 'EPIPE' ? EXIT.brokenPipe : EXIT.internal)
 })
 

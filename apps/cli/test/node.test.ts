@@ -54,6 +54,22 @@ test('leaves in order at SIGTERM and ends with 0', async () => {
   expect(last).toMatchObject({ level: 'info', node: 'n1', event: 'ended', why: 'left' })
 })
 
+test('keeps its locks at SIGHUP without TLS, and when the reader of its log has gone', async () => {
+  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--skip-rehearsal'])
+  await said('is active')
+  const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
+  await using holder = await connect(address)
+  const lock = await holder.lockspace('test').acquire('held')
+  child.kill('SIGHUP')
+  await said('has no certificates to read again')
+  child.stdout?.destroy()
+  // Each session makes the node write a line.
+  for (const _ of [1, 2, 3]) await (await connect(address)).close()
+  await lock.unlock()
+  child.kill('SIGTERM')
+  expect((await ended).code).toBe(0)
+})
+
 test.each([
   [0o644, { peerToken: 'a-token-for-the-nodes' }, /^holdfast: every user can read .*chmod o-rw/],
   [0o666, {}, /^holdfast: every user can change /],

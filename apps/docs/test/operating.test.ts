@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import { fileURLToPath } from 'node:url'
+import { createNode } from '@holdfast/node'
 import { readConfiguration } from '@holdfast/node/settings'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
@@ -110,26 +112,48 @@ const tokens = {
   HOLDFAST_CLIENT_TOKEN: 'a-token-for-the-clients',
 }
 
-test('a node takes the settings that Kubernetes gives it', () => {
+function settingsOfPod(name: string) {
   const documents = parseAllDocuments(read('examples/deploy/kubernetes.yaml'))
   expect(documents.flatMap(({ errors }) => errors)).toEqual([])
   const objects = documents.map((document) => document.toJS() as StatefulSet & { kind: string })
   expect(objects.map(({ kind }) => kind)).toEqual(['Service', 'PodDisruptionBudget', 'StatefulSet'])
   const pod = objects[2]?.spec.template.spec
   expect(pod?.enableServiceLinks).toBe(false)
-  const name = 'holdfast-0'
-  const given = pod?.containers[0]?.env.map(({ name: key, value = name }) => [
-    key,
-    value.replace('$(HOLDFAST_NAME)', name),
-  ])
-  const environment = { ...Object.fromEntries(given ?? []), ...tokens }
-  const settings = readConfiguration({ flags: {}, environment })
-  expect(settings).toMatchObject({
-    ok: true,
-    settings: { name, advertise: 'wss://holdfast-0.holdfast:7400', httpPort: 7_500 },
-  })
-  if (settings.ok)
-    expect(settings.settings.peers.map(({ node }) => node)).toEqual(['holdfast-1', 'holdfast-2'])
+  const environment: Record<string, string> = { ...tokens }
+  const fields: Record<string, string> = { HOLDFAST_NAME: name, NAMESPACE: 'shop' }
+  // Kubernetes fills in only the variables that come earlier in the list.
+  for (const { name: key, value = fields[key] ?? '' } of pod?.containers[0]?.env ?? []) {
+    environment[key] = value.replace(/\$\((\w+)\)/g, (all, other) => environment[other] ?? all)
+  }
+  const configuration = readConfiguration({ flags: {}, environment })
+  if (!configuration.ok) throw new Error(configuration.faults.join('\n'))
+  return configuration.settings
+}
+
+test('the pods of Kubernetes shake hands with the certificate that the manifest asks for', async () => {
+  const { advertise = '', peers, httpPort } = settingsOfPod('holdfast-0')
+  expect(httpPort).toBe(7_500)
+  expect(peers.map(({ node }) => node)).toEqual(['holdfast-1', 'holdfast-2'])
+  const [, asked = ''] =
+    /has the names (.*), with/.exec(read('examples/deploy/kubernetes.yaml')) ?? []
+  const names = asked.replaceAll('NAMESPACE', 'shop').split(' and ')
+  const pem = execFileSync(
+    'openssl',
+    [
+      ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout -'.split(' '),
+      ...['-subj', '/CN=holdfast', '-addext', 'extendedKeyUsage=serverAuth,clientAuth'],
+      ...['-addext', `subjectAltName=${names.map((name) => `DNS:${name}`).join()}`],
+    ],
+    { encoding: 'utf8', stdio: 'pipe' },
+  )
+  const tls = { cert: pem, key: pem, ca: pem }
+  await using node = await createNode({ name: 'n1', listen: { port: 0 }, tls })
+  const port = Number(new URL(node.address).port)
+  for (const address of [advertise, ...peers.map((peer) => peer.address)]) {
+    const servername = new URL(address).hostname
+    const socket = connect({ ...tls, host: '127.0.0.1', port, servername })
+    await once(socket, 'secureConnect').finally(() => socket.destroy())
+  }
 })
 
 test.each(['n1', 'n2', 'n3'])('%s takes the settings that Compose gives it', (name) => {

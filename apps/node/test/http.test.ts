@@ -1,6 +1,7 @@
+import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { expect, test } from 'vitest'
+import { type AddressInfo, connect } from 'node:net'
+import { expect, test, vi } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 
 const start = (options: Partial<NodeOptions>): Promise<Node> =>
@@ -82,6 +83,31 @@ test('the metrics show waiters, conversions, losses and the traffic with a witne
   await using operator = await node.connect()
   await operator.revoke(lock.handle.session)
   await expectLine('lock_lost_total{why="revoked"} 2$')
+})
+
+test('each series of a counter is there before its first event', async () => {
+  await using node = await start({})
+  const series = async () => (await ask(node, '/metrics')).text.match(/^holdfast_\w+_total\S*/gm)
+  const before = await series()
+  await using cluster = await node.connect()
+  const lock = await cluster.lockspace('s').acquire('a', { useValue: true })
+  await lock.convert('PR')
+  await cluster.lockspace('s').tryAcquire('a', { mode: 'EX' })
+  await using operator = await node.connect()
+  await operator.revoke(lock.handle.session)
+  await expect.poll(async () => (await ask(node, '/metrics')).text).toContain('{why="revoked"} 1')
+  expect(await series()).toEqual(before)
+})
+
+test('looks for silent connections every second, and ends them', async () => {
+  const made = vi.spyOn(process.getBuiltinModule('node:http'), 'createServer')
+  await using node = await start({})
+  const [{ value: server }] = made.mock.results as [never]
+  made.mockRestore()
+  expect(server).toMatchObject({ connectionsCheckingInterval: 1_000, headersTimeout: 5_000 })
+  Object.assign(server, { headersTimeout: 1 })
+  const silent = connect(Number(new URL(`${node.httpAddress}`).port), '127.0.0.1')
+  await once(silent.resume(), 'close')
 })
 
 test('a drained node is not ready', async () => {

@@ -1,5 +1,7 @@
-# Three nodes. The secret holdfast-tls has tls.crt, tls.key and ca.crt, for the names *.holdfast;
-# the secret holdfast-tokens has HOLDFAST_PEER_TOKEN and HOLDFAST_CLIENT_TOKEN.
+# Three nodes. The secret holdfast-tokens has HOLDFAST_PEER_TOKEN and HOLDFAST_CLIENT_TOKEN.
+# The secret holdfast-tls has tls.crt, tls.key and ca.crt. The certificate allows serverAuth and clientAuth,
+# and has the names *.holdfast.NAMESPACE.svc and holdfast.NAMESPACE.svc, with your namespace in them.
+# Programs dial these long names, too: TLS accepts no wildcard as short as *.holdfast.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,20 +45,42 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 90
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
+      # One machine must not take the majority along. So this needs three machines.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app: holdfast }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: holdfast }
       containers:
         - name: node
           image: holdfast:0.1.0
+          # The heap and the number of locks follow the limit of memory. A limit of cpu would delay heartbeats.
+          resources:
+            requests: { cpu: 500m, memory: 1Gi }
+            limits: { memory: 1Gi }
           envFrom:
             - secretRef: { name: holdfast-tokens }
           env:
             - name: HOLDFAST_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: HOLDFAST_HOST
               value: 0.0.0.0
             - name: HOLDFAST_ADVERTISE
-              value: wss://$(HOLDFAST_NAME).holdfast:7400
+              value: wss://$(HOLDFAST_NAME).holdfast.$(NAMESPACE).svc:7400
             - name: HOLDFAST_PEERS
-              value: holdfast-0=wss://holdfast-0.holdfast:7400,holdfast-1=wss://holdfast-1.holdfast:7400,holdfast-2=wss://holdfast-2.holdfast:7400
+              value: >-
+                holdfast-0=wss://holdfast-0.holdfast.$(NAMESPACE).svc:7400,
+                holdfast-1=wss://holdfast-1.holdfast.$(NAMESPACE).svc:7400,
+                holdfast-2=wss://holdfast-2.holdfast.$(NAMESPACE).svc:7400
             # Set this to true when the cluster has begun, before you add nodes.
             - name: HOLDFAST_JOIN
               value: 'false'

@@ -1,26 +1,53 @@
-/** The certificates of a daemon. It reads them at its start, and again at each SIGHUP. */
+/** The certificates of a daemon. It reads them at its start, when their files change, and at each SIGHUP. */
+import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import type { Millis } from '@holdfast/primitives'
 import type { Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeTls } from '../options.ts'
 import type { Log } from './log.ts'
 import type { TlsSettings } from './node-settings.ts'
 
-/** Without TLS the signal keeps its usual meaning: the terminal is gone, and the process ends. */
-export function renewOnSignal(node: Node, settings: TlsSettings, log: Log): void {
-  if (settings.tlsCert === undefined) return
-  const renew = async (): Promise<void> => {
-    try {
-      const tls = await tlsOf(settings)
-      if (tls !== undefined) await node.renewTls(tls)
-      log.write('info', 'tls-renewed', { message: 'has read its certificates again', fields: {} })
-    } catch (error) {
-      const { message: reason } = error as Error
-      const message = `keeps its old certificates: ${reason}`
-      log.write('error', 'tls-not-renewed', { message, fields: { reason } })
-    }
+/**
+ * Calls `renew` when the files have changed and then rested, so that a new certificate meets its new key. It polls,
+ * because Kubernetes swaps a link on the way to the files, which `fs.watch` misses. Returns a function that ends the watch.
+ */
+export function watchCertificates(
+  { tlsCert, tlsKey, tlsCa }: TlsSettings,
+  renew: () => void,
+  lookMs: Millis = 1_000,
+): () => void {
+  const paths = [...new Set([tlsCert, tlsKey, tlsCa])].filter((path) => path !== undefined)
+  let rest: NodeJS.Timeout | undefined
+  const onChange = (): void => {
+    clearTimeout(rest)
+    rest = setTimeout(renew, 2 * lookMs).unref()
   }
-  process.on('SIGHUP', () => void renew())
+  for (const path of paths) watchFile(path, { interval: lookMs, persistent: false }, onChange)
+  return () => {
+    clearTimeout(rest)
+    for (const path of paths) unwatchFile(path, onChange)
+  }
+}
+
+export async function renewCertificates(
+  node: Pick<Node, 'renewTls'>,
+  settings: TlsSettings,
+  log: Log,
+): Promise<void> {
+  try {
+    const tls = await tlsOf(settings)
+    if (tls === undefined) {
+      log.write('info', 'no-tls', { message: 'has no certificates to read again, and goes on' })
+      return
+    }
+    await node.renewTls(tls)
+    log.write('info', 'tls-renewed', { message: 'has read its certificates again' })
+  } catch (error) {
+    const { message: reason } = error as Error
+    const message = `keeps its old certificates: ${reason}`
+    log.write('error', 'tls-not-renewed', { message, fields: { reason } })
+  }
 }
 
 export async function tlsOf({ tlsCert, tlsKey, tlsCa }: TlsSettings): Promise<NodeTls | undefined> {

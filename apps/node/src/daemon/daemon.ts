@@ -3,7 +3,7 @@ import { defined } from '@holdfast/primitives'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
-import { renewOnSignal, tlsOf } from './certificates.ts'
+import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { rehearse } from './rehearsal.ts'
@@ -28,19 +28,27 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
     stream: process.stdout,
     now: () => new Date(),
   })
-  const stop = stopOrders(endWithStdin)
+  const renew = (): void => {
+    void starting.then((started) => started && renewCertificates(started, settings, log))
+  }
+  // In a terminal SIGHUP says that the window was closed. Elsewhere it is the "reload" of a service manager.
+  const isHangUp = settings.tlsCert === undefined && (process.stdout.isTTY || process.stderr.isTTY)
+  const stop = stopOrders(endWithStdin, isHangUp ? undefined : renew)
+  const unwatch = watchCertificates(settings, renew)
   let leaveTimer: NodeJS.Timeout | undefined
-  const node = await startNode(settings, log, () => leaveTimer?.refresh())
+  const starting = startNode(settings, log, () => leaveTimer?.refresh())
+  const node = await starting
   if (node === undefined) {
+    unwatch()
     stop.forget()
     return 1
   }
   // A rehearsal that fails only leaves the first locks slower.
   if (!settings.skipRehearsal) rehearse().catch(() => undefined)
-  renewOnSignal(node, settings, log)
   const endWatch = watchTrouble(node, log)
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])
   endWatch()
+  unwatch()
   if (first === 'leave') {
     const { leaveMs: withinMs } = settings
     const message = `hands over its work and leaves, within ${withinMs} ms`
@@ -103,7 +111,8 @@ interface StopOrders {
   forget(): void
 }
 
-function stopOrders(endWithStdin: boolean): StopOrders {
+/** Without `onReload`, SIGHUP makes the node leave. It may come twice, so it never counts as the second order. */
+function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): StopOrders {
   const first = Promise.withResolvers<'leave' | 'end'>()
   const second = Promise.withResolvers<'interrupted'>()
   let count = 0
@@ -114,6 +123,8 @@ function stopOrders(endWithStdin: boolean): StopOrders {
   }
   process.on('SIGTERM', onSignal)
   process.on('SIGINT', onSignal)
+  const onHangUp = onReload ?? ((): void => first.resolve('leave'))
+  process.on('SIGHUP', onHangUp)
   if (endWithStdin) {
     const onEnd = (): void => {
       first.resolve('end')
@@ -127,6 +138,7 @@ function stopOrders(endWithStdin: boolean): StopOrders {
     forget() {
       process.off('SIGTERM', onSignal)
       process.off('SIGINT', onSignal)
+      process.off('SIGHUP', onHangUp)
       if (endWithStdin) process.stdin.destroy()
     },
   }

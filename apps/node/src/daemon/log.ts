@@ -27,16 +27,37 @@ export interface LogOptions {
   readonly now: () => Date
 }
 
+/** How many bytes may wait for a slow reader of the log. */
+const UNREAD_MAX = 2 ** 20
+
+/** The log drops the lines that its stream does not take, because locks matter more. */
 export function createLog({ format, level: lowest, node, stream, now }: LogOptions): Log {
   const isWanted = (level: Level): boolean => levels.indexOf(level) >= levels.indexOf(lowest)
-  const write: Log['write'] = (level, event, { message, fields }) => {
-    if (!isWanted(level)) return
+  let dropped = 0
+  stream.on('error', () => undefined)
+  const put = (level: Level, event: string, { message, fields }: LogLine, lines = 1): void => {
     const time = now().toISOString()
     const line =
       format === 'json'
         ? toJson({ time, level, node, event, message, ...fields })
         : `${time} ${level.padEnd(5)} ${node} ${message}`
-    stream.write(`${line}\n`)
+    stream.write(`${line}\n`, (error) => {
+      if (error) dropped += lines
+    })
+  }
+  const write: Log['write'] = (level, event, line) => {
+    if (!isWanted(level)) return
+    if (stream.writableLength > UNREAD_MAX) {
+      dropped += 1
+      return
+    }
+    const count = dropped
+    dropped = 0
+    if (count > 0) {
+      const message = `could not write ${count} lines of this log`
+      put('warn', 'log-dropped', { message, fields: { count } }, count)
+    }
+    put(level, event, line)
   }
   const limit = new LineLimit((of, count) => {
     const message = `left out ${count} more lines of the event ${of} in the last minute`

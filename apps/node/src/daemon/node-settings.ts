@@ -42,7 +42,7 @@ interface TokenSettings {
   readonly sparePeerToken?: string
 }
 
-/** The node reads these files at its start, and again at each SIGHUP. */
+/** The node reads these files at its start, when they change, and at each SIGHUP. */
 export interface TlsSettings {
   readonly tlsCert?: string
   readonly tlsKey?: string

@@ -31,6 +31,8 @@ const SETTINGS = {
   headersTimeout: 5_000,
   requestTimeout: 10_000,
   keepAliveTimeout: 5_000,
+  // Node.js checks the limits above only this often. Meanwhile silent connections keep a probe out.
+  connectionsCheckingInterval: 1_000,
 }
 const CONNECTIONS_MAX = 64
 

@@ -1,12 +1,38 @@
 import type { Instant } from '@holdfast/primitives'
-import type { SessionEvent } from '@holdfast/session'
+import { lockModes, type Outcome, type SessionEvent } from '@holdfast/session'
 import type { PacketCodec } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import type { NodeEvent } from '../events.ts'
 import type { NodeInput } from '../machine/index.ts'
+import type { CloseReason } from '../machine/session-desk.ts'
 
 /** Numbers by their labels. Each set of labels is small and fixed. */
 export type Counts = Readonly<Record<string, number>>
+
+// Each label begins at 0, because Prometheus sees no increase in a series that begins with its first event.
+const OUTCOMES: Readonly<Record<Exclude<Outcome, 'unknown'>, 0>> = {
+  granted: 0,
+  denied: 0,
+  deadlock: 0,
+  cancelled: 0,
+  'timed-out': 0,
+  unlocked: 0,
+  lost: 0,
+  'nothing-to-cancel': 0,
+  'not-found': 0,
+  refused: 0,
+}
+const CLOSE_REASONS: Readonly<Record<CloseReason, 0>> = {
+  'session-expired': 0,
+  'authority-lost': 0,
+  'node-evicted': 0,
+  'node-stopped': 0,
+  revoked: 0,
+  asked: 0,
+  refused: 0,
+  continued: 0,
+}
+const MODES = Object.fromEntries(['none', ...lockModes].map((mode) => [mode, 0]))
 
 /**
  * Counts the events of a node. It runs for every answer to a session, so it only adds one to a number. The text
@@ -14,11 +40,13 @@ export type Counts = Readonly<Record<string, number>>
  */
 export class Tally {
   /** Calls for locks that have ended, by outcome and then by granted mode. */
-  readonly calls: Record<string, Record<string, number>> = {}
-  readonly sessionsEnded: Record<string, number> = {}
+  readonly calls: Record<string, Record<string, number>> = Object.fromEntries(
+    Object.keys(OUTCOMES).map((outcome) => [outcome, { ...MODES }]),
+  )
+  readonly sessionsEnded: Record<string, number> = { ...CLOSE_REASONS }
   blockingCallbacks = 0
-  readonly conversions: Record<string, number> = {}
-  readonly locksLost: Record<string, number> = {}
+  readonly conversions: Record<string, number> = { ...OUTCOMES }
+  readonly locksLost: Record<string, number> = { ...CLOSE_REASONS, 'lockspace-left': 0 }
   readonly bytes = { in: 0, out: 0 }
   remastered = 0
   deadlocks = 0

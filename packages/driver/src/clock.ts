@@ -7,7 +7,10 @@ export type Cancel = () => void
 export interface ClockReadings {
   /** The clock that never goes back. On Linux it stands still while the machine is suspended. */
   readonly monotonic: Millis
-  /** The time since the machine booted, suspends included. Each call costs a system call. */
+  /**
+   * The time since the machine booted, suspends included, in steps of at most 10 ms. Each call costs a system call.
+   * A system without such a clock gives `monotonic`, and then only the time of day shows a suspend.
+   */
   readonly uptime: () => Millis
   /** The time of day, which an operator or a time daemon may set. */
   readonly wall: Millis

@@ -4,6 +4,7 @@ import type { Millis } from '@holdfast/primitives'
 import { loopbackMarksKeptMs } from '@holdfast/transport-ws'
 import { timingOf } from './check-options.ts'
 import type { NodeOptions } from './options.ts'
+import { takesMarks } from './saved-mark.ts'
 
 /**
  * How long a node without a record listens before it may found a cluster. The node has two reasons to wait:
@@ -15,7 +16,7 @@ import type { NodeOptions } from './options.ts'
  *   so the node expects the longest promise.
  *
  * A node without peers that serves only its own machine does not wait. Only saved locks outlast such a node, and a mark
- * tells of those (`saved-mark.ts`). In a new container the marks are lost, so there the node waits all the same.
+ * tells of those (`saved-mark.ts`). A new container has lost the marks, and a read-only root takes none, so there the node waits all the same.
  */
 export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   const { peers = [], peerToken, transport, tls, quickStart = false } = options
@@ -26,10 +27,10 @@ export async function listenMsOf(options: NodeOptions): Promise<Millis> {
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
 }
 
-/** True for a node that saves locks, while the folders for marks are younger than the promise of such locks. */
+/** True for a node that saves locks, while the folders for marks are missing, or younger than the promise of such locks. */
 async function mayMissMark({ dataDir, limits, quickStart }: NodeOptions): Promise<boolean> {
   if (dataDir === undefined || limits?.restartMs === 0 || quickStart === true) return false
-  return (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
+  return !(await takesMarks()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }
 
 /**

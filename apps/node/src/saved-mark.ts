@@ -11,20 +11,32 @@
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { timeOfDay } from '@holdfast/transport/timers'
-import { loopbackMarkAgeMs, loopbackPort, markLoopbackPort } from '@holdfast/transport-ws'
+import {
+  loopbackMarkAgeMs,
+  loopbackMarksKeptMs,
+  loopbackPort,
+  markLoopbackPort,
+} from '@holdfast/transport-ws'
 
 /** A ping may be answered between the mark and the promise. And some systems count whole seconds. */
 const SLACK_MS: Millis = 5_000
 
 let lastMark: Promise<unknown> = Promise.resolve()
 
-/** Sets or removes the mark, after the earlier calls have done so. Rejects when no folder takes the mark. */
+/** Sets or removes the mark, after the earlier calls have done so. Rejects when the next node would miss it. */
 export async function markSaved(address: string, hasSaved: boolean): Promise<void> {
   const port = loopbackPort(address)
   if (port === undefined) return
   const marking = lastMark.then(() => markLoopbackPort(port, hasSaved))
   lastMark = marking.catch(() => undefined)
-  await marking
+  await marking.catch(async (error: unknown) => {
+    if (await takesMarks()) throw error
+  })
+}
+
+/** False where no folder for marks can be written, as on a read-only root. There a new node waits instead (`listen-first.ts`). */
+export async function takesMarks(): Promise<boolean> {
+  return Number.isFinite(await loopbackMarksKeptMs())
 }
 
 /** The time of day at which the last node on this port saved locks. `undefined` when no program can trust them any more. */

@@ -7,7 +7,18 @@
  * in every folder that it finds, and a program looks into all of them. The system empties such folders at a
  * logout or after some days, so the node keeps its files young, and soon replaces a missing one.
  */
-import { chmod, lstat, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
+import {
+  access,
+  chmod,
+  constants,
+  lstat,
+  mkdir,
+  open,
+  readFile,
+  rename,
+  rm,
+  stat,
+} from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
@@ -75,6 +86,7 @@ export async function loopbackMarksKeptMs(): Promise<number> {
 /** A container copies a folder of its image at the first write. Only then the folder shows the age of the container. */
 async function ageOfPlace(folder: string): Promise<number> {
   await makePrivate(folder)
+  await access(folder, constants.W_OK)
   return timeOfDay() - (await stat(dirname(folder))).birthtimeMs
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { open, readFile, rename } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { NodeError } from './errors.ts'
 
 const FILE = 'client-token'
@@ -44,6 +44,8 @@ async function writeFresh(path: string, token: string): Promise<void> {
     await file.close()
   }
   await rename(draft, path)
+  const folder = await open(dirname(path), 'r')
+  await folder.sync().finally(() => folder.close())
 }
 
 async function inFolder<Value>(path: string, task: () => Promise<Value>): Promise<Value> {

@@ -19,8 +19,8 @@
  *
  * A third file marks that a record exists. So the loss of both files does not look like a first start.
  */
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readdir, realpath } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { type Codec, createCodec } from '@holdfast/transport'
 import { type FolderLock, lockFolder } from './folder-lock.ts'
 import { openPatiently } from './open-patiently.ts'
@@ -59,10 +59,17 @@ export interface FileStoreOptions {
   readonly directory: string
   /** Turns values into bytes and back. Default: MessagePack with limits that fit a view of 1,000 members. */
   readonly codec?: Codec
+  /**
+   * Gives a reason to refuse the stored value, such as a format of a newer release. The store then rejects with
+   * `read-failed`, and leaves the folder untouched.
+   */
+  readonly refusal?: (value: unknown) => string | undefined
 }
 
 const SLOTS = ['record-a', 'record-b'] as const
 const MARKER = 'record-exists'
+/** The errors of a folder that belongs to others, or lies on a file system that flushes none. */
+const NOT_FLUSHABLE = ['EACCES', 'EPERM', 'EINVAL', 'EROFS', 'ENOTSUP', 'ERR_ACCESS_DENIED']
 
 const RECORD_LIMITS = {
   frameBytesMax: CONTENT_BYTES_MAX,
@@ -77,23 +84,47 @@ const RECORD_LIMITS = {
 export async function createFileStore(options: FileStoreOptions): Promise<FileStore> {
   const { directory } = options
   const codec = options.codec ?? createCodec({ limits: RECORD_LIMITS })
-  const lock = await lockFolder(directory)
   const closing = new AbortController()
   const slots = SLOTS.map((name) => new RecordSlot(join(directory, name), closing.signal))
+  // The lock changes the folder, so a refusal must come before it. The second reading reports other faults.
+  const before = await readAll(slots).catch(() => [])
+  await Promise.all(slots.map((slot) => slot.close()))
+  assertReadable(before, judge(before, false, codec), options)
+  const lock = await lockFolder(directory)
   try {
-    const reads: SlotRead[] = []
-    for (const slot of slots) reads.push(await slot.read())
+    const reads = await readAll(slots)
     const marked = (await readdir(directory)).includes(MARKER)
     const found = judge(reads, marked, codec)
-    const store = new Store({ directory, codec, lock, closing, slots, found })
-    await store.repair(reads)
+    assertReadable(reads, found, options)
+    const store = new Store({ directory, codec, lock, closing, slots, found, marked })
+    await store.rewrite(reads)
     return store
   } catch (cause) {
     await Promise.all(slots.map((slot) => slot.close()))
     await lock.release()
     if (StoreError.is(cause)) throw cause
-    throw new StoreError('the record cannot be read', { code: 'read-failed', directory, cause })
+    const detail = `the record cannot be read and written again: ${(cause as Error).message}`
+    throw new StoreError(detail, { code: 'read-failed', directory, cause })
   }
+}
+
+async function readAll(slots: readonly RecordSlot[]): Promise<readonly SlotRead[]> {
+  const reads: SlotRead[] = []
+  for (const slot of slots) reads.push(await slot.read())
+  return reads
+}
+
+function assertReadable(
+  reads: readonly SlotRead[],
+  { loaded }: Found,
+  { directory, refusal }: FileStoreOptions,
+): void {
+  const isRead = loaded.kind === 'ok'
+  const isLater = reads.some((read) => read.kind === 'later' && (read.isWhole || !isRead))
+  const later = `the record was written by a newer release (${noticeOf(reads)}); use that release`
+  const refused = isRead ? refusal?.(loaded.value) : undefined
+  const reason = isLater ? later : refused
+  if (reason !== undefined) throw new StoreError(reason, { code: 'read-failed', directory })
 }
 
 interface Found {
@@ -144,6 +175,8 @@ interface StoreParts {
   readonly closing: AbortController
   readonly slots: readonly RecordSlot[]
   readonly found: Found
+  /** True when the folder had the third file at the start. */
+  readonly marked: boolean
 }
 
 class Store implements FileStore {
@@ -163,13 +196,15 @@ class Store implements FileStore {
     this.#order = parts.slots
   }
 
-  /** Writes the newest value to a file that is not whole, so that the store can bear another fault. */
-  async repair(reads: readonly SlotRead[]): Promise<void> {
+  /**
+   * Writes the newest value to both files. That repairs a broken one, and one that a failed flush left whole only in the
+   * system's cache. A broken file comes first, then the newer one, so that the other is certainly on the disk meanwhile.
+   */
+  async rewrite(reads: readonly SlotRead[]): Promise<void> {
     const { slots, found } = this.#parts
     if (found.content === undefined || found.loaded.kind !== 'ok') return
-    for (const [at, slot] of slots.entries()) {
-      const read = reads[at]
-      if (read?.kind === 'whole' && read.write === found.write) continue
+    const [a = 0, b = 0] = reads.map((read) => (read.kind === 'whole' ? read.write : Infinity))
+    for (const slot of a >= b ? slots : slots.toReversed()) {
       await slot.write(found.write, found.content)
     }
     await this.#mark()
@@ -203,11 +238,22 @@ class Store implements FileStore {
 
   /** Marks that a record exists, and makes the names of the files durable. */
   async #mark(): Promise<void> {
-    const { directory } = this.#parts
+    const { directory, marked } = this.#parts
+    if (!marked) await this.#syncParents(await realpath(directory))
     await this.#sync(directory, 'r')
     await this.#sync(join(directory, MARKER), 'a')
     await this.#sync(directory, 'r')
     this.#isMarked = true
+  }
+
+  /** Any folder above a new record may be new, too, whoever has made it. */
+  async #syncParents(folder: string): Promise<void> {
+    const parent = dirname(folder)
+    if (parent === folder) return
+    await this.#sync(parent, 'r').catch((error: NodeJS.ErrnoException) => {
+      if (!NOT_FLUSHABLE.includes(error.code ?? '')) throw error
+    })
+    await this.#syncParents(parent)
   }
 
   async #sync(path: string, flags: string): Promise<void> {

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { type FileHandle, mkdir, open, readdir, unlink } from 'node:fs/promises'
+import { mkdir, open, readdir, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { StoreError } from './store-error.ts'
 
 /**
@@ -32,65 +32,71 @@ export interface FolderLock {
 }
 
 const SOCKET_NAME = /^lock-[0-9a-f]{16}\.sock$/
+/** The limit of macOS, the lowest. Node.js 22 silently cuts a longer path. */
+const SOCKET_PATH_BYTES_MAX = 103
 
 /**
  * Locks a folder for this process. Rejects with `StoreError`: `locked` when another process has it, otherwise
  * `lock-failed`.
  */
 export async function lockFolder(directory: string): Promise<FolderLock> {
-  const folder = await openFolder(directory).catch((cause: unknown) => {
-    throw new StoreError('the folder cannot be opened', { code: 'lock-failed', directory, cause })
-  })
+  if (process.platform === 'win32') {
+    const detail = 'a data folder does not work on Windows; run the node in WSL or in a container'
+    throw new StoreError(detail, { code: 'lock-failed', directory })
+  }
+  const absolute = resolve(directory)
   const own = `lock-${randomBytes(8).toString('hex')}.sock`
-  const at = (name: string): string => folder.pathOf(name)
+  let way: ShortWay | undefined
   let server: Server | undefined
   const release = async (): Promise<void> => {
     const listening = server
     server = undefined
-    // The system removes the socket's name when the socket is closed.
-    if (listening !== undefined) await new Promise((resolve) => void listening.close(resolve))
-    await folder.close()
+    if (listening === undefined) return
+    // The short way is gone, so closing does not remove the name. If the name stays, the next owner removes it.
+    await unlink(join(absolute, own)).catch(() => undefined)
+    await new Promise((closed) => void listening.close(closed))
   }
   try {
-    server = await listen(at(own))
-    const names = await readdir(directory)
+    await mkdir(absolute, { recursive: true, mode: 0o700 })
+    way = await shortWayTo(absolute, own)
+    server = await listen(join(way.path, own))
+    const names = await readdir(absolute)
     const others = names.filter((name) => SOCKET_NAME.test(name) && name !== own)
     for (const name of others) {
-      if (await isAnswered(at(name))) {
+      if (await isAnswered(join(way.path, name))) {
         throw new StoreError('another process uses this folder', { code: 'locked', directory })
       }
-      await unlink(at(name)).catch(ignoreMissing)
+      await unlink(join(absolute, name)).catch(ignoreMissing)
     }
     return { release }
   } catch (cause) {
     await release()
     if (StoreError.is(cause)) throw cause
-    const detail = 'the folder cannot be locked'
+    const detail = `the folder cannot be locked: ${(cause as Error).message}`
     throw new StoreError(detail, { code: 'lock-failed', directory, cause })
+  } finally {
+    await way?.close()
   }
 }
 
-interface Folder {
-  pathOf(name: string): string
+/** A path to a folder that leaves room for the name of a socket. */
+interface ShortWay {
+  readonly path: string
   close(): Promise<void>
 }
 
-/**
- * The path of a socket has room for about 100 bytes. Linux shows open folders as paths, and the path through
- * there is always short.
- */
-async function openFolder(directory: string): Promise<Folder> {
-  await mkdir(directory, { recursive: true, mode: 0o700 })
-  let handle: FileHandle | undefined
-  if (existsSync('/proc/self/fd')) handle = await open(directory, 'r')
-  const base = handle === undefined ? directory : `/proc/self/fd/${handle.fd}`
-  return {
-    pathOf: (name) => join(base, name),
-    async close() {
-      await handle?.close()
-      handle = undefined
-    },
+/** Linux shows open folders as short paths. Elsewhere a link in `/tmp` serves. */
+async function shortWayTo(directory: string, name: string): Promise<ShortWay> {
+  if (Buffer.byteLength(join(directory, name)) <= SOCKET_PATH_BYTES_MAX) {
+    return { path: directory, close: async () => undefined }
   }
+  if (existsSync('/proc/self/fd')) {
+    const handle = await open(directory, 'r')
+    return { path: `/proc/self/fd/${handle.fd}`, close: () => handle.close() }
+  }
+  const link = `/tmp/holdfast-link-${randomBytes(8).toString('hex')}`
+  await symlink(directory, link)
+  return { path: link, close: () => unlink(link).catch(() => undefined) }
 }
 
 function listen(path: string): Promise<Server> {
@@ -98,6 +104,7 @@ function listen(path: string): Promise<Server> {
   const server = createServer((socket) => socket.destroy())
   return new Promise((resolve, reject) => {
     server.once('error', reject)
+    // Without `exclusive` the primary of `node:cluster` would own the socket of a worker.
     server.listen({ path, exclusive: true }, () => {
       server.off('error', reject)
       server.unref()

@@ -12,12 +12,14 @@ import { openPatiently } from './open-patiently.ts'
  *     16  8 bytes  write number, from 1
  *     24  32 bytes SHA-256 of the bytes 8 to 23 and the content
  *
- * All numbers are big-endian.
+ * All numbers are big-endian. A later format keeps this header, so that this release can tell it from damage.
  */
 export type SlotRead =
   | { readonly kind: 'whole'; readonly write: number; readonly content: Uint8Array }
   | { readonly kind: 'missing' }
   | { readonly kind: 'damaged'; readonly reason: string }
+  /** The header names a later format. `isWhole` is false when damage may have changed that number. */
+  | { readonly kind: 'later'; readonly reason: string; readonly isWhole: boolean }
 
 const MAGIC = Buffer.from('HOLDFAST', 'latin1')
 const FORMAT = 1
@@ -90,12 +92,13 @@ export class RecordSlot {
 function parseSlot(bytes: Buffer): SlotRead {
   if (bytes.length < HEADER_BYTES) return damaged('it is cut')
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) return damaged('it is no record')
-  if (bytes.readUInt32BE(8) !== FORMAT) return damaged('its format is unknown')
-  const length = bytes.readUInt32BE(12)
-  if (bytes.length !== HEADER_BYTES + length) return damaged('its length is wrong')
   const content = bytes.subarray(HEADER_BYTES)
   const sum = bytes.subarray(SUM_AT, HEADER_BYTES)
-  if (!sumOf(bytes.subarray(8, SUM_AT), content).equals(sum)) return damaged('its sum is wrong')
+  const isWhole = sumOf(bytes.subarray(8, SUM_AT), content).equals(sum)
+  const format = bytes.readUInt32BE(8)
+  if (format > FORMAT) return { kind: 'later', reason: `it has format ${format}`, isWhole }
+  if (bytes.readUInt32BE(12) !== content.length) return damaged('its length is wrong')
+  if (!isWhole) return damaged('its sum is wrong')
   const write = Number(bytes.readBigUInt64BE(16))
   return { kind: 'whole', write, content: new Uint8Array(content) }
 }

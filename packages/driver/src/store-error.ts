@@ -17,6 +17,7 @@ export interface StoreErrorOptions extends ErrorOptions {
  *
  * - `locked`: another process has the folder.
  * - `lock-failed`, `read-failed`, `write-failed`: the system refused; `cause` has its error.
+ *   `read-failed` also refuses a record of a newer release.
  * - `damaged`: the record is not whole any more, so nothing may be written over it.
  * - `closed`: the store was closed.
  */

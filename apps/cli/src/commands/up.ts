@@ -34,7 +34,6 @@ const SHOWN: readonly string[] = [
 
 /** Runs a cluster for development until it is interrupted. Resolves with the exit code. */
 export async function up(options: UpOptions): Promise<number> {
-  await mkdir(options.data, { recursive: true })
   const lock = await lockData(options.data)
   try {
     return await runCluster(options)
@@ -120,7 +119,9 @@ async function lockData(data: string): Promise<FolderLock> {
   try {
     return await lockFolder(data)
   } catch (cause) {
-    if (!StoreError.is(cause) || cause.code !== 'locked') throw cause
+    if (!StoreError.is(cause)) throw cause
+    if (cause.code !== 'locked')
+      throw new ExitError(cause.message, { exitCode: EXIT.unavailable, cause })
     const where = await readFile(join(data, ADDRESSES), 'utf8').catch(() => 'it is starting')
     await wantRestart(data)
     const sentence = `a cluster already runs on the folder ${data}: ${where}; it starts its dead nodes again; for a second cluster, give --data`

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { createFileStore, type FileStore, StoreError } from '@holdfast/driver'
+import { formatRefusal } from '@holdfast/membership'
 import { NodeError } from './errors.ts'
 
 /** The durable record of a node, for all its starts in this process. */
@@ -17,7 +18,10 @@ export interface RecordStore {
 export async function openRecordStore(dataDir: string | undefined): Promise<RecordStore> {
   if (dataDir === undefined) return createRecordStore(undefined)
   try {
-    const files = await createFileStore({ directory: join(dataDir, 'record') })
+    const files = await createFileStore({
+      directory: join(dataDir, 'record'),
+      refusal: formatRefusal,
+    })
     if (files.loaded.kind !== 'torn') return createRecordStore(files)
     await files.close()
     const advice = 'start with another, empty folder: the node then joins as one that lost its disk'

@@ -2,6 +2,8 @@ import { hasShape, isNodeName, isOneOf, isText, type NodeName } from '@holdfast/
 import type { Ballot } from './ballot.ts'
 import { isAccepted, isBallot, isEpoch, isId, isView } from './check-view.ts'
 import type { AcceptedView } from './messages.ts'
+import { formatRefusal, migrate, RECORD_FORMAT } from './record-formats.ts'
+import { checkTiming, type MembershipTiming, TIMING_DEFAULT } from './timing.ts'
 import type { View } from './view.ts'
 
 /**
@@ -10,6 +12,7 @@ import type { View } from './view.ts'
  * contradict itself, and two views could be decided for one epoch.
  */
 export interface DurableRecord {
+  /** `record-formats.ts` lists the formats. */
   readonly format: 1
   readonly cluster: string
   readonly node: NodeName
@@ -28,7 +31,7 @@ export interface DurableRecord {
 
 const isRecord = hasShape<DurableRecord>(
   {
-    format: isOneOf([1]),
+    format: isOneOf([RECORD_FORMAT]),
     cluster: isText(Number.POSITIVE_INFINITY),
     node: isNodeName,
     storageId: isId,
@@ -41,13 +44,18 @@ export type LoadedRecord =
   | { readonly kind: 'record'; readonly record: DurableRecord }
   | { readonly kind: 'refused'; readonly reason: string }
 
-/** Checks the value that the disk returned. Never throws. */
-export function loadRecord(value: unknown, cluster: string, node: NodeName): LoadedRecord {
-  if (value === undefined) return { kind: 'none' }
-  const format = typeof value === 'object' && value !== null && 'format' in value && value.format
-  if (typeof format === 'number' && format > 1) {
-    return { kind: 'refused', reason: `the record has format ${format}; this version reads 1` }
-  }
+/** Migrates and checks the value that the disk returned. Never throws. */
+export function loadRecord(
+  stored: unknown,
+  cluster: string,
+  node: NodeName,
+  timing: MembershipTiming = TIMING_DEFAULT,
+): LoadedRecord {
+  if (stored === undefined) return { kind: 'none' }
+  const reason = formatRefusal(stored)
+  if (reason !== undefined) return { kind: 'refused', reason }
+  // A wrong timing is a fault of the options, and must not make the record look damaged.
+  const value = migrate(stored, checkTiming(timing).length === 0 ? timing : TIMING_DEFAULT)
   if (!isRecord(value)) {
     return { kind: 'refused', reason: 'the record is damaged, so this node must not vote with it' }
   }

@@ -21,6 +21,7 @@ export type { MembershipOutput } from './outputs.ts'
 export type { Electorate } from './quorum.ts'
 export { isQuorum } from './quorum.ts'
 export type { QuorumReport, VoterStatus } from './quorum-report.ts'
+export { formatRefusal } from './record-formats.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './status.ts'
 export type { MembershipTiming } from './timing.ts'
 export {

@@ -38,7 +38,7 @@ const FIRST_ROUNDS = 2 ** 30
 /** Creates the state at the first input, because the machine knows no instant before that. */
 export function startState(options: MembershipOptions, now: number): State {
   const { node, incarnation } = options.self
-  const loaded = loadRecord(options.record, options.cluster, node)
+  const loaded = loadRecord(options.record, options.cluster, node, options.timing)
   const state = emptyState(options, loaded, now)
   const faults = checkOptions(options)
   if (loaded.kind === 'refused') faults.push(loaded.reason)

@@ -25,6 +25,7 @@ import type {
 import type { MembershipOptions } from './options.ts'
 import type { Destination, Outbox } from './outbox.ts'
 import type { Electorate } from './quorum.ts'
+import { RECORD_FORMAT } from './record-formats.ts'
 import type {
   Condition,
   Election,
@@ -246,7 +247,7 @@ export function save(state: State): void {
   const { storageId, ...rest } = state.memory
   if (storageId === undefined) return
   const owner = { cluster: state.options.cluster, node: state.self.node, storageId }
-  state.out.save(defined<DurableRecord>({ format: 1, ...owner, ...rest }), state.now)
+  state.out.save(defined<DurableRecord>({ format: RECORD_FORMAT, ...owner, ...rest }), state.now)
 }
 
 /** Limits repeated messages: returns false when `what` was sent or reported less than `retryMs` ago. */

@@ -1,6 +1,12 @@
-import { createMembership, type MembershipOutput, TIMING_DEFAULT } from '@holdfast/membership'
+import {
+  createMembership,
+  type MembershipOutput,
+  TIMING_DEFAULT,
+  TIMING_WAN,
+} from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
+import { loadRecord } from '../src/durable-record.ts'
 
 function startWith(record: unknown, votes = 1): readonly MembershipOutput[] {
   const random = createRandom('record')
@@ -41,6 +47,23 @@ describe('the record on the disk', () => {
     for (const damaged of [null, 7, 'x', {}, { ...good, promised: { round: -1, node: 'b' } }]) {
       expect(reasonOf(startWith(damaged))).toContain('damaged')
     }
+  })
+
+  it('of 320cae5 is migrated with the view that it has accepted, and keeps all its voters', () => {
+    const voters = [...'abcdefg'].map((node) => ({ node, storageId: node, votes: 1, address: '' }))
+    const lists = { members: [], ghosts: [], names: [], notes: [] }
+    const view = { clusterId: 'c', epoch: 4, settled: 3, voters, lastId: 0, reason: '', ...lists }
+    const accepted = { ballot: { round: 2, node: 'b' }, view: { ...view, epoch: 5 } }
+    const era = 2 ** 12
+    expect(loadRecord({ ...good, view, accepted }, 'test', 'a', TIMING_WAN)).toMatchObject({
+      record: {
+        view: { lastActive: 3, founded: 5 * era - 4, votersMax: 7, timing: TIMING_WAN },
+        accepted: { ballot: accepted.ballot, view: { epoch: 5, founded: 6 * era - 5 } },
+      },
+    })
+    expect(reasonOf(startWith({ ...good, view: { ...view, members: [7] } }))).toContain('damaged')
+    const last = { ...view, epoch: 2 ** 23 - 1 }
+    expect(reasonOf(startWith({ ...good, view: last }))).toContain('higher fencing tokens')
   })
 
   it('that cannot be written halts the node', () => {

@@ -348,11 +348,9 @@ importers:
         specifier: 'catalog:'
         version: 8.18.2
 
-  tooling/biome: {}
-
   tooling/check: {}
 
-  tooling/knip: {}
+  tooling/config: {}
 
   tooling/launcher: {}
 
@@ -420,10 +418,6 @@ importers:
         version: link:../../packages/transport
 
   tooling/tidy: {}
-
-  tooling/typescript: {}
-
-  tooling/vitest: {}
 
 packages:
 

@@ -68,7 +68,7 @@ export async function createLastRelease(ours: readonly string[]): Promise<Consum
 /** Gives for each package the address of its tarball. */
 async function packAll(sources: string, folder: string): Promise<Readonly<Record<string, string>>> {
   await mkdir(folder)
-  await run('tsc', ['-b', 'tooling/typescript'], { cwd: sources })
+  await run('tsc', ['-b', 'tooling/config'], { cwd: sources })
   const filters = ['./packages/*', './apps/node', './apps/cli'].flatMap((one) => ['--filter', one])
   const pack = ['-r', ...filters, 'pack', '--pack-destination', folder]
   await run('npx', ['-y', 'pnpm@12', ...pack], { cwd: sources })

@@ -1,6 +1,6 @@
 import type { Manifest } from './manifest.ts'
 
-/** What the rule looks at: a package's folder, manifest, README and tag. */
+/** What the rule looks at: a package's folder, manifest and README. */
 export interface PackageUnderReview {
   readonly folder: string
   readonly manifest: Manifest

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { matrix } from '../src/dependency-matrix.ts'
 import { readText, root } from '../src/tree.ts'
 
 /** What no pure package may say; each line compiles where Node.js is known. */
@@ -35,7 +34,7 @@ function compile(base: string): readonly string[] {
   for (const [name, text] of Object.entries({ ...impure, pure: pureText })) {
     writeFileSync(join(project, 'src', `${name}.ts`), `${text}\n`)
   }
-  const config = { extends: join(root, 'tooling/typescript', base), include: ['src'] }
+  const config = { extends: join(root, 'tooling/config', base), include: ['src'] }
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(config))
   const compiler = join(root, 'node_modules/.bin/tsc')
   const options = { cwd: project, encoding: 'utf8', stdio: 'pipe' } as const
@@ -60,13 +59,10 @@ describe('the compiler', () => {
   })
 })
 
-/** These depend on pure packages only, and so they have the tag. */
-const taggedPackages = ['primitives', 'membership', 'lock-engine', 'recovery', 'simulator']
-/** `session` is as pure, and takes the codec of its frames from `transport`. */
-const purePackages = [...taggedPackages, 'session']
+const purePackages = ['primitives', 'membership', 'lock-engine', 'recovery', 'simulator', 'session']
 
 function readPurityGlobs(): readonly (readonly string[])[] {
-  const house = JSON.parse(readText('tooling/biome/house.json')) as {
+  const house = JSON.parse(readText('tooling/config/house.json')) as {
     readonly plugins: readonly { readonly includes: readonly string[] }[]
     readonly overrides: readonly {
       readonly includes: readonly string[]
@@ -84,16 +80,9 @@ function readPurityGlobs(): readonly (readonly string[])[] {
 describe('the pure packages', () => {
   test.each(purePackages)('%s compiles under the pure base and adds nothing to it', (name) => {
     const config: unknown = JSON.parse(readText(`packages/${name}/tsconfig.json`))
-    expect(config).toMatchObject({ extends: '../../tooling/typescript/tsconfig.pure.json' })
+    expect(config).toMatchObject({ extends: '../../tooling/config/tsconfig.pure.json' })
     expect(config).not.toHaveProperty('compilerOptions')
     expect(config).not.toHaveProperty('include')
-  })
-
-  test('have the tag when they depend on no others, and no other package has it', () => {
-    const tagged = Object.keys(matrix).filter((folder) =>
-      readText(`${folder}/turbo.json`).includes('"pure"'),
-    )
-    expect(tagged.sort()).toEqual(taggedPackages.map((name) => `packages/${name}`).sort())
   })
 
   test('are under the bans of the linter, together with the pure parts of other packages', () => {
@@ -108,7 +97,7 @@ describe('the pure packages', () => {
   })
 
   test('have the base whose library is the language alone', () => {
-    expect(readText('tooling/typescript/tsconfig.pure.json')).not.toContain('compilerOptions')
+    expect(readText('tooling/config/tsconfig.pure.json')).not.toContain('compilerOptions')
     const base: unknown = JSON.parse(readText('tsconfig.base.json'))
     expect(base).toMatchObject({ compilerOptions: { lib: ['ES2024'], types: [] } })
   })

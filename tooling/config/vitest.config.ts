@@ -1,8 +1,11 @@
 import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
 const root = new URL('../..', import.meta.url).pathname
+/** The script `test` of a package runs that package's tests. At the root, Vitest finds all tests. */
+const folder = relative(root, process.cwd()) || '{packages,apps,tooling}/*'
+const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
 /** These tests need no real clock, so the garbage and the timers of one file cannot disturb the next one. */
 const inVirtualTime = [
   'packages/{lock-engine,membership,primitives,recovery,session,simulator}/test/**/*.test.ts',
@@ -11,7 +14,7 @@ const inVirtualTime = [
 ]
 /** A file that replaces modules or methods through `vi` shares no process. */
 const sharing = globSync(inVirtualTime, { cwd: root }).filter(
-  (file) => !/\bvi\./.test(readFileSync(join(root, file), 'utf8')),
+  (file) => files.includes(file) && !/\bvi\./.test(readFileSync(join(root, file), 'utf8')),
 )
 
 export default defineConfig({
@@ -26,7 +29,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'alone',
-          include: ['{packages,apps,tooling}/*/test/**/*.test.ts'],
+          include: files,
           exclude: sharing,
         },
       },

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createFileStore, lockFolder } from '../src/index.ts'
 
-vi.mock('node:fs', { spy: true })
+vi.mock('node:fs', async (original) => ({ ...(await original()), existsSync: vi.fn() }))
 vi.mock('node:fs/promises', async (original) => {
   const real = await original<{ open: typeof open }>()
   return { ...real, open: vi.fn(real.open) }
@@ -72,7 +72,7 @@ test('on Windows the store says at once that it does not work', async () => {
 })
 
 test('a first write flushes the folders above it, and each start flushes both files', async () => {
-  const real = process.getBuiltinModule('node:fs/promises')
+  const real = await vi.importActual<{ open: typeof open }>('node:fs/promises')
   const flushed: unknown[] = []
   vi.mocked(open).mockImplementation(async (path, ...rest) => {
     const handle = await real.open(path, ...rest)

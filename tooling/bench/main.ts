@@ -1,7 +1,7 @@
 /** `pnpm bench`: what Holdfast must reach, measured next to what people use today. */
 import { parseArgs } from 'node:util'
-import { measureNames, nameTable } from './names.ts'
-import { measureRanges, rangeTable } from './ranges.ts'
+import { measureNames, nameTable } from './measure/names.ts'
+import { measureRanges, rangeTable } from './measure/ranges.ts'
 import { rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'

@@ -2,12 +2,12 @@
 import { freemem } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
-import { type Stages, startProfile } from './profile.ts'
+import { runLanes } from './measure/lanes.ts'
+import { type Stages, startProfile } from './measure/profile.ts'
+import { formatTable } from './measure/table.ts'
 import { connectTo, unlocking } from './rows/client.ts'
 import { openEcho } from './rows/echo.ts'
-import { runLanes } from './rows/lanes.ts'
 import { startSide } from './sides/start-side.ts'
-import { formatTable } from './table.ts'
 
 const IN_FLIGHT = [1, 128]
 

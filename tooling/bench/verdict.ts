@@ -1,4 +1,4 @@
-import { type MeasureOptions, NotMeasured, type Row } from './rows/row.ts'
+import { type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
 
 /** A row of the table with its result, for programs too. */
 export interface Verdict {

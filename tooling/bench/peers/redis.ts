@@ -1,5 +1,5 @@
 import { Redis } from 'ioredis'
-import type { Pair } from '../rows/lanes.ts'
+import type { Pair } from '../measure/lanes.ts'
 import { findProgram, type PeerLocks, type Server, startServer } from './server.ts'
 
 /** Deletes the key only when it still has the token that its owner set. */

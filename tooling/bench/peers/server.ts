@@ -2,8 +2,8 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Pair } from '../rows/lanes.ts'
-import { NotMeasured } from '../rows/row.ts'
+import type { Pair } from '../measure/lanes.ts'
+import { NotMeasured } from '../measure/row.ts'
 import { makeFolder, removeFolder } from './folder.ts'
 import { findFreePort } from './free-port.ts'
 

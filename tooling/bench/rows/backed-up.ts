@@ -3,14 +3,14 @@
  * so, too. This etcd has one member, so it sends no messages to others.
  */
 import { connect, type Lockspace } from '@holdfast/client'
+import { compare } from '../measure/compare.ts'
+import type { Pair } from '../measure/lanes.ts'
+import type { Finding, Row } from '../measure/row.ts'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
-import { compare } from './compare.ts'
-import type { Pair } from './lanes.ts'
-import type { Finding, Row } from './row.ts'
 
 export const backedUpRows: readonly Row[] = [128, 1].map((inFlight) => ({
   name: `backed-up-${inFlight}`,

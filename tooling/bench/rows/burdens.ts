@@ -1,10 +1,10 @@
 /** What one client or one failure costs a node, and a modest client of that node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect, type Lock, type Lockspace } from '@holdfast/client'
+import type { Finding, Row } from '../measure/row.ts'
 import { findFreePort } from '../peers/free-port.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import type { Finding, Row } from './row.ts'
 import { BOUND_MS } from './turns.ts'
 
 /** The first client is on the first node, and the second client on the last one, which is measured. */

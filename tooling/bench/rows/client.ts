@@ -1,15 +1,15 @@
 /** A client and a daemon, each a process of its own, next to Redis, etcd and ZooKeeper with a client each. */
 import { type Cluster, connect, type Lockspace } from '@holdfast/client'
+import { compare, inMs, median } from '../measure/compare.ts'
+import { latencies, type Pair, runLanes } from '../measure/lanes.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
 import { openRedisLocks, type RedisLocks, startRedis } from '../peers/redis.ts'
 import type { PeerLocks, Server } from '../peers/server.ts'
 import { openZooKeeperLocks, startZooKeeper } from '../peers/zookeeper.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { compare, inMs, median } from './compare.ts'
 import { type Echo, openEcho } from './echo.ts'
-import { latencies, type Pair, runLanes } from './lanes.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const MANY = 128
 const ROUNDS = 8

@@ -2,13 +2,14 @@
  * Most programs take their locks with code that has hardly run, or not for a while.
  * Here all processes are new in each round, on both sides. The client connects without options.
  */
+
+import { type Compared, compared, inMs, medians } from '../measure/compare.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { makeFolder, removeFolder } from '../peers/folder.ts'
 import { findFreePort } from '../peers/free-port.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
-import { type Compared, compared, inMs, medians } from './compare.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const ROUNDS = 9
 const QUIET_ROUNDS = 3

@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
 import { WebSocket } from 'ws'
+import { type Compared, compare, compared, inMs, median, medians } from '../measure/compare.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { thousands } from './client.ts'
-import { type Compared, compare, compared, inMs, median, medians } from './compare.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const CLIENTS = 64
 const KEY = 42

@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto'
 import { createCallWriter, createEventWriter } from '@holdfast/session/wire'
 import { decode, encode } from '@msgpack/msgpack'
 import { WebSocket } from 'ws'
+import type { Pair } from '../measure/lanes.ts'
 import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
 import { startSide } from '../sides/start-side.ts'
-import type { Pair } from './lanes.ts'
 
 export interface Echo extends AsyncDisposable {
   /** Sends two messages there and back, one after the other. */

@@ -3,8 +3,8 @@ import { setImmediate as turn } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
 import { Mutex } from 'async-mutex'
-import { compare } from './compare.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
+import { compare } from '../measure/compare.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 
 const NAME = 'order/42'
 

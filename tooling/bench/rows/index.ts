@@ -1,3 +1,4 @@
+import type { Row } from '../measure/row.ts'
 import { backedUpRows } from './backed-up.ts'
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
@@ -6,7 +7,6 @@ import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
 import { memoryRows } from './memory.ts'
 import { remoteRows } from './remote.ts'
-import type { Row } from './row.ts'
 import { scaleRows } from './scale.ts'
 import { turnRows } from './turns.ts'
 

@@ -1,10 +1,10 @@
 /** What locks and names take of the heap, next to the keys of Redis. */
 
-import { heapBytes } from '../heap-bytes.ts'
-import { LoneNode } from '../lone-node.ts'
+import { heapBytes } from '../measure/heap-bytes.ts'
+import { LoneNode } from '../measure/lone-node.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { openRedisLocks, redisToken, startRedis } from '../peers/redis.ts'
 import { startSide } from '../sides/start-side.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const KEYS_AT_ONCE = 10_000
 

@@ -1,12 +1,12 @@
 /** Locks of a program with a node of its own, mastered by another node. */
 import { createNode } from '@holdfast/node'
+import { compare } from '../measure/compare.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
-import { compare } from './compare.ts'
 import { openEcho } from './echo.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 const MANY = 128
 

@@ -2,12 +2,12 @@
  * Whether a lock costs the same when there are many others. Holdfast is measured against itself.
  */
 import { totalmem } from 'node:os'
-import { LoneNode } from '../lone-node.ts'
-import type { NameRow } from '../names.ts'
-import { measureRanges } from '../ranges.ts'
-import { measureRounds } from '../rounds.ts'
+import { LoneNode } from '../measure/lone-node.ts'
+import type { NameRow } from '../measure/names.ts'
+import { measureRanges } from '../measure/ranges.ts'
+import { measureRounds } from '../measure/rounds.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startSide } from '../sides/start-side.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 /** The heap in which five million names fit, with memory left for the machine. */
 const ROOM_BYTES = 12 * 2 ** 30

@@ -1,7 +1,8 @@
 /** How long a node with many names stands still while the cluster changes. */
+
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
-import type { Finding, MeasureOptions, Row } from './row.ts'
 
 export const BOUND_MS = 20
 

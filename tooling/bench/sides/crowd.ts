@@ -3,7 +3,7 @@
  * address, how many.
  */
 import { connect } from '@holdfast/client'
-import { heapBytes } from '../heap-bytes.ts'
+import { heapBytes } from '../measure/heap-bytes.ts'
 import { holdMany, openSessions } from './hold-many.ts'
 import { tell } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'

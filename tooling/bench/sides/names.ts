@@ -1,7 +1,7 @@
 /**
  * Measures names in a heap of their own. Arguments: for how long, ms, and how many names at most.
  */
-import { measureNames } from '../names.ts'
+import { measureNames } from '../measure/names.ts'
 import { tell } from './this-side.ts'
 
 const [forMs = 0, most = 0] = process.argv.slice(2).map(Number)

@@ -3,8 +3,8 @@
  * Arguments: whose locks, and the address or port. Each message says how long to be quiet, ms.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { median } from '../rows/compare.ts'
-import { latencies, type Pair } from '../rows/lanes.ts'
+import { median } from '../measure/compare.ts'
+import { latencies, type Pair } from '../measure/lanes.ts'
 import { hear, tell } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 

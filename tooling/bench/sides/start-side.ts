@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { on } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import type { Stages } from '../profile.ts'
+import type { Stages } from '../measure/profile.ts'
 
 export type SideName =
   | 'echo'

@@ -1,8 +1,8 @@
 /**
  * What every process of a measurement does: it ends with the benchmark, and tells what it has used.
  */
-import { heapBytes } from '../heap-bytes.ts'
-import { startProfile } from '../profile.ts'
+import { heapBytes } from '../measure/heap-bytes.ts'
+import { startProfile } from '../measure/profile.ts'
 
 process.on('disconnect', () => process.exit(0))
 const heard: string[] = []

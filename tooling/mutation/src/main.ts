@@ -3,8 +3,8 @@ import { matchesGlob } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { Stryker } from '@stryker-mutator/core'
-import { chooseTests } from './scope.ts'
-import { tell } from './table.ts'
+import { chooseTests } from './plugins/scope.ts'
+import { tell } from './results/table.ts'
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -25,7 +25,7 @@ chooseTests(name)
 await new Stryker({
   packageManager: 'pnpm',
   plugins: ['runner', 'compile', 'reporter'].map((plugin) =>
-    fileURLToPath(new URL(`./${plugin}.ts`, import.meta.url)),
+    fileURLToPath(new URL(`./plugins/${plugin}.ts`, import.meta.url)),
   ),
   testRunner: 'in-process',
   testRunnerNodeArgs: ['--conditions=@holdfast/source', '--max-semi-space-size=64'],

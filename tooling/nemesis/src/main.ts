@@ -6,13 +6,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import process from 'node:process'
-import { type Arguments, readArguments, usage } from './args.ts'
-import { findObstacle, runInNamespaces } from './enter-namespaces.ts'
 import { menu } from './faults/menu.ts'
 import { readHistory } from './history/read-history.ts'
-import { judgeRun, type Outcome } from './outcome.ts'
-import { formatOutcome } from './report.ts'
-import { type Played, run } from './run.ts'
+import { type Arguments, readArguments, usage } from './run/args.ts'
+import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
+import { judgeRun, type Outcome } from './run/outcome.ts'
+import { formatOutcome } from './run/report.ts'
+import { type Played, run } from './run/run.ts'
 
 const EXIT = { green: 0, red: 1, usage: 64, skipped: 77 } as const
 

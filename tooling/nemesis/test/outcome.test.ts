@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { Event } from '../src/history/event.ts'
-import { judgeRun } from '../src/outcome.ts'
-import { formatOutcome } from '../src/report.ts'
-import type { Played } from '../src/run.ts'
+import { judgeRun } from '../src/run/outcome.ts'
+import { formatOutcome } from '../src/run/report.ts'
+import type { Played } from '../src/run/run.ts'
 import { use } from './checkers/made-up.ts'
 
 /** A name that clients always want, used every 10 ms but for a pause from 1,000 to 4,000. */

@@ -3,10 +3,10 @@
  * finds them.
  */
 import process from 'node:process'
-import { type Arguments, readArguments, usage } from './args.ts'
-import { hunt } from './hunt.ts'
+import { type Arguments, readArguments, usage } from './cli/args.ts'
+import { hunt } from './cli/hunt.ts'
+import { replay } from './cli/replay.ts'
 import { plants } from './plants/plants.ts'
-import { replay } from './replay.ts'
 
 async function run(options: Arguments): Promise<number> {
   if (options.plant === 'list') {
@@ -16,7 +16,7 @@ async function run(options: Arguments): Promise<number> {
   if (options.plant !== undefined && options.seed === undefined) return hunt(options, options.plant)
   if (options.seed !== undefined) return replay(options, options.seed)
   // This import comes late, because `replay` must change the loading of the packages before they are loaded.
-  const { sweep } = await import('./sweep.ts')
+  const { sweep } = await import('./cli/sweep.ts')
   return sweep(options)
 }
 

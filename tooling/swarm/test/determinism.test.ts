@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runSeed } from '../src/run-seed.ts'
+import { runSeed } from '../src/run/run-seed.ts'
 
 test.each([3, 7])('seed %i played twice ends with one digest and no violation', async (seed) => {
   const first = await runSeed(seed)

@@ -1,7 +1,7 @@
 /** Worlds with programs need the hooks of a worker process, so this test plays them as the command does. */
 import { expect, test } from 'vitest'
-import { playSeeds } from '../src/pool.ts'
-import type { FromWorker } from '../src/worker-messages.ts'
+import { playSeeds } from '../src/cli/pool.ts'
+import type { FromWorker } from '../src/cli/worker-messages.ts'
 
 type Played = Extract<FromWorker, { kind: 'played' }>
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { createCounts, type WorkCounts } from '../src/counts.ts'
-import { faultNames } from '../src/faults/names.ts'
-import { findIdleness } from '../src/report.ts'
+import { faultNames } from '../src/base/fault-names.ts'
+import { findIdleness } from '../src/cli/report.ts'
+import { createCounts, type WorkCounts } from '../src/world/counts.ts'
 
 /** So much of everything in each of 200 worlds. */
 function busy(each: number): WorkCounts {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import type { Allowance } from '../src/dependency-matrix.ts'
-import { findImportFaults, findManifestFaults, matrix } from '../src/dependency-matrix.ts'
-import { packageOf, readImports } from '../src/imports.ts'
-import { readManifest } from '../src/manifest.ts'
-import { isPresent, listPaths, readFiles } from '../src/tree.ts'
+import { packageOf, readImports } from '../src/read/imports.ts'
+import { readManifest } from '../src/read/manifest.ts'
+import { isPresent, listPaths, readFiles } from '../src/read/tree.ts'
+import type { Allowance } from '../src/rules/dependency-matrix.ts'
+import { findImportFaults, findManifestFaults, matrix } from '../src/rules/dependency-matrix.ts'
 
 function allowanceOf(folder: string): Allowance {
   const allowance = matrix[folder]

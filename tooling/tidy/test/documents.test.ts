@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { matrix } from '../src/dependency-matrix.ts'
-import { findLinkFaults } from '../src/links.ts'
-import { readAnchors, splitPage } from '../src/markdown.ts'
-import { findAloneFaults, findExampleFaults, readShownExamples } from '../src/readme-examples.ts'
-import { isPresent, listPaths, readFiles, readText } from '../src/tree.ts'
+import { readAnchors, splitPage } from '../src/read/markdown.ts'
+import { isPresent, listPaths, readFiles, readText } from '../src/read/tree.ts'
+import { matrix } from '../src/rules/dependency-matrix.ts'
+import { findLinkFaults } from '../src/rules/links.ts'
+import {
+  findAloneFaults,
+  findExampleFaults,
+  readShownExamples,
+} from '../src/rules/readme-examples.ts'
 
 const pages = listPaths().filter((path) => path.endsWith('.md'))
 

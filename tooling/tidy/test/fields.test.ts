@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { findWideStates } from '../src/fields.ts'
-import { readFiles } from '../src/tree.ts'
+import { readFiles } from '../src/read/tree.ts'
+import { findWideStates } from '../src/rules/fields.ts'
 
 test('no object with state has more than 24 fields', () => {
   const sources = readFiles((path) => /\/src\/.*\.ts$/.test(path))

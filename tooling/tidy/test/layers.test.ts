@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { findLayerFaults, layouts } from '../src/layers.ts'
-import { readFiles } from '../src/tree.ts'
+import { readFiles } from '../src/read/tree.ts'
+import { findLayerFaults, layouts } from '../src/rules/layers.ts'
 
-const sources = readFiles((path) => /\/src\/.*\.c?ts$/.test(path))
+const sources = readFiles((path) => /\.c?ts$/.test(path))
 const layers = [['low'], ['left', 'right']]
 
 function faultsOf(more) {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { findNameFaults } from '../src/names.ts'
-import { findBarePronouns, findLongSentences } from '../src/sentences.ts'
-import { findTopLevelFaults, topLevelEntries } from '../src/top-level.ts'
-import { ignoredNames, listPaths, readFiles, readText } from '../src/tree.ts'
-import { findWordFaults } from '../src/words.ts'
+import { ignoredNames, listPaths, readFiles, readText } from '../src/read/tree.ts'
+import { findNameFaults } from '../src/rules/names.ts'
+import { findBarePronouns, findLongSentences } from '../src/rules/sentences.ts'
+import { findTopLevelFaults, topLevelEntries } from '../src/rules/top-level.ts'
+import { findWordFaults } from '../src/rules/words.ts'
 
 // Seeds are glued together here, so that this file does not hold what it forbids.
 const glue = (...parts: readonly string[]): string => parts.join('')

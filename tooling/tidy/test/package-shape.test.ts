@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { matrix } from '../src/dependency-matrix.ts'
-import type { Manifest } from '../src/manifest.ts'
-import { readManifest } from '../src/manifest.ts'
-import { findShapeFaults } from '../src/package-shape.ts'
-import { isPresent, readText } from '../src/tree.ts'
+import type { Manifest } from '../src/read/manifest.ts'
+import { readManifest } from '../src/read/manifest.ts'
+import { isPresent, readText } from '../src/read/tree.ts'
+import { matrix } from '../src/rules/dependency-matrix.ts'
+import { findShapeFaults } from '../src/rules/package-shape.ts'
 
 const sound: Manifest = {
   name: '@holdfast/sample',

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { readText, root } from '../src/tree.ts'
+import { readText, root } from '../src/read/tree.ts'
 
 /** What no pure package may say; each line compiles where Node.js is known. */
 const impure: Readonly<Record<string, string>> = {

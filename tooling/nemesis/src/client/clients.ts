@@ -1,9 +1,9 @@
 import { join } from 'node:path'
-import type { Crew } from '../crew.ts'
 import { now } from '../history/event.ts'
 import type { Pen } from '../history/pen.ts'
 import { addHost } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
+import type { Crew } from '../processes/crew.ts'
 import { type ClientOrders, type ClientProcess, startClient } from './client-process.ts'
 
 /** The hosts of clients have higher ports than those of nodes. */

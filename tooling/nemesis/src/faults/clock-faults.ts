@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { prove, running } from '../stage.ts'
 import type { Fault } from './fault.ts'
+import { prove, running } from './stage.ts'
 
 const HOUR_MS = 3_600_000
 /** One hour forward, two hours back, and one hour forward to the right time. */

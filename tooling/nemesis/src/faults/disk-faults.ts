@@ -1,9 +1,9 @@
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Crew, Member } from '../crew.ts'
-import { LASTING_MS, prove, running, type Stage } from '../stage.ts'
+import type { Crew, Member } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
+import { LASTING_MS, prove, running, type Stage } from './stage.ts'
 
 /** More bytes than the disk of a node can hold. */
 const FILLING = Buffer.alloc(4 * 1_024 * 1_024)

@@ -1,4 +1,4 @@
-import type { Stage } from '../stage.ts'
+import type { Stage } from './stage.ts'
 
 export interface Fault {
   readonly name: string

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Member } from '../crew.ts'
 import type { Port, Spell } from '../network/switch.ts'
-import { LASTING_MS, prove, type Stage, weatherFor } from '../stage.ts'
+import type { Member } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
+import { LASTING_MS, prove, type Stage, weatherFor } from './stage.ts'
 
 const isolate: Fault = {
   name: 'isolate',

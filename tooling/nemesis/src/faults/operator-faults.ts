@@ -1,6 +1,6 @@
-import type { Crew, Member } from '../crew.ts'
-import { becomeWell, prove } from '../stage.ts'
+import type { Crew, Member } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
+import { becomeWell, prove } from './stage.ts'
 
 /** A cluster that grows and shrinks at random stays between these sizes. */
 const NODES_MIN = 3

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { stateOf } from '../processes/daemon.ts'
-import { LASTING_MS, prove, running, type Stage } from '../stage.ts'
 import type { Fault } from './fault.ts'
+import { LASTING_MS, prove, running, type Stage } from './stage.ts'
 
 const kill: Fault = {
   name: 'kill',

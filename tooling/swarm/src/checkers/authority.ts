@@ -1,6 +1,6 @@
 import type { Incarnation, Instant } from '@holdfast/primitives'
-import type { EventFact, PowerFact } from '../facts.ts'
-import { Records } from '../records.ts'
+import type { EventFact, PowerFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'authority'

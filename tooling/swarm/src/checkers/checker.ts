@@ -1,4 +1,4 @@
-import type { Completion } from '../client/completion.ts'
+import type { Completion } from '../base/completion.ts'
 import type {
   AskFact,
   Belief,
@@ -17,7 +17,7 @@ import type {
   TablesFact,
   WaitsFact,
   WriteFact,
-} from '../facts.ts'
+} from '../base/facts.ts'
 
 /** Checks one property of a whole world, or only counts. The world calls the hooks in the order in which things happen. */
 export interface Checker {

@@ -1,5 +1,5 @@
-import type { Belief, KeptFact, OrphanFact } from '../facts.ts'
-import { Records } from '../records.ts'
+import type { Belief, KeptFact, OrphanFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
 

@@ -1,5 +1,5 @@
 import type { Instant } from '@holdfast/primitives'
-import type { EventFact, WaitFact } from '../facts.ts'
+import type { EventFact, WaitFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Edge, edgesByParty, reaches } from './wait-graph.ts'
 

@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
-import type { AskFact, Belief, GrantFact } from '../facts.ts'
-import { Records } from '../records.ts'
+import type { AskFact, Belief, GrantFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { conflict } from './conflict.ts'
 

@@ -1,7 +1,7 @@
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import type { CallFact, EventFact } from '../facts.ts'
-import { Records } from '../records.ts'
+import type { CallFact, EventFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'moved-locks'

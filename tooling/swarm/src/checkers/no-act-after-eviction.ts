@@ -1,5 +1,5 @@
 import type { Epoch, Incarnation } from '@holdfast/primitives'
-import type { MemberFact } from '../facts.ts'
+import type { MemberFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'no-act-after-eviction'

@@ -1,6 +1,6 @@
 import type { Incarnation } from '@holdfast/primitives'
 import type { LockMode, Outcome, SessionCall, SessionEvent } from '@holdfast/session'
-import { Records } from '../records.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-completion'

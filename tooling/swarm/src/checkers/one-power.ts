@@ -1,5 +1,5 @@
 import type { Incarnation } from '@holdfast/primitives'
-import type { PowerFact } from '../facts.ts'
+import type { PowerFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-power'

@@ -1,4 +1,4 @@
-import type { InstalledFact } from '../facts.ts'
+import type { InstalledFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'one-view-per-epoch'

@@ -1,8 +1,8 @@
 import type { Incarnation, Instant, NodeId } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../facts.ts'
-import { samePart } from '../parts.ts'
-import { Records } from '../records.ts'
+import type { Belief, GrantFact, OrphanFact, PurgeScope } from '../base/facts.ts'
+import { samePart } from '../base/parts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'orphans'

@@ -1,7 +1,7 @@
-import type { EventFact } from '../facts.ts'
-import type { KnownLock, KnownLocks } from '../onlooker/known-locks.ts'
+import type { EventFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { isOfParties } from './deadlocks.ts'
+import type { KnownLock, KnownLocks } from './known-locks.ts'
 import { areCompatible } from './lock-modes.ts'
 
 const NAME = 'own-deadlocks'

@@ -1,4 +1,4 @@
-import { Records } from '../records.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
 const NAME = 'own-orphans'

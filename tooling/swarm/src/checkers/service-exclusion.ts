@@ -1,4 +1,4 @@
-import type { CopyFact, TablesFact } from '../facts.ts'
+import type { CopyFact, TablesFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { claimText, conflict } from './conflict.ts'
 

@@ -1,6 +1,6 @@
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact, KeptFact } from '../facts.ts'
-import { Records } from '../records.ts'
+import type { Belief, GrantFact, KeptFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { carriesToken, weakerOf } from './lock-modes.ts'

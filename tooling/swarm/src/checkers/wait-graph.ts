@@ -1,4 +1,4 @@
-import type { BlockerFact, WaitFact } from '../facts.ts'
+import type { BlockerFact, WaitFact } from '../base/facts.ts'
 
 export interface Edge {
   readonly wait: WaitFact

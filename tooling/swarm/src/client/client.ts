@@ -4,9 +4,9 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Answer, LockCall, PlainCall, SessionOutput } from '@holdfast/session'
-import type { PurgeScope } from '../facts.ts'
+import type { Completion } from '../base/completion.ts'
+import type { PurgeScope } from '../base/facts.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
-import type { Completion } from './completion.ts'
 import type {
   AdoptOptions,
   CancelOptions,

@@ -1,7 +1,7 @@
 import type { Instant, Random } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { drawLatency, type Latency } from '@holdfast/simulator'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
 
 /** What the client hears from its end of a connection. */
 export interface ConnectionEvents {

@@ -7,8 +7,8 @@ import type {
   ResourceName,
   SessionCall,
 } from '@holdfast/session'
+import type { Belief, Trust } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
-import type { Belief, Trust } from '../facts.ts'
 import type { Connection, ConnectionEvents } from './connection.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>

@@ -6,7 +6,7 @@
  */
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
-import type { Belief } from '../facts.ts'
+import type { Belief } from '../base/facts.ts'
 import type { ClientLock, ClientSetup } from './contract.ts'
 import type { VirtualSession } from './session.ts'
 

@@ -9,6 +9,10 @@
 import { usesFrom } from '@holdfast/lock-engine/rules'
 import type { Incarnation, Instant } from '@holdfast/primitives'
 import { KeptUses, type LockMode, type LockRange } from '@holdfast/session'
+import type { Completion } from '../base/completion.ts'
+import type { Belief, Trust, WriteFact } from '../base/facts.ts'
+import { common } from '../base/parts.ts'
+import { pathKey } from '../base/path-key.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import {
   conversionWrites,
@@ -16,10 +20,6 @@ import {
   valueIsWritten,
   weakerOf,
 } from '../checkers/lock-modes.ts'
-import type { Belief, Trust, WriteFact } from '../facts.ts'
-import { common } from '../parts.ts'
-import { pathKey } from '../path-key.ts'
-import type { Completion } from './completion.ts'
 import type {
   AdoptOptions,
   CancelOptions,

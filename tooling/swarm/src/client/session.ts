@@ -12,9 +12,9 @@ import {
   type SessionMachineOptions,
   type SessionOutput,
 } from '@holdfast/session'
+import type { Trust } from '../base/facts.ts'
 import { Violation } from '../checkers/checker.ts'
 import { HeardOfSession } from '../checkers/client-session.ts'
-import type { Trust } from '../facts.ts'
 import type { Connection } from './connection.ts'
 import { ConnectionThread } from './connection-thread.ts'
 import type { ClientProcess } from './process.ts'

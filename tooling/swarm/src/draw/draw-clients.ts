@@ -8,7 +8,7 @@ import {
   termNames,
   type WorkloadOptions,
 } from '../client/behaviours/workload.ts'
-import type { SwarmOptions } from '../options.ts'
+import type { SwarmOptions } from '../world/options.ts'
 import { drawRate } from './draw-nodes.ts'
 
 /** How much the clock of a client may drift, whatever the timing of the cluster is. */

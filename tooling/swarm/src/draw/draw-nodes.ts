@@ -1,5 +1,5 @@
 import type { NodeName, Random } from '@holdfast/primitives'
-import type { NodeSetup, SwarmOptions } from '../options.ts'
+import type { NodeSetup, SwarmOptions } from '../world/options.ts'
 
 /**
  * Draws 1 to 8 nodes. They may have equal or different votes, a tie breaker, a witness, nodes without a vote,

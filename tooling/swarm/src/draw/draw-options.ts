@@ -1,11 +1,11 @@
 import type { MembershipTiming } from '@holdfast/membership'
 import { createRandom, type Millis, type Random } from '@holdfast/primitives'
 import type { DiskBehaviour } from '@holdfast/simulator'
-import type { SwarmOptions } from '../options.ts'
+import { drawFaults } from '../faults/draw-faults.ts'
 import { scriptForPrograms } from '../programs/with-programs.ts'
 import { schedules } from '../schedules/schedules.ts'
+import type { SwarmOptions } from '../world/options.ts'
 import { drawClients } from './draw-clients.ts'
-import { drawFaults } from './draw-faults.ts'
 import { drawNodes } from './draw-nodes.ts'
 import { drawPath, drawTiming } from './draw-timing.ts'
 

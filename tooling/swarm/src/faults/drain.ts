@@ -1,5 +1,5 @@
 import type { Random } from '@holdfast/primitives'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 import { orderAll } from './orders.ts'
 

@@ -1,5 +1,5 @@
 import type { Random } from '@holdfast/primitives'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 
 /** Begins a fault. Returns a function that ends it, or `undefined` when the fault is not possible now. */
 export type Fault = (world: World, random: Random) => (() => void) | undefined

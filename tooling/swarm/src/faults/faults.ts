@@ -1,8 +1,8 @@
+import type { FaultName } from '../base/fault-names.ts'
 import { clientBlock, clientCrash, clientHang, clientSuspend } from './client-faults.ts'
 import { drain } from './drain.ts'
 import type { Fault } from './fault.ts'
 import { lostTime } from './lost-time.ts'
-import type { FaultName } from './names.ts'
 import {
   bridge,
   cutHalves,

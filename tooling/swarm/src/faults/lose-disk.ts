@@ -1,7 +1,7 @@
 import type { View } from '@holdfast/membership'
 import type { NodeName } from '@holdfast/primitives'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { World } from '../world/world.ts'
 
 interface RecordShape {
   readonly storageId?: string

@@ -1,5 +1,5 @@
 import type { Millis } from '@holdfast/primitives'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import type { Fault } from './fault.ts'
 
 /** The time that each node has lost since its driver last noticed a loss. */

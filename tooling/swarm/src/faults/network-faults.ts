@@ -11,8 +11,8 @@ import {
   type Rule,
   ring as ringRule,
 } from '@holdfast/simulator'
-import type { Carried } from '../packet-path.ts'
-import type { World } from '../world.ts'
+import type { Carried } from '../world/packet-path.ts'
+import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 
 function names(world: World): NodeName[] {

@@ -2,8 +2,8 @@
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Random } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 
 /** Each order has a session of its own. No client of the world ever gets these numbers. */

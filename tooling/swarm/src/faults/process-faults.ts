@@ -1,8 +1,8 @@
 /** Faults of processes and their disks. */
 import type { Random } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
 import { mayLoseDisk } from './lose-disk.ts'
 

@@ -4,9 +4,9 @@
  */
 import type { NodeInput, NodeOutput, Packet } from '@holdfast/node/machine'
 import type { Instant } from '@holdfast/primitives'
-import type { CallFact, EventFact, WaitsFact } from '../facts.ts'
-import type { WorldNode } from '../world-node.ts'
-import { KnownLocks } from './known-locks.ts'
+import type { CallFact, EventFact, WaitsFact } from '../base/facts.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import { KnownLocks } from '../checkers/known-locks.ts'
 import { readWaits } from './read-waits.ts'
 
 /** Shorter than the shortest wait after which the search looks at a call, by any clock. */

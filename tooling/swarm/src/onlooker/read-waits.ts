@@ -5,12 +5,12 @@
 import type { EngineLockReport } from '@holdfast/lock-engine'
 import type { Incarnation, NodeId } from '@holdfast/primitives'
 import type { LockMode, LockRange } from '@holdfast/session'
+import type { BlockerFact, WaitFact } from '../base/facts.ts'
+import { overlap } from '../base/parts.ts'
+import { pathKey } from '../base/path-key.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { KnownLock, KnownLocks } from '../checkers/known-locks.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
-import type { BlockerFact, WaitFact } from '../facts.ts'
-import { overlap } from '../parts.ts'
-import { pathKey } from '../path-key.ts'
-import type { WorldNode } from '../world-node.ts'
-import type { KnownLock, KnownLocks } from './known-locks.ts'
 
 /** More locks than any world has. */
 const LOCKS_MAX = 10_000

@@ -2,7 +2,7 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Ledger } from './ledger.ts'
 import type { Process } from './process.ts'
 import type { Sockets } from './sockets.ts'

@@ -3,8 +3,8 @@ import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/clie
 import type { NodeInput, NodeMachine } from '@holdfast/node/machine'
 import type { Instant } from '@holdfast/primitives'
 import { CLIENT_LIMITS, type SessionEvent, type SessionPort } from '@holdfast/session'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { World } from '../world/world.ts'
 import { currentProcess } from './process.ts'
 import { withoutProcess } from './sockets.ts'
 

@@ -3,7 +3,7 @@ import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import { FAILURES_APART } from '../schedules/moves.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import type { Process } from './process.ts'
 
 /** What the ledger reads of a lock. */

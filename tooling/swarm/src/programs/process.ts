@@ -1,7 +1,7 @@
 /** One start of a program. It may stand still or be killed, while the rest of the world goes on. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Incarnation, Millis } from '@holdfast/primitives'
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
 
 /** Runs code of a program later. Its promises settle before the next event of the world. */
 export type After = (delayMs: Millis, action: () => void) => void

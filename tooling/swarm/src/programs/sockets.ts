@@ -8,10 +8,10 @@ import {
   SHARED_FRAME_BYTES,
   TransportError,
 } from '@holdfast/transport'
+import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
 import type { Connection } from '../client/connection.ts'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { World } from '../world/world.ts'
 import { currentProcess, type Process } from './process.ts'
 import { delay } from './virtual-system.ts'
 

@@ -1,7 +1,7 @@
 /** Changes the options of a world, so that programs take the place of the virtual clients. */
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
-import type { SwarmOptions } from '../options.ts'
+import type { SwarmOptions } from '../world/options.ts'
 
 /** The scripts that worlds with programs play in turn. `undefined` stands for the drawn faults. */
 const SCRIPTS = [

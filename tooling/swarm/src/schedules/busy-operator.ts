@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import { drawFaults } from '../draw/draw-faults.ts'
-import type { FaultName } from '../faults/names.ts'
+import type { FaultName } from '../base/fault-names.ts'
+import { drawFaults } from '../faults/draw-faults.ts'
 import { runWithoutFaults, type Schedule } from './schedule.ts'
 
 const changes: readonly FaultName[] = [

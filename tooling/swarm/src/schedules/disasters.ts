@@ -2,9 +2,9 @@
 import { foundAnew } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { isolate } from '@holdfast/simulator'
+import type { WorldNode } from '../base/world-node.ts'
 import { orderTiming } from '../faults/orders.ts'
-import { eraOfWorld } from '../node-program.ts'
-import type { WorldNode } from '../world-node.ts'
+import { eraOfWorld } from '../world/node-program.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

@@ -1,4 +1,4 @@
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import { type Schedule, staged } from './schedule.ts'
 import { inRounds } from './stage.ts'
 

@@ -1,5 +1,5 @@
 import { Violation } from '../checkers/checker.ts'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 
 /** How long a node works on one input, ms. So a burst of calls takes longer than a lease. */

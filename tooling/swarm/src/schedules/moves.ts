@@ -1,7 +1,8 @@
 /** Clients move their locks to other nodes, and something fails in the middle. */
+
+import type { WorldNode } from '../base/world-node.ts'
 import { drain, drainNode } from '../faults/drain.ts'
-import type { SwarmOptions } from '../options.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { SwarmOptions } from '../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

@@ -1,4 +1,4 @@
-import type { WorldNode } from '../world-node.ts'
+import type { WorldNode } from '../base/world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

@@ -1,9 +1,9 @@
 /** A node without peers restarts, and saves the locks of its clients for its next start. */
 import { createRandom, type Millis } from '@holdfast/primitives'
+import type { WorldNode } from '../base/world-node.ts'
 import { hasLocksBelow } from '../client/behaviours/behaviour.ts'
-import type { SwarmOptions } from '../options.ts'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import type { SwarmOptions } from '../world/options.ts'
+import type { World } from '../world/world.ts'
 import { withMovingClients } from './moves.ts'
 import { type Schedule, type StagedNode, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'

@@ -1,6 +1,6 @@
 import type { NodeName, Random } from '@holdfast/primitives'
-import type { NodeSetup, SwarmOptions } from '../options.ts'
-import type { World } from '../world.ts'
+import type { NodeSetup, SwarmOptions } from '../world/options.ts'
+import type { World } from '../world/world.ts'
 
 /** A hand-written script of faults that tests one rule of the protocol. Chance decides its details. */
 export interface Schedule {

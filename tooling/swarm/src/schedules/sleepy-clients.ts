@@ -1,5 +1,5 @@
 import type { Random } from '@holdfast/primitives'
-import type { World } from '../world.ts'
+import type { World } from '../world/world.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 
 /** The greatest drift that a client expects between two clocks. */

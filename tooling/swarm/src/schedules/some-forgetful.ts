@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
-import { drawFaults } from '../draw/draw-faults.ts'
-import type { FaultName } from '../faults/names.ts'
+import type { FaultName } from '../base/fault-names.ts'
+import { drawFaults } from '../faults/draw-faults.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 
 const faultsOfAll: readonly FaultName[] = [

@@ -1,12 +1,12 @@
 /** The functions that the scripts use. */
 import type { Epoch, Millis, NodeName, Random } from '@holdfast/primitives'
 import { type Flight, isolate, type Rule } from '@holdfast/simulator'
+import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
-import { missingView } from '../conditions.ts'
 import { repeatAstray } from '../faults/network-faults.ts'
-import type { Carried } from '../packet-path.ts'
-import type { World } from '../world.ts'
-import type { WorldNode } from '../world-node.ts'
+import { missingView } from '../world/conditions.ts'
+import type { Carried } from '../world/packet-path.ts'
+import type { World } from '../world/world.ts'
 import type { Schedule } from './schedule.ts'
 
 /** How often a script checks a condition, ms. */

@@ -1,6 +1,6 @@
 import { createMembership } from '@holdfast/membership'
+import type { WorldNode } from '../base/world-node.ts'
 import { mayLoseDisk } from '../faults/lose-disk.ts'
-import type { WorldNode } from '../world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

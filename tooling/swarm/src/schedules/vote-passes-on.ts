@@ -1,5 +1,5 @@
+import type { WorldNode } from '../base/world-node.ts'
 import { orderAll } from '../faults/orders.ts'
-import type { WorldNode } from '../world-node.ts'
 import { type Schedule, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 

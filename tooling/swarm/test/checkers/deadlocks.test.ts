@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import type { WaitFact } from '../../src/base/facts.ts'
 import { createDeadlocks } from '../../src/checkers/deadlocks.ts'
-import type { WaitFact } from '../../src/facts.ts'
 import { process } from './made-up.ts'
 
 const n1 = process('n1')

@@ -1,5 +1,5 @@
 import type { LockMode } from '@holdfast/session'
-import type { Belief, GrantFact, InstalledFact, PowerFact, Process } from '../../src/facts.ts'
+import type { Belief, GrantFact, InstalledFact, PowerFact, Process } from '../../src/base/facts.ts'
 
 /** Facts made up by hand, for histories that no good cluster would write. */
 export function process(node: string, start = 1): Process {

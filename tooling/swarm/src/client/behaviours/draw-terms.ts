@@ -5,8 +5,8 @@
 
 import type { Random } from '@holdfast/primitives'
 import type { LockMode, LockRange } from '@holdfast/session'
+import { contains } from '../../base/parts.ts'
 import { mayWriteValue, weakerOf } from '../../checkers/lock-modes.ts'
-import { contains } from '../../parts.ts'
 import type { ClientLock, ConvertOptions, RequestOptions } from '../contract.ts'
 import type { TermName, WorkloadOptions } from './workload.ts'
 

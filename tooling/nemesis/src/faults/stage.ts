@@ -1,0 +1,88 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Random } from '@holdfast/primitives'
+import type { Clients } from '../client/clients.ts'
+import { now } from '../history/event.ts'
+import type { Spell, Switch, Weather } from '../network/switch.ts'
+import type { Crew, Member } from '../processes/crew.ts'
+import type { Daemon } from '../processes/daemon.ts'
+import type { Store } from '../store/store.ts'
+
+/** Longer than a cluster with the default timing needs to grant the locks of a lost node again, ms. */
+export const LASTING_MS = 5_000
+/** A limit for a cluster that never recovers, ms. Even a busy machine is done long before. */
+const WELL_WITHIN_MS = 600_000
+
+/** The pause between two questions about the state of the cluster, ms. */
+const POLL_MS = 500
+
+/** The parts of a run that faults act on. */
+export interface Stage {
+  readonly crew: Crew
+  readonly clients: Clients
+  readonly network: Switch
+  readonly store: Store
+  readonly random: Random
+}
+
+/** There is no evidence that a fault happened. A run with such a fault proves nothing. */
+class NotProvenError extends Error {
+  override readonly name = 'NotProvenError'
+}
+
+/** Ends the run unless there is evidence that the fault happened. */
+export function prove(isProven: boolean, what: string): void {
+  if (!isProven) throw new NotProvenError(what)
+}
+
+/** Returns the process of a member. Fails when the process does not run. */
+export function running({ name, daemon }: Member): Daemon {
+  if (daemon === undefined || daemon.isGone()) throw new NotProvenError(`${name} does not run`)
+  return daemon
+}
+
+/** Keeps up a disturbance of the network for this time. */
+export async function weatherFor(ms: number, stage: Stage, weather: Weather): Promise<Spell> {
+  const spell = stage.network.begin(weather)
+  await delay(ms)
+  spell.end()
+  return spell
+}
+
+/**
+ * Resolves when the cluster is complete and each client has written to the store since the call. A node whose
+ * process ended by itself is started again, as a supervisor would do. Resolves with the names of these nodes.
+ */
+export async function becomeWell(stage: Stage): Promise<readonly string[]> {
+  const since = now()
+  const restarted: string[] = []
+  while (now() < since + WELL_WITHIN_MS) {
+    for (const member of stage.crew.members) {
+      if (member.daemon?.isGone() !== true) continue
+      restarted.push(`${member.name} (${await member.daemon.gone})`)
+      await stage.crew.start(member)
+    }
+    if ((await isWhole(stage.crew)) && isServed(stage, since)) return restarted
+    await delay(POLL_MS)
+  }
+  throw new Error(`the cluster was not well again after ${WELL_WITHIN_MS / 1_000} s`)
+}
+
+/** Whether one active view has exactly the nodes that should run. */
+async function isWhole({ members, ask }: Crew): Promise<boolean> {
+  const names = members.map(({ name }) => name)
+  const epochs = new Set<number>()
+  // The nodes are asked one after the other, until one says no. Each question opens a connection, which costs
+  // the nodes time.
+  for (const member of members) {
+    const view = await ask(member)
+    const found = new Set(view?.members.map(({ node }) => node))
+    const isSame = found.size === names.length && names.every((name) => found.has(name))
+    if (view?.active !== true || !isSame) return false
+    epochs.add(view.epoch)
+  }
+  return epochs.size === 1
+}
+
+function isServed({ clients, store }: Stage, since: number): boolean {
+  return clients.running.every(({ name }) => store.lastWriteOf(name) > since)
+}

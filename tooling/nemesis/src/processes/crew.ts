@@ -1,0 +1,118 @@
+import { randomBytes } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { command } from '../network/command.ts'
+import { addHost, addressOf } from '../network/hosts.ts'
+import type { Port } from '../network/switch.ts'
+import { askNode, type Status } from './ask-node.ts'
+import type { Certificate } from './certificate.ts'
+import { type Daemon, startDaemon } from './daemon.ts'
+
+/** A node of the cluster, whether or not its process runs. */
+export interface Member {
+  readonly name: string
+  /** The host of the node on the network. A move changes it. */
+  port: Port
+  /** True for a node that joins later; false for the first voters. */
+  readonly joins: boolean
+  readonly dataDir: string
+  daemon?: Daemon
+}
+
+/** The size of a node's disk. The record of a node has a few kilobytes. */
+const DISK_SIZE = '2m'
+const NODE_PORT = 7_400
+
+/**
+ * The nodes of the cluster as an operator would list them: which nodes should run, on which hosts, with which
+ * flags.
+ */
+export class Crew {
+  readonly clientToken: string = randomBytes(16).toString('hex')
+  readonly #peerToken = randomBytes(16).toString('hex')
+  readonly #members = new Map<string, Member>()
+  readonly #folder: string
+  readonly #certificate: Certificate
+  #lastPort = 0
+
+  constructor(folder: string, certificate: Certificate) {
+    this.#folder = folder
+    this.#certificate = certificate
+  }
+
+  /** All nodes that should be in the cluster now. */
+  get members(): readonly Member[] {
+    return [...this.#members.values()]
+  }
+
+  get addresses(): readonly string[] {
+    return this.members.map(urlOf)
+  }
+
+  /** Creates a host and a disk for a new node, and does not start it. */
+  async hire({ joins }: { readonly joins: boolean }): Promise<Member> {
+    const port = await this.#nextHost()
+    const name = `n${port}`
+    const dataDir = join(this.#folder, name)
+    await mkdir(dataDir)
+    await command('mount', '-t', 'tmpfs', '-o', `size=${DISK_SIZE}`, 'none', dataDir)
+    const member = { name, port, joins, dataDir }
+    this.#members.set(name, member)
+    return member
+  }
+
+  /** Removes a node that will not come back. */
+  dismiss(member: Member): void {
+    this.#members.delete(member.name)
+  }
+
+  async start(member: Member): Promise<void> {
+    member.daemon = await startDaemon({
+      host: hostOf(member.port),
+      flags: this.#flagsOf(member),
+      environment: {
+        ...process.env,
+        HOLDFAST_CLIENT_TOKEN: this.clientToken,
+        HOLDFAST_PEER_TOKEN: this.#peerToken,
+      },
+      log: join(this.#folder, `${member.name}.log`),
+    })
+  }
+
+  /** Sends the signal to the process. Resolves with the way in which the process ended. */
+  async end(member: Member, signal: 'SIGKILL' | 'SIGTERM'): Promise<string> {
+    if (member.daemon === undefined) return 'not started'
+    member.daemon.signal(signal)
+    return member.daemon.gone
+  }
+
+  /** Moves the node to another host with another address. The node must not run. */
+  async move(member: Member): Promise<void> {
+    member.port = await this.#nextHost()
+  }
+
+  /** Asks a node for its view of the cluster. Returns `undefined` when the node does not answer. */
+  readonly ask = (member: Member): Promise<Status | undefined> => {
+    const access = { token: this.clientToken, certificate: this.#certificate.cert }
+    return askNode(urlOf(member), access)
+  }
+
+  async #nextHost(): Promise<Port> {
+    this.#lastPort += 1
+    await addHost(hostOf(this.#lastPort), this.#lastPort)
+    return this.#lastPort
+  }
+
+  #flagsOf({ name, port, joins, dataDir }: Member): readonly string[] {
+    const others = this.members.filter((other) => other.name !== name)
+    const peers = others.map((other) => `${other.name}=${urlOf(other)}`).join()
+    const place = ['--host', addressOf(port), '--port', String(NODE_PORT), '--data-dir', dataDir]
+    const { cert, key } = this.#certificate
+    const tls = ['--tls-cert', cert, '--tls-key', key, '--tls-ca', cert]
+    const join = joins ? ['--join'] : []
+    return ['--name', name, '--peers', peers, ...place, ...tls, ...join, '--log', 'json']
+  }
+}
+
+const hostOf = (port: Port): string => `host${port}`
+const urlOf = ({ port }: Member): string => `wss://${addressOf(port)}:${NODE_PORT}`

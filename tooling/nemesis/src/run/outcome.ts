@@ -1,0 +1,68 @@
+import { judge, type NamedViolation } from '../checkers/all.ts'
+import type { Event } from '../history/event.ts'
+import { readUses } from '../history/uses.ts'
+import { countFailures, longestStandstill } from './measures.ts'
+import type { Played } from './run.ts'
+
+/** A run with fewer grants proves nothing, even without a violation. */
+const GRANTS_MIN = 100
+
+export interface FaultReport {
+  readonly fault: string
+  readonly proof: string
+  /** The longest time in which no client was granted a name that clients always compete for. */
+  readonly standstillMs: number
+  /**
+   * The time from the end of the fault until the cluster was complete and all clients had written to the store.
+   */
+  readonly wellAfterMs: number
+  readonly failedCalls: Readonly<Record<string, number>>
+  readonly violations: number
+  /** Nodes whose process ended by itself, and how. */
+  readonly restarted: readonly string[]
+}
+
+export interface Outcome {
+  readonly isGreen: boolean
+  readonly faults: readonly FaultReport[]
+  readonly grants: number
+  readonly failedCalls: number
+  readonly violations: readonly NamedViolation[]
+  /** Why the run proves nothing, or did not reach its end. */
+  readonly error?: string
+}
+
+/** Checks what the processes of a run wrote down. */
+export function judgeRun(
+  history: readonly Event[],
+  played: readonly Played[],
+  error: string | undefined,
+): Outcome {
+  const violations = judge(history)
+  const uses = readUses(history)
+  const grants = uses.filter(({ grantedAt }) => grantedAt !== undefined).length
+  const faults = played.map((one, index) => {
+    const span = { from: one.beganAt, until: one.wellAt }
+    // An event after a fault counts for this fault until the next fault begins.
+    const next = played[index + 1]?.beganAt ?? Number.POSITIVE_INFINITY
+    return {
+      fault: one.fault,
+      proof: one.proof,
+      standstillMs: Math.round(longestStandstill(uses, span)),
+      wellAfterMs: Math.round(one.wellAt - one.endedAt),
+      failedCalls: countFailures(uses, span),
+      violations: violations.filter(({ at }) => at >= one.beganAt && at < next).length,
+      restarted: one.restarted,
+    }
+  })
+  const idle = grants < GRANTS_MIN ? `only ${grants} locks were granted` : undefined
+  const fault = error ?? idle ?? (played.length === 0 ? 'no fault was played' : undefined)
+  return {
+    isGreen: violations.length === 0 && fault === undefined,
+    faults,
+    grants,
+    failedCalls: uses.filter(({ failure }) => failure !== undefined).length,
+    violations,
+    ...(fault === undefined ? {} : { error: fault }),
+  }
+}

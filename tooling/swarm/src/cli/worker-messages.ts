@@ -1,0 +1,19 @@
+import type { ForcedOptions } from '../draw/draw-options.ts'
+import type { WorkCounts } from '../world/counts.ts'
+
+export interface ToWorker {
+  readonly seed: number
+  readonly forced: ForcedOptions
+}
+
+export type FromWorker =
+  | { readonly kind: 'ready' }
+  | {
+      readonly kind: 'played'
+      readonly seed: number
+      readonly counts: WorkCounts
+      readonly digest: string
+      /** Processor time, not the time on the clock. */
+      readonly cpuMs: number
+      readonly failure: { readonly checker: string; readonly sentence: string } | undefined
+    }

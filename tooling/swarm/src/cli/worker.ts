@@ -1,0 +1,26 @@
+/** A worker process. It plays the seeds that it gets, with a planted bug when it was started with one. */
+import { plantBug } from '../plants/plant-bug.ts'
+import { findPlant } from '../plants/plants.ts'
+import { replaceSystem } from '../programs/replace-system.ts'
+import type { FromWorker, ToWorker } from './worker-messages.ts'
+
+replaceSystem()
+const plantName = process.argv[2]
+if (plantName !== undefined) plantBug(findPlant(plantName))
+
+// This import comes late, so that the planted bug is in place before its file is loaded.
+const { runSeed } = await import('../run/run-seed.ts')
+
+function tell(message: FromWorker): void {
+  process.send?.(message)
+}
+
+process.on('message', async ({ seed, forced }: ToWorker) => {
+  const before = process.cpuUsage()
+  const { counts, digest, failure } = await runSeed(seed, forced)
+  const { user, system } = process.cpuUsage(before)
+  const told = failure && { checker: failure.checker, sentence: failure.sentence }
+  const cpuMs = (user + system) / 1_000
+  tell({ kind: 'played', seed, counts, digest, cpuMs, failure: told })
+})
+tell({ kind: 'ready' })

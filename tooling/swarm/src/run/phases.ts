@@ -1,0 +1,89 @@
+/**
+ * The phases of a world: a warm-up, faults, a core that must grant locks while the rest is broken, repair, and
+ * the end. Random faults without an end would hide a livelock. So the phases demand progress only after the
+ * faults have stopped, and then without exception.
+ */
+
+import { Violation } from '../checkers/checker.ts'
+import { breakTheRest, type Core, chooseCore } from '../faults/core.ts'
+import { runFaults } from '../schedules/run-faults.ts'
+import {
+  leftBehind,
+  leftInTables,
+  missingCompletion,
+  missingRecovery,
+  missingView,
+} from '../world/conditions.ts'
+import { within } from '../world/within.ts'
+import type { World } from '../world/world.ts'
+import { adoptOrphans } from './adopter.ts'
+import { askForService } from './service-probe.ts'
+
+export function live(world: World): void {
+  const { options, simulation } = world
+  simulation.run(options.warmUpMs)
+  const endFaults = runFaults(world)
+  simulation.run(simulation.now + options.faultMs)
+  endFaults()
+  liveAsCore(world)
+  heal(world)
+  emptyTables(world)
+  world.inspect()
+}
+
+/** Runs a quorum that lives and is connected, while everything else stays broken. */
+function liveAsCore(world: World): void {
+  const core: Core = chooseCore(world)
+  const mend = breakTheRest(world, core)
+  expectView(world, core, 'the core that is left')
+  world.simulation.run(world.simulation.now + world.options.coreMs)
+  expectView(world, core, 'the core that is left, a while later')
+  mend()
+}
+
+function heal(world: World): void {
+  const everybody: Core = { nodes: world.nodes, isAll: true }
+  for (const node of world.nodes) node.start()
+  world.reconnectPeers()
+  expectView(world, everybody, 'all nodes, healed')
+  askForService(world)
+}
+
+function expectView(world: World, core: Core, who: string): void {
+  const missing = (): string | undefined =>
+    missingView(world, core.nodes, core.sick) ?? missingRecovery(core.nodes)
+  within(
+    world,
+    world.options.boundMs,
+    missing,
+    (what) => new Violation('service-returns', `${who}: ${what} after ${world.options.boundMs} ms`),
+  )
+}
+
+/** Stops all new requests and unlocks all locks, until the tables are empty. */
+function emptyTables(world: World): void {
+  const { workingClients, options } = world
+  for (const { workload } of workingClients) workload.settle()
+  const endAdoptions = adoptOrphans(world)
+  const emptyBoundMs = options.boundMs + 4 * options.workload.holdMs
+  within(
+    world,
+    emptyBoundMs,
+    () => missingCompletion(world),
+    (what) => new Violation('no-lost-waiter', `${what}, and nobody holds anything any more`),
+  )
+  world.closeSessions()
+  within(
+    world,
+    emptyBoundMs,
+    () => leftBehind(world.nodes),
+    (what) => new Violation('no-lock-left', `${what}, and an adopter was there to adopt it`),
+  )
+  endAdoptions()
+  within(
+    world,
+    emptyBoundMs,
+    () => leftInTables(world.nodes),
+    (what) => new Violation('no-lock-left', `${what}, and all sessions were closed`),
+  )
+}

@@ -1,0 +1,143 @@
+import type { MembershipOptions, MembershipTiming, View } from '@holdfast/membership'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import { createNodeMachine, nodeLanes } from '@holdfast/node/machine'
+import { defined, type Instant, type NodeName, type Random } from '@holdfast/primitives'
+import type { Effect, NodeStart, Program } from '@holdfast/simulator'
+import type { Addresses } from '../base/addresses.ts'
+import { asNextRelease } from '../base/next-release.ts'
+import type { SwarmOptions } from './options.ts'
+import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'
+
+/**
+ * The same composition of machines as in production, for the simulator. An entry of `givenTimings` counts for the
+ * next start of that node.
+ */
+export function createNodeProgram(
+  options: SwarmOptions,
+  addresses: Addresses,
+  givenTimings: Map<NodeName, MembershipTiming>,
+): Program<NodeInput, NodeOutput, Carried, NodeMachine> {
+  const path = createPacketPath(options)
+  const ofNextRelease = new Set<NodeName>()
+  const evicted = new Set<NodeName>()
+  let isFounded = false
+  return {
+    create(start) {
+      const { node, incarnation, random } = start
+      const inMemory = options.inMemory.includes(node)
+      const record = evicted.delete(node) || !inMemory ? start.record : undefined
+      // An existing cluster has agreed on a timing, which an operator may have changed.
+      const timing = givenTimings.get(node) ?? (isFounded ? undefined : options.timing)
+      givenTimings.delete(node)
+      addresses.started({ node, incarnation })
+      ofNextRelease.delete(node)
+      if (options.mixed && random.fork('release').chance(1, 2)) ofNextRelease.add(node)
+      return createNodeMachine({
+        membership: defined<MembershipOptions>({
+          ...placeOf({ ...start, record }, options, addresses),
+          genesis:
+            options.joinsLater && isFounded && viewIn(record) === undefined ? [] : options.genesis,
+          inMemory,
+          timing,
+        }),
+        timeOfDay: sinceBeginning(options, start),
+        limits: limitsOf(options, random),
+        engineLimits: {
+          portion: options.portion,
+          tokensPerView: options.tokensPerView,
+          ...(options.locksMax !== undefined && { locksMax: options.locksMax }),
+        },
+      })
+    },
+    effect(output, node) {
+      if (output.kind === 'observed' && output.fact.kind === 'installed') isFounded = true
+      if (output.kind === 'stopped' && output.why === 'evicted') evicted.add(node)
+      if (output.kind === 'send' && !addresses.isReachable(node, output.to)) return { kind: 'none' }
+      if (output.kind !== 'send' || !ofNextRelease.has(node)) return effectOf(output, path)
+      return effectOf({ ...output, packet: asNextRelease(output.packet) }, path)
+    },
+    tick: () => ({ kind: 'tick' }),
+    // So views, calls and crashes come in the middle of a step of recovery, as they do with millions of locks.
+    portionMs: ({ recovery }) => (recovery.isBusy() ? options.timerLateMs : 0),
+    lanes: nodeLanes,
+    received(from, carried, node) {
+      addresses.heard(node, from)
+      return path.unpack(carried).map((packet) => ({ kind: 'packet', from, packet }))
+    },
+    stored: (write) => ({ kind: 'stored', write }),
+    storeFailed: (write, reason) => ({ kind: 'store-failed', write, reason }),
+  }
+}
+
+/** Nodes do not agree on the session lease, so no promise may depend on equal leases. */
+function limitsOf(
+  { nodeLimits, leasesDiffer }: SwarmOptions,
+  random: Random,
+): SwarmOptions['nodeLimits'] {
+  const factor = leasesDiffer ? random.fork('lease').pick([0.5, 1, 2]) : 1
+  return { ...nodeLimits, sessionLeaseMs: nodeLimits.sessionLeaseMs * factor }
+}
+
+/** The options that tell a node who and where it is. */
+function placeOf(
+  start: NodeStart,
+  options: SwarmOptions,
+  addresses: Addresses,
+): Omit<MembershipOptions, 'genesis'> {
+  const { node, incarnation, record, random } = start
+  const own = options.nodes.find(({ name }) => name === node)
+  // The list leaves out machines that do not exist yet. The operator of a single node lists nobody.
+  const others = options.nodes.filter(
+    ({ name, startsAtMs }) =>
+      name !== node &&
+      !isSingle(node, record) &&
+      (startsAtMs < Number.POSITIVE_INFINITY || addresses.isKnown(name)),
+  )
+  return {
+    cluster: 'swarm',
+    self: { node, incarnation, address: addresses.of(node), votes: own?.votes ?? 0 },
+    listenMs: options.listenMs ?? 2 * options.timing.heartbeatMs,
+    seeds: others.map(({ name }) => ({ node: name, address: addresses.of(name) })),
+    ...(options.tieBreaker === undefined ? {} : { tieBreaker: options.tieBreaker }),
+    record,
+    random,
+    founded: eraOfWorld(options, sinceBeginning(options, start)),
+    fencing: options.fencing,
+    joinAs: own?.witness === true ? 'witness' : 'member',
+  }
+}
+
+/** The time since the beginning of the world, by the clock of the node that starts, ms. */
+function sinceBeginning({ nodes }: SwarmOptions, { node, now }: NodeStart): Instant {
+  return now - (nodes.find(({ name }) => name === node)?.clockOffsetMs ?? 0)
+}
+
+function viewIn(record: unknown): View | undefined {
+  return (record as { readonly view?: View } | undefined)?.view
+}
+
+/** True for a node whose cluster nobody else has joined. */
+function isSingle(node: NodeName, record: unknown): boolean {
+  const view = viewIn(record)
+  return view?.lastId === 1 && view.voters.length === 1 && view.voters[0]?.node === node
+}
+
+/**
+ * The time of day, which all nodes know well enough: in eighths of a second since the beginning of the world.
+ */
+export function eraOfWorld({ founded }: SwarmOptions, now: Instant): number {
+  return founded + Math.max(0, Math.floor(now / 125))
+}
+
+function effectOf(output: NodeOutput, path: PacketPath): Effect<Carried> {
+  switch (output.kind) {
+    case 'send':
+      return { kind: 'send', to: output.to.node, packets: path.pack(output.packet) }
+    case 'store':
+      return output
+    case 'stopped':
+      return { kind: 'stop' }
+    default:
+      return { kind: 'none' }
+  }
+}

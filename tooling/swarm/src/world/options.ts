@@ -1,0 +1,109 @@
+/**
+ * All options of one world, drawn from its seed. The first draw decides which kinds of faults exist at all. So
+ * some worlds are without a kind of fault, and others have very much of it.
+ */
+import type { MembershipTiming } from '@holdfast/membership'
+import type { NodeLimits } from '@holdfast/node/machine'
+import type { Millis, NodeName } from '@holdfast/primitives'
+import type { DiskBehaviour, Path } from '@holdfast/simulator'
+import type { FaultName } from '../base/fault-names.ts'
+import type { Kind, WorkloadOptions } from '../client/behaviours/workload.ts'
+
+/**
+ * One fault of a world: when it begins, and how long it lasts. The random stream of the fault chooses the nodes
+ * that it hits.
+ */
+export interface FaultWindow {
+  readonly name: FaultName
+  /** The start of the fault, counted from the end of the warm-up. */
+  readonly atMs: Millis
+  readonly lengthMs: Millis
+  /** Names the random stream of the fault. So the fault stays the same when another fault is taken out. */
+  readonly label: string
+}
+
+export interface NodeSetup {
+  readonly name: NodeName
+  /** The votes that the node asks for. The nodes of the founding list are the first voters. */
+  readonly votes: number
+  readonly witness: boolean
+  /** The speed of the clock: 1 - rho, 1 or 1 + rho. */
+  readonly clockRate: number
+  readonly clockOffsetMs: Millis
+  /** The time of the first start, in virtual ms. */
+  readonly startsAtMs: Millis
+}
+
+export interface ClientOptions {
+  readonly name: string
+  readonly clockRate: number
+  readonly clockOffsetMs: Millis
+  readonly kind: Kind
+  /** The number of the client among the clients of its kind. */
+  readonly place: number
+}
+
+export interface SwarmOptions {
+  readonly seed: number
+  readonly nodes: readonly NodeSetup[]
+  readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
+  readonly tieBreaker: NodeName | undefined
+  /** The nodes whose records are only in memory. Such a record outlives an eviction, and no other end. */
+  readonly inMemory: readonly NodeName[]
+  /** Once the cluster exists, a node without a record is started with `join`. */
+  readonly joinsLater?: true
+  readonly timing: MembershipTiming
+  /** How long a node waits before it helps to found a cluster. Default: two heartbeats. */
+  readonly listenMs?: Millis
+  /** `restartMs` is 0 unless a script sets it, because these nodes found a cluster sooner than real ones. */
+  readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs' | 'restartMs'>
+  /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
+  readonly leasesDiffer: boolean
+  /** How many pieces of a long task a lock engine does in one turn. */
+  readonly portion: number
+  /** How many locks a node accepts. Default: more than any world takes. */
+  readonly locksMax?: number
+  /** True when the operator has configured an external fence: see `power-switch.ts`. */
+  readonly fencing: boolean
+  /** After this many fencing tokens an engine asks for a new view. */
+  readonly tokensPerView: number
+  /** The first fencing token. */
+  readonly founded: number
+  readonly path: Path
+  readonly disk: DiskBehaviour
+  /** The longest delay of a timer. */
+  readonly timerLateMs: Millis
+  /** How long a node works on one input. */
+  readonly inputMs: Millis
+  /** True when packets pass through the real codec. */
+  readonly codec: boolean
+  /** True when each start of a node chooses between this release and the next one. */
+  readonly mixed: boolean
+  /** True when each datagram travels alone. */
+  readonly split: boolean
+  readonly clients: readonly ClientOptions[]
+  /** The longest delay in one direction between a client and its node; 0 for embedded clients. */
+  readonly clientLatencyMs: Millis
+  /** As in `ClientSetup`. */
+  readonly connectionMs?: Millis
+  /** With tunnels: how late each side may hear that its connection has ended. */
+  readonly tunnelMs?: Millis
+  /** True when each client takes backups, if it can continue its sessions. */
+  readonly allBackUp?: true
+  readonly pingMs: Millis
+  readonly workload: WorkloadOptions
+  readonly warmUpMs: Millis
+  readonly faultMs: Millis
+  readonly coreMs: Millis
+  readonly faults: readonly FaultWindow[]
+  /** True when nothing is lost, late or broken, so that an observer outside can tell the order of requests. */
+  readonly calm: boolean
+  /** What the faults of a script may cost a program. Default: any lock and any call. */
+  readonly mayLose?: 'nothing' | 'locks without a backup'
+  /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
+  readonly crashesAlone?: 'near' | 'afar'
+  /** The hand-written script that runs instead of the drawn faults. */
+  readonly schedule: string | undefined
+  /** The time within which the service must come back after the faults have ended. */
+  readonly boundMs: Millis
+}

@@ -1,0 +1,283 @@
+/** Turns the events of a world into facts, and gives them to the checkers. */
+
+import type { View } from '@holdfast/membership'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
+import type { LockCall, SessionCall } from '@holdfast/session'
+import type { Observer } from '@holdfast/simulator'
+import type {
+  CallFact,
+  CopyFact,
+  MemberFact,
+  OrphanFact,
+  PowerFact,
+  Process,
+  Trust,
+} from '../base/facts.ts'
+import { keyAbove, pathKey } from '../base/path-key.ts'
+import { Records } from '../base/records.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import type { Checker, Hooks } from '../checkers/checker.ts'
+import type { KnownLocks } from '../checkers/known-locks.ts'
+import { Onlooker } from '../onlooker/onlooker.ts'
+import { createCounter, type WorkCounts } from './counts.ts'
+
+export interface Watch {
+  readonly observer: Observer<NodeInput, NodeOutput, NodeMachine>
+  /** Takes what the clients believe. */
+  readonly tell: Hooks
+  /** Takes a request or an unlock that a program in the node's process has made within the call. */
+  onShortcut(node: WorldNode, session: number, call: LockCall): void
+  /** Reads all tables and sizes. This is too slow to do after each event. */
+  inspect(nodes: readonly WorldNode[]): void
+  /** Counts all later epochs as higher than all earlier ones. Call this while no node runs. */
+  forgetEpochs(): void
+}
+
+export interface WatchSetup {
+  readonly checkers: (locks: KnownLocks) => readonly Checker[]
+  readonly counts: WorkCounts
+  readonly now: () => Instant
+  readonly isLeftOut: (node: WorldNode) => boolean
+  readonly onSession: (node: WorldNode, output: Extract<NodeOutput, { kind: 'session' }>) => void
+  /** Called when a node asks the external fence about a failed node. */
+  readonly onFence: (node: WorldNode, ghost: Extract<NodeOutput, { kind: 'fence' }>) => void
+  readonly onEnd: (node: WorldNode, why: 'crash' | 'stop') => void
+}
+
+export function createWatch(setup: WatchSetup): Watch {
+  const { counts, now } = setup
+  const onlooker: Onlooker = new Onlooker({ now, tell: (fact) => tell.onWaits(fact) })
+  const tell = createTeller([createCounter(counts), ...setup.checkers(onlooker.locks)])
+  /** For how long each process may still act. */
+  const trusts = new Records<Incarnation, Trust>(() => ({ until: 0 }))
+  const installed = new Map<Incarnation, Epoch>()
+  const decided = new Set<Epoch>()
+  let forgotten: Epoch = 0
+
+  const noteInstalled = (node: WorldNode): void => {
+    const process = processOf(node)
+    const view = node.machine?.view
+    if (view === undefined || installed.get(process.incarnation) === view.epoch) return
+    installed.set(process.incarnation, view.epoch)
+    const epoch = forgotten + view.epoch
+    if (!decided.has(epoch)) counts.viewChanges += 1
+    decided.add(epoch)
+    const members: readonly MemberFact[] = view.members
+    tell.onInstalled({ at: now(), process, epoch, members, content: viewText(view) })
+  }
+  return {
+    observer: {
+      onStart() {
+        counts.starts += 1
+      },
+      onInput(node, input) {
+        onlooker.beforeTurn()
+        if (input.kind !== 'session-gone' && input.kind !== 'session-call') return
+        const { session } = input
+        const fact = { at: now(), process: processOf(node), session, call: callOf(input) }
+        onlooker.onCall(fact)
+        tell.onCall(fact)
+      },
+      onOutput(node, output) {
+        onlooker.onOutput(node, output)
+        if (output.kind === 'session') {
+          const { session, event } = output
+          const fact = { at: now(), process: processOf(node), session, event }
+          tell.onEvent(fact)
+          onlooker.onEvent(fact)
+          setup.onSession(node, output)
+        } else if (output.kind === 'fence') setup.onFence(node, output)
+        else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)
+      },
+      onHandled(node, input) {
+        onlooker.afterTurn(node, input)
+        // A call of a session cannot change what its node may do.
+        if (input.kind === 'session-call' || setup.isLeftOut(node)) return
+        noteInstalled(node)
+        const power = powerOf(node, now(), forgotten)
+        trusts.of(power.process.incarnation).until = power.mayContinueUntil
+        tell.onPower(power)
+      },
+      onEnd(node, why) {
+        onlooker.onEnd(node)
+        trusts.of(processOf(node).incarnation).until = now()
+        tell.onEnd({ at: now(), process: processOf(node) })
+        setup.onEnd(node, why)
+      },
+    },
+    tell: withKeptOrphans(tell, trusts),
+    onShortcut: (node, session, call) =>
+      tellShortcut([onlooker, tell], { at: now(), process: processOf(node), session, call }),
+    inspect(nodes) {
+      onlooker.read()
+      inspect(nodes, tell)
+    },
+    forgetEpochs() {
+      forgotten = Math.max(0, ...decided)
+    },
+  }
+}
+
+function tellShortcut(
+  hearers: readonly Pick<Hooks, 'onCall' | 'onEvent'>[],
+  { call, ...fact }: CallFact & { readonly call: LockCall },
+): void {
+  const end =
+    call.kind === 'request'
+      ? ({ outcome: 'granted', mode: call.mode } as const)
+      : ({ outcome: 'unlocked' } as const)
+  const event = { kind: 'completion', call: call.call, lock: call.lock, ...end } as const
+  for (const hearer of hearers) {
+    hearer.onCall({ ...fact, call })
+    hearer.onEvent({ ...fact, event })
+  }
+}
+
+/** Nobody believes in an orphan any more, so it lasts as long as its node may act. */
+function withKeptOrphans(tell: Hooks, trusts: Records<Incarnation, Trust>): Hooks {
+  const kept = (fact: OrphanFact): OrphanFact => {
+    const client = `nobody, left by ${fact.belief.client}`
+    return { ...fact, belief: { ...fact.belief, client, trust: trusts.of(fact.incarnation) } }
+  }
+  return {
+    ...tell,
+    onOrphan: (fact) => tell.onOrphan(kept(fact)),
+    onOrphanConfirmed: (fact) => tell.onOrphanConfirmed(kept(fact)),
+  }
+}
+
+type SessionInput = Extract<NodeInput, { kind: 'session-gone' | 'session-call' }>
+
+/** The end of a connection has the same effect as a `close` from its client. */
+function callOf(input: SessionInput): SessionCall {
+  return input.kind === 'session-gone' ? { kind: 'close', call: 0 } : input.call
+}
+
+interface Place {
+  readonly tell: Hooks
+  readonly counts: WorkCounts
+  readonly at: Instant
+}
+
+function noteObserved(
+  { tell, counts, at }: Place,
+  fact: Extract<NodeOutput, { kind: 'observed' }>['fact'],
+): void {
+  if (fact.kind === 'recovered') counts.recoveries += 1
+  if (fact.kind !== 'locks') return
+  const ofLocks = fact.fact as { readonly kind: string; readonly words?: string }
+  if (ofLocks.kind === 'deadlock') tell.onDenial({ at, words: ofLocks.words ?? '' })
+}
+
+type HookName = keyof Hooks
+
+/** Calls only the checkers that have a hook for a fact, because most facts concern one or two checkers. */
+function createTeller(checkers: readonly Checker[]): Hooks {
+  const hook = <Name extends HookName>(name: Name): Hooks[Name] => {
+    const listeners = checkers.filter((checker) => checker[name] !== undefined)
+    const call = (...facts: readonly never[]): void => {
+      for (const checker of listeners)
+        (checker[name] as (...facts: readonly never[]) => void)(...facts)
+    }
+    return call as Hooks[Name]
+  }
+  return {
+    onInstalled: hook('onInstalled'),
+    onPower: hook('onPower'),
+    onEnd: hook('onEnd'),
+    onCall: hook('onCall'),
+    onEvent: hook('onEvent'),
+    onAsk: hook('onAsk'),
+    onGrant: hook('onGrant'),
+    onNoMore: hook('onNoMore'),
+    onYield: hook('onYield'),
+    onWrite: hook('onWrite'),
+    onLoss: hook('onLoss'),
+    onKept: hook('onKept'),
+    onMoved: hook('onMoved'),
+    onWritten: hook('onWritten'),
+    onOrphan: hook('onOrphan'),
+    onOrphanConfirmed: hook('onOrphanConfirmed'),
+    onAdopting: hook('onAdopting'),
+    onPurging: hook('onPurging'),
+    onWaits: hook('onWaits'),
+    onDenial: hook('onDenial'),
+    onTables: hook('onTables'),
+    onSizes: hook('onSizes'),
+    onCompleted: hook('onCompleted'),
+    onRefused: hook('onRefused'),
+  }
+}
+
+function processOf(node: WorldNode): Process {
+  return { node: node.name, incarnation: node.incarnation as Incarnation }
+}
+
+function powerOf(node: WorldNode, at: Instant, forgotten: Epoch): PowerFact {
+  const { membership, view } = node.machine as NodeMachine
+  const local = node.localNow()
+  const leaseEnds = (): Instant => node.clock.virtual(local + membership.leaseRemaining(local))
+  const continues = membership.mayContinue(local)
+  const until = continues ? leaseEnds() : at
+  return {
+    at,
+    process: processOf(node),
+    epoch: forgotten + (view?.epoch ?? 0),
+    members: view?.members ?? [],
+    mayContinueUntil: until,
+    mayTakeOverUntil: membership.mayTakeOver(local) ? until : at,
+  }
+}
+
+const LINK_MESSAGES_MAX = 100_000
+const SESSIONS_MAX = 10_000
+
+function inspect(nodes: readonly WorldNode[], tell: Hooks): void {
+  const tables = []
+  for (const node of nodes) {
+    const { machine } = node
+    if (machine === undefined || machine.stopped) continue
+    // The tables are halfway between two views.
+    if (machine.recovery.isBusy()) continue
+    machine.engine.checkInvariants()
+    const process = processOf(node)
+    tell.onSizes({
+      process,
+      sizes: [
+        { what: 'link messages', size: machine.linkPending, max: LINK_MESSAGES_MAX },
+        { what: 'sessions', size: machine.sessionCount, max: SESSIONS_MAX },
+      ],
+    })
+    // A suspended machine does not act. Its driver's guard ends the lease before the machine acts again.
+    if (node.state !== 'suspended' && machine.membership.mayContinue(node.localNow())) {
+      tables.push({ process, copies: copiesOf(machine) })
+    }
+  }
+  tell.onTables({ tables })
+}
+
+function copiesOf(machine: NodeMachine): readonly CopyFact[] {
+  const copies: CopyFact[] = []
+  for (const held of machine.engine.held()) {
+    const { resource, session, lock, granted: mode, range, owner, token, orphan } = held
+    const { unlocking } = held
+    if (mode === undefined || resource.space === '') continue
+    const [key, above] = [pathKey(resource), keyAbove(resource)]
+    const claim = { mode, range, owner, token }
+    const stays = orphan && !unlocking && machine.engine.isOrphan(session, lock)
+    copies.push({ resource: key, above, session, lock, ...claim, orphan, stays, unlocking })
+  }
+  return copies
+}
+
+function viewText(view: View): string {
+  const members = view.members.map(
+    ({ node, id, incarnation, joined, leaving }) =>
+      `${node}=${id}#${incarnation}@${joined}${leaving ? ' leaving' : ''}`,
+  )
+  const voters = view.voters.map(({ node, storageId, votes }) => `${node}/${storageId}:${votes}`)
+  const ghosts = view.ghosts.map(({ node, incarnation }) => `${node}#${incarnation}`)
+  const head = `${view.clusterId} last active ${view.lastActive} tie breaker ${view.tieBreaker ?? 'none'}`
+  return `${head} [${members.join(', ')}] voters [${voters.join(', ')}] ghosts [${ghosts.join(', ')}]`
+}

@@ -1,0 +1,333 @@
+/** A world: whole nodes, virtual clients and the checkers, created from the drawn options. */
+import type { MembershipTiming, View } from '@holdfast/membership'
+import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
+import type { Incarnation, Instant, Millis, NodeName, Random } from '@holdfast/primitives'
+import { CLIENT_LIMITS, type LockCall } from '@holdfast/session'
+import { createSimulation, drawExponential, type Simulation } from '@holdfast/simulator'
+import { Addresses } from '../base/addresses.ts'
+import type { WorldNode } from '../base/world-node.ts'
+import { createCheckers } from '../checkers/all.ts'
+import { createWorkload } from '../client/behaviours/create-workload.ts'
+import type { Workload } from '../client/behaviours/workload.ts'
+import { createClient } from '../client/client.ts'
+import { type Connection, type ConnectionEvents, createConnection } from '../client/connection.ts'
+import type { Client } from '../client/contract.ts'
+import { createCounts } from './counts.ts'
+import { createNodeProgram } from './node-program.ts'
+import type { ClientOptions, SwarmOptions } from './options.ts'
+import type { Carried } from './packet-path.ts'
+import { pressSwitch } from './power-switch.ts'
+import { createWatch, type Watch } from './watch.ts'
+
+/** A client together with its behaviour. */
+export interface WorkingClient {
+  readonly client: Client
+  readonly workload: Workload
+}
+
+/** How often all tables are read within the length of a lease. */
+const INSPECTIONS_PER_LEASE = 3
+
+export function createWorld(
+  options: SwarmOptions,
+  given: { readonly traceEntriesMax: number },
+): World {
+  const world = new World(options, given.traceEntriesMax)
+  world.begin()
+  return world
+}
+
+export class World {
+  readonly options: SwarmOptions
+  readonly simulation: Simulation<NodeInput, NodeOutput, Carried, NodeMachine>
+  readonly workingClients: readonly WorkingClient[]
+  readonly counts = createCounts()
+  readonly addresses = new Addresses()
+  /** Nodes that are not started again, and to which no client connects. */
+  readonly abandoned = new Set<NodeName>()
+  readonly switchFailures = new Map<Incarnation, number>()
+  /** The timing that an operator gives to the next start of a node. */
+  readonly givenTimings = new Map<NodeName, MembershipTiming>()
+  /**
+   * The identity of the cluster, in a script that lets a namesake come about. Clients and checkers then leave out the
+   * processes that are not in this cluster.
+   */
+  rightfulCluster: string | undefined
+  /** Until then the cluster may agree on fewer voters. */
+  votersShrinkUntil: Instant = 0
+  readonly #watch: Watch
+  readonly #connections = new Map<
+    string,
+    Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
+  >()
+  readonly #chance: Random
+  readonly #rings = { clients: [] }
+  #sessions = 0
+  #closing = false
+  #values = 0
+
+  constructor(options: SwarmOptions, traceEntriesMax: number) {
+    this.options = options
+    this.#watch = createWatch({
+      checkers: (locks) => createCheckers(options, locks),
+      counts: this.counts,
+      now: () => this.simulation.now,
+      isLeftOut: (node) => this.#isLeftOut(node),
+      onSession: (node, { session, event }) =>
+        this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
+      onFence: (node, ghost) => pressSwitch(this, this.#chance, node, ghost),
+      onEnd: (node, why) => this.#onNodeEnd(node, why),
+    })
+    this.simulation = createSimulation({
+      seed: options.seed,
+      nodes: options.nodes.map(({ name, clockRate, clockOffsetMs }) => ({
+        name,
+        clockRate,
+        clockOffsetMs,
+        timerLateMs: options.timerLateMs,
+        inputMs: options.inputMs,
+      })),
+      program: createNodeProgram(options, this.addresses, this.givenTimings),
+      observer: this.#watch.observer,
+      traceEntriesMax,
+    })
+    this.simulation.network.setDefaultPath(options.path)
+    this.#chance = this.simulation.random('world')
+    this.workingClients = options.clients.map((client) => this.#settleIn(client))
+  }
+
+  get nodes(): readonly WorldNode[] {
+    return this.simulation.nodes
+  }
+
+  begin(): void {
+    for (const { name, startsAtMs } of this.options.nodes) {
+      const node = this.simulation.node(name)
+      node.disk.setBehaviour(this.options.disk)
+      this.simulation.at(startsAtMs, () => node.start())
+    }
+    for (const { client } of this.workingClients)
+      this.#dialLater(client, drawExponential(this.#chance, 200))
+    this.#inspectLater()
+  }
+
+  /**
+   * Breaks all connections between nodes and makes new ones, so that the nodes send unacknowledged messages
+   * again.
+   */
+  reconnectPeers(): void {
+    const running = this.nodes.filter((node) => node.state === 'running')
+    for (const node of running) {
+      for (const peer of running) {
+        const { name, incarnation } = peer
+        if (peer === node || incarnation === undefined) continue
+        this.simulation.after(1, () =>
+          node.give({ kind: 'peer-up', peer: { node: name, incarnation } }),
+        )
+      }
+    }
+  }
+
+  /** Creates an extra client at one node, which asks a question for the checks. */
+  visit(node: WorldNode, name: string, workload: Workload): Client {
+    const pick = (): WorldNode | undefined => (node.state === 'down' ? undefined : node)
+    const client = this.#createClient(
+      { name, clockRate: 1, clockOffsetMs: 0, isVisitor: true },
+      workload,
+      pick,
+    )
+    this.redial(client)
+    return client
+  }
+
+  /** Opens a connection to a node whose process is there. */
+  connect(node: WorldNode, label: string, random: Random, events: ConnectionEvents): Connection {
+    const { simulation } = this
+    const maxMs = this.options.clientLatencyMs
+    const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
+    this.#sessions += 1
+    this.counts.sessions += 1
+    const session = this.#sessions
+    const time = { now: () => simulation.now, at: simulation.at }
+    const connection = createConnection({ node, session, label, latency, random, ...time }, events)
+    this.#connections.set(`${node.incarnation}/${session}`, connection)
+    return connection
+  }
+
+  /** Numbers a session within the process of a node. `show` tells the checkers of a call that the shortcut has made. */
+  embed(
+    node: WorldNode,
+    deliver: Connection['deliver'],
+  ): { readonly session: number; show(call: LockCall): void } {
+    const incarnation = node.incarnation as Incarnation
+    this.#sessions += 1
+    const session = this.#sessions
+    this.#connections.set(`${incarnation}/${session}`, {
+      incarnation,
+      deliver,
+      lose: () => undefined,
+      jam: () => undefined,
+    })
+    return { session, show: (call) => this.#watch.onShortcut(node, session, call) }
+  }
+
+  /** Jams a third of all connections of clients. */
+  jamSome(random: Random, forMs: Millis): void {
+    for (const connection of this.#connections.values())
+      if (random.chance(1, 3)) connection.jam(forMs)
+  }
+
+  /** Opens a session as soon as a node accepts the client. */
+  redial(client: Client): void {
+    this.#dialLater(client, 20)
+  }
+
+  /** Returns the newest view that a live process has installed. */
+  newestView(): View | undefined {
+    let newest: View | undefined
+    for (const { machine } of this.nodes) {
+      const view = machine?.view
+      if (view !== undefined && view.epoch > (newest?.epoch ?? 0)) newest = view
+    }
+    return newest
+  }
+
+  /** Tells the checkers that all disks were emptied or restored, so that epochs may come again. */
+  forgetEpochs(): void {
+    this.#watch.forgetEpochs()
+  }
+
+  /** Tells the checkers that an operator may free orphans on this resource, until the returned function is called. */
+  revokesOrphan(resource: string): () => void {
+    const scope = { resource }
+    this.#watch.tell.onPurging(scope, 'asked')
+    return () => this.#watch.tell.onPurging(scope, 'purged')
+  }
+
+  inspect(): void {
+    this.#watch.inspect(this.nodes)
+  }
+
+  /** Ends the sessions of all working clients, and lets none of them connect again. The adopter of their locks still may. */
+  closeSessions(): void {
+    this.#closing = true
+    for (const { client, workload } of this.workingClients) {
+      workload.stop()
+      client.close()
+    }
+  }
+
+  #inspectLater(): void {
+    this.simulation.after(this.options.timing.promiseMs / INSPECTIONS_PER_LEASE, () => {
+      this.inspect()
+      this.#inspectLater()
+    })
+  }
+
+  #settleIn(options: ClientOptions): WorkingClient {
+    const random = this.simulation.random(`client ${options.name}`)
+    const workload = createWorkload({
+      options: this.options.workload,
+      random,
+      kind: options.kind,
+      place: options.place,
+      rings: this.#rings,
+      reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
+      nextValue: () => this.nextValue(),
+    })
+    const client = this.#createClient(options, workload, () => this.#pickNode(random))
+    return { client, workload }
+  }
+
+  #createClient(
+    {
+      isVisitor = false,
+      ...options
+    }: Omit<ClientOptions, 'kind' | 'place'> & { readonly isVisitor?: boolean },
+    behaviour: Workload,
+    pick: () => WorldNode | undefined,
+  ): Client {
+    const random = this.simulation.random(`connection ${options.name}`)
+    const now = (): Instant => this.simulation.now
+    const at = (time: Instant, action: () => void): void => this.simulation.at(time, action)
+    return createClient({
+      ...options,
+      random,
+      limits: {
+        ...CLIENT_LIMITS,
+        pingMsMax: this.options.pingMs,
+        guardMs: this.options.timing.guardMs,
+        backUpAfterMs: this.options.pingMs / 20,
+      },
+      outliveMs: this.#drawOutliveMs(options.name),
+      connectionMs: this.options.connectionMs,
+      tunnelMs: this.options.tunnelMs,
+      // A second session stays for a minute, and would look like a leak when a visitor is still there at the end.
+      backups: !this.options.calm && !isVisitor && this.#drawBackups(options.name),
+      isClosing: () => this.#closing,
+      now,
+      at,
+      tell: this.#watch.tell,
+      behaviour,
+      connect: (label, events) => {
+        const node = pick()
+        return node && this.connect(node, label, random, events)
+      },
+    })
+  }
+
+  /** Uses its own random stream, so that the rest of a world does not depend on it. */
+  #drawOutliveMs(client: string): Millis | undefined {
+    const { opened, terms } = this.options.workload
+    if (opened !== undefined || (terms.persistent > 0 && !this.options.allBackUp)) return undefined
+    // The connections of such a client are cut at random, and in a calm world nothing fails.
+    const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
+    return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])
+  }
+
+  #drawBackups(client: string): boolean {
+    return this.options.allBackUp ?? this.simulation.random(`backups of ${client}`).chance(1, 2)
+  }
+
+  /** A paused node still accepts connections; a dead node does not. */
+  #pickNode(random: Random): WorldNode | undefined {
+    const open = this.nodes.filter(
+      (node) => node.state !== 'down' && !this.abandoned.has(node.name) && !this.#isLeftOut(node),
+    )
+    return open.length === 0 ? undefined : random.pick(open)
+  }
+
+  #isLeftOut({ machine }: WorldNode): boolean {
+    return this.rightfulCluster !== undefined && machine?.view?.clusterId !== this.rightfulCluster
+  }
+
+  #dialLater(client: Client, delayMs: Millis): void {
+    this.simulation.after(delayMs, () => {
+      if (this.#closing && this.workingClients.some((working) => working.client === client)) return
+      if (!client.open()) this.#dialLater(client, drawExponential(this.#chance, 200))
+    })
+  }
+
+  #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
+    for (const [key, connection] of this.#connections) {
+      if (connection.incarnation !== node.incarnation) continue
+      this.#connections.delete(key)
+      // When only the process dies, its host resets the connections. When the host dies, nothing is sent.
+      const isReset = this.options.crashesAlone !== undefined || this.#chance.chance(2, 3)
+      connection.lose(isReset ? this.#chance.below(20) : undefined)
+    }
+    if (why === 'stop') {
+      this.simulation.after(drawExponential(this.#chance, 300), () => this.#restart(node))
+    }
+  }
+
+  #restart(node: WorldNode): void {
+    if (!this.abandoned.has(node.name)) node.start()
+  }
+
+  /** Each value in a world is different. */
+  nextValue(): Uint8Array {
+    this.#values += 1
+    return Uint8Array.of(1, this.#values >>> 16, (this.#values >>> 8) & 255, this.#values & 255)
+  }
+}

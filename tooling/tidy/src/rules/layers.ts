@@ -1,0 +1,82 @@
+import { posix } from 'node:path'
+import { readImports } from '../read/imports.ts'
+import type { SourceFile } from '../read/tree.ts'
+
+/** The folders of one `src`, from the bottom up. Folders in one layer do not import each other. */
+export type Layers = readonly (readonly string[])[]
+
+/** A folder imports only from lower layers. The loose files at the top of `src` may import everything. */
+export const layouts: Readonly<Record<string, Layers>> = {
+  'packages/lock-engine/src': [
+    ['model'],
+    ['protocol'],
+    ['services'],
+    ['master', 'holder'],
+    ['directory', 'remastering'],
+    ['lone'],
+    ['deadlock', 'queries', 'spaces', 'takeover', 'continuation'],
+    ['inspect'],
+    ['engine', 'script'],
+  ],
+  'tooling/swarm/src': [
+    ['base'],
+    ['checkers'],
+    ['onlooker', 'client'],
+    ['world'],
+    ['faults'],
+    ['schedules'],
+    ['programs'],
+    ['draw'],
+    ['run', 'plants'],
+    ['cli'],
+  ],
+  'tooling/nemesis/src': [
+    ['history', 'network'],
+    ['processes', 'checkers', 'store'],
+    ['client'],
+    ['faults'],
+    ['run'],
+  ],
+  'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
+  'tooling/mutation/src': [['results'], ['plugins']],
+  'tooling/tidy/src': [['read'], ['rules']],
+}
+
+const looseFilesMax = 8
+
+/** Where the files below `src` break its layout, one sentence each. */
+export function findLayerFaults(
+  src: string,
+  layers: Layers,
+  files: readonly SourceFile[],
+): readonly string[] {
+  const folderOf = (path: string): string | undefined =>
+    /^([^/]+)\//.exec(posix.relative(src, path))?.[1]
+  const layerOf = (folder: string | undefined): number =>
+    folder === undefined ? layers.length : layers.findIndex((layer) => layer.includes(folder))
+
+  const sources = files.filter(({ path }) => path.startsWith(`${src}/`))
+  const loose = sources.filter(({ path }) => folderOf(path) === undefined).length
+  const present = new Set(sources.flatMap(({ path }) => folderOf(path) ?? []))
+  const upward = sources.flatMap(({ path, text }) =>
+    readImports(text)
+      .filter(({ specifier }) => specifier.startsWith('.'))
+      .map(({ specifier }) => posix.join(posix.dirname(path), specifier))
+      .filter((target) => folderOf(target) !== folderOf(path))
+      .filter((target) => layerOf(folderOf(target)) >= layerOf(folderOf(path)))
+      .map((target) => `${path} imports ${target}, which is not in a lower layer`),
+  )
+  return [
+    ...(loose > looseFilesMax
+      ? [`${src} has ${loose} loose files, more than ${looseFilesMax}`]
+      : []),
+    ...[...present]
+      .filter((folder) => layerOf(folder) < 0)
+      .map((folder) => `${src}/${folder} is in no layer`),
+    ...layers
+      .flat()
+      .filter((folder) => !present.has(folder))
+      .map((folder) => `${src}/${folder} does not exist`),
+    ...upward,
+  ]
+}

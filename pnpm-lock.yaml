@@ -36,9 +36,15 @@ catalogs:
     etcd3:
       specifier: 1.1.2
       version: 1.1.2
+    get-port:
+      specifier: 7.2.0
+      version: 7.2.0
     ioredis:
       specifier: 6.2.0
       version: 6.2.0
+    markdown-table:
+      specifier: 3.1.0
+      version: 3.1.0
     node-zookeeper-client:
       specifier: 1.1.3
       version: 1.1.3
@@ -154,6 +160,9 @@ importers:
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -193,6 +202,10 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+    devDependencies:
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
 
   packages/client:
     dependencies:
@@ -325,9 +338,15 @@ importers:
       etcd3:
         specifier: 'catalog:'
         version: 1.1.2
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)
+      markdown-table:
+        specifier: 'catalog:'
+        version: 3.1.0
       node-zookeeper-client:
         specifier: 'catalog:'
         version: 1.1.3
@@ -371,6 +390,12 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../../packages/primitives
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
+      markdown-table:
+        specifier: 'catalog:'
+        version: 3.1.0
 
   tooling/publish:
     devDependencies:
@@ -416,6 +441,9 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../../packages/transport
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
 
   tooling/tidy: {}
 
@@ -1941,6 +1969,10 @@ packages:
     resolution: {integrity: sha512-fk1ZVEeOX9hVZ6QzoBNEC55+Ucqg4sTVwrVuigZhuRPESVFpMyXnd3sbXvPOwp7Y9riVyANiqhEuRF0G1aVSeQ==}
     engines: {node: '>= 0.4'}
 
+  get-port@7.2.0:
+    resolution: {integrity: sha512-afP4W205ONCuMoPBqcR6PSXnzX35KTcJygfJfcp+QY+uwm3p20p1YczWXhlICIzGMCxYBQcySEcOgsJcrkyobg==}
+    engines: {node: '>=16'}
+
   get-proto@1.0.1:
     resolution: {integrity: sha512-sTSfBjoXBp89JvIKIefqw7U2CCebsc74kiY6awiGogKtoSGbgjYE/G/+l9sF3MWFPNc9IcoOC4ODfKHfxFmp0g==}
     engines: {node: '>= 0.4'}
@@ -2151,6 +2183,9 @@ packages:
   markdown-it@14.3.3:
     resolution: {integrity: sha512-L//tDAkjTjJCU6pBUSBTgs3Kg4InVaZuUZog/b6V12UKhcDQ7S78877ibbCanRExwPuYP1CZD7Gd2dxSy1GXRg==}
     hasBin: true
+
+  markdown-table@3.1.0:
+    resolution: {integrity: sha512-xpeSCdM+B+6P3ncfgaB7FoDbtJ30xAe6Z18TGT7AgXJsHqCElCICZovQqdRMm7kHgpTyYv36EupqewoFFSB8vw==}
 
   marked-terminal@7.3.1:
     resolution: {integrity: sha512-B1eKs5mRiacjHHMlex1zn0zkVomz2/KWjD/dyA8WRQTXk2d15OzVjiK/iuPfvDFB27Gvr8p/u6MYgU0NY/O45w==}
@@ -4114,6 +4149,8 @@ snapshots:
       hasown: 2.0.4
       math-intrinsics: 1.1.0
 
+  get-port@7.2.0: {}
+
   get-proto@1.0.1:
     dependencies:
       dunder-proto: 1.0.1
@@ -4285,6 +4322,8 @@ snapshots:
       mdurl: 2.1.0
       punycode.js: 2.3.1
       uc.micro: 2.1.0
+
+  markdown-table@3.1.0: {}
 
   marked-terminal@7.3.1(marked@9.1.6):
     dependencies:

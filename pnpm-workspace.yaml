@@ -14,7 +14,9 @@ catalog:
   async-mutex: 0.5.0
   commander: 15.1.0
   etcd3: 1.1.2
+  get-port: 7.2.0
   ioredis: 6.2.0
+  markdown-table: 3.1.0
   node-zookeeper-client: 1.1.3
   pg: 8.23.1
   picocolors: 1.1.1

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { setImmediate as turn } from 'node:timers/promises'
 import { runLanes } from './measure/lanes.ts'
 import { type Stages, startProfile } from './measure/profile.ts'
-import { formatTable } from './measure/table.ts'
+import { tableOf } from './measure/table.ts'
 import { connectTo, unlocking } from './rows/client.ts'
 import { openEcho } from './rows/echo.ts'
 import { startSide } from './sides/start-side.ts'
@@ -50,7 +50,7 @@ export function stageTable(rows: readonly StageRow[]): string {
     ...microseconds.map((time) => time.toFixed(1)),
   ])
   const titles = IN_FLIGHT.flatMap((count) => [`client, ${count}`, `daemon, ${count}`])
-  return formatTable(['µs for a lock and its unlock, in flight:', ...titles], cells)
+  return tableOf(['µs for a lock and its unlock, in flight:', ...titles], cells)
 }
 
 export interface MachineRow {
@@ -110,5 +110,5 @@ async function timeOf(times: number, step: () => Promise<unknown> | undefined): 
 
 export function machineTable(rows: readonly MachineRow[]): string {
   const cells = rows.map(({ what, microseconds }) => [what, microseconds.toFixed(2)])
-  return formatTable(['what the machine allows', 'µs'], cells)
+  return tableOf(['what the machine allows', 'µs'], cells)
 }

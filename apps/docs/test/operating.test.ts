@@ -7,9 +7,9 @@ import { connect } from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { createNode } from '@holdfast/node'
 import { readConfiguration } from '@holdfast/node/settings'
+import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { freePort } from './free-port.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
@@ -17,7 +17,7 @@ const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 /** Runs the commands of a page. Resolves with the output of each block. */
 async function follow(page: string): Promise<readonly string[]> {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-operating-'))
-  const [port = 0, httpPort = 0] = [await freePort(), await freePort()]
+  const [port = 0, httpPort = 0] = [await getPort(), await getPort()]
   const here = (text: string): string =>
     text
       .replaceAll('10.0.0.', '127.0.0.')

@@ -13,9 +13,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Cluster, connect } from '@holdfast/client'
+import getPort from 'get-port'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
 import { Store } from '../examples/store.ts'
-import { freePort } from './free-port.ts'
 import { type Program, startProgram } from './program.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
@@ -93,7 +93,7 @@ test('store.ts refuses who had the lock before, also when the holder after it ha
 })
 
 test('http-service.ts: whoever hangs up, stands still or is killed leaves no half a cart', async () => {
-  const ports = [await freePort(), await freePort()]
+  const ports = [await getPort(), await getPort()]
   const [slow, quick] = ports.map((port, at) =>
     start('http-service', [file, String(port)], at === 0 ? forEver : 0),
   )
@@ -225,7 +225,7 @@ test('migrate.ts: what was half made is made again, and whoever comes later find
 
 /** The last test, as most nodes are gone after it. */
 test('http-service.ts: answers 503 in time when the cluster has no majority', async () => {
-  const port = await freePort()
+  const port = await getPort()
   const service = start('http-service', [file, String(port)])
   await service.said(/ready/)
   for (const name of ['n2', 'n3']) {

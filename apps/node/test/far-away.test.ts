@@ -9,6 +9,7 @@ import {
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
+import getPort from 'get-port'
 import { expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'
@@ -43,19 +44,11 @@ async function startProxy(port: number): Promise<Server> {
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port
 
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const port = portOf(server)
-  await new Promise((resolve) => server.close(resolve))
-  return port
-}
-
 test('with timing `wan`, nodes gather and take one back over round trips of half a second', async () => {
   const dataDir = await folderOfTest()
   const places = await Promise.all(
     names.map(async (name) => {
-      const port = await freePort()
+      const port = await getPort()
       const proxy = await startProxy(port)
       return { name, port, proxy, address: `ws://127.0.0.1:${portOf(proxy)}` }
     }),

@@ -1,24 +1,15 @@
 import { execFile } from 'node:child_process'
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import getPort from 'get-port'
 import { expect, test } from 'vitest'
 import { folderOfTest } from './folder.ts'
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
-}
 
 test('workers of node:cluster share no port and no folder', async () => {
   const folder = await folderOfTest()
   const shared = [
-    { listen: { port: await freePort() } },
-    { http: { port: await freePort() } },
+    { listen: { port: await getPort() } },
+    { http: { port: await getPort() } },
     { dataDir: join(folder, 'x'.repeat(100)) },
   ]
   const script = join(import.meta.dirname, 'two-workers.ts')

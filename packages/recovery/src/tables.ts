@@ -1,6 +1,9 @@
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
 
-/** The part of a view that recovery needs. */
+/**
+ * The part of a view that recovery needs.
+ * `EngineView` has the same fields. Both exist, so that users can take either package without the other.
+ */
 export interface RecoveryView {
   readonly epoch: Epoch
   /** Higher in a cluster that was founded later. Only the tables use it. */

@@ -18,7 +18,7 @@ export interface EventQueue {
   popUntil(until: Instant): ScheduledEvent | undefined
 }
 
-/** A binary heap by time and sequence, so that the order never depends on chance. */
+/** A binary heap by time and sequence. `Schedule` of the primitives cannot serve: it keeps no order among equal times. */
 export function createEventQueue(): EventQueue {
   const heap: ScheduledEvent[] = []
   let scheduled = 0

@@ -3,7 +3,7 @@ import { createRandom } from '@holdfast/primitives'
 import { heapBytes } from './heap-bytes.ts'
 import { LoneNode } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
-import { formatTable } from './table.ts'
+import { tableOf } from './table.ts'
 
 export interface NameRow {
   readonly held: number
@@ -48,7 +48,7 @@ export function nameTable(rows: readonly NameRow[]): string {
     bytes.toFixed(0),
   ])
   const titles = ['locks held', 'µs/new name', 'µs/conversion up and down', 'bytes/lock']
-  return formatTable(titles, cells)
+  return tableOf(titles, cells)
 }
 
 interface Table {

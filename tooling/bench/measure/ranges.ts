@@ -4,7 +4,7 @@ import { createRandom, type Random } from '@holdfast/primitives'
 import type { LockRange } from '@holdfast/session'
 import { LoneNode } from './lone-node.ts'
 import { measureRounds } from './rounds.ts'
-import { formatTable } from './table.ts'
+import { tableOf } from './table.ts'
 
 export interface RangeRow {
   readonly name: string
@@ -78,7 +78,7 @@ export function rangeTable(rows: readonly RangeRow[]): string {
     row.microseconds.toFixed(1),
     row.ratio.toFixed(2),
   ])
-  return formatTable(['', 'locks held', 'µs/pair', 'ratio'], cells)
+  return tableOf(['', 'locks held', 'µs/pair', 'ratio'], cells)
 }
 
 /** Slots are far enough apart for a free range of the same length between them. */

@@ -2,10 +2,10 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
+import getPort from 'get-port'
 import type { Pair } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
 import { makeFolder, removeFolder } from './folder.ts'
-import { findFreePort } from './free-port.ts'
 
 export interface Server extends AsyncDisposable {
   readonly port: number
@@ -40,7 +40,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const { program, user, endWith = 'SIGKILL' } = options
   const folder = makeFolder()
   if (user !== undefined) execFileSync('chown', [user, folder])
-  const port = await findFreePort()
+  const port = await getPort()
   options.prepare?.(folder, port)
   // The kernel ends the program with this process, even when this process is killed.
   const command = [

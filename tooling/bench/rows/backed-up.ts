@@ -3,11 +3,11 @@
  * so, too. This etcd has one member, so it sends no messages to others.
  */
 import { connect, type Lockspace } from '@holdfast/client'
+import getPort from 'get-port'
 import { compare } from '../measure/compare.ts'
 import type { Pair } from '../measure/lanes.ts'
 import type { Finding, Row } from '../measure/row.ts'
 import { openEtcdLocks, startEtcd } from '../peers/etcd.ts'
-import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
@@ -20,7 +20,7 @@ export const backedUpRows: readonly Row[] = [128, 1].map((inFlight) => ({
 }))
 
 async function measure(inFlight: number, forMs: number): Promise<Finding> {
-  const ports = await Promise.all([1, 2, 3].map(findFreePort))
+  const ports = await Promise.all([1, 2, 3].map(() => getPort()))
   await using sides = new AsyncDisposableStack()
   const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
   const addresses = await Promise.all(members.map((member) => member.hear()))

@@ -1,8 +1,8 @@
 /** What one client or one failure costs a node, and a modest client of that node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect, type Lock, type Lockspace } from '@holdfast/client'
+import getPort from 'get-port'
 import type { Finding, Row } from '../measure/row.ts'
-import { findFreePort } from '../peers/free-port.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { BOUND_MS } from './turns.ts'
@@ -112,7 +112,7 @@ export const burdenRows: readonly Row[] = Object.entries(burdens).map(([name, bu
 }))
 
 async function measure({ nodes = 1, prepare }: Burden): Promise<Finding> {
-  const ports = await atOnce(nodes, findFreePort)
+  const ports = await atOnce(nodes, () => getPort())
   await using sides = new AsyncDisposableStack()
   const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
   const addresses = await Promise.all(members.map((member) => member.hear()))

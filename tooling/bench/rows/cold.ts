@@ -3,10 +3,10 @@
  * Here all processes are new in each round, on both sides. The client connects without options.
  */
 
+import getPort from 'get-port'
 import { type Compared, compared, inMs, medians } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { makeFolder, removeFolder } from '../peers/folder.ts'
-import { findFreePort } from '../peers/free-port.ts'
 import { startRedis } from '../peers/redis.ts'
 import { untilListening } from '../peers/server.ts'
 import { type Side, startSide } from '../sides/start-side.ts'
@@ -81,7 +81,7 @@ interface Newcomer {
 
 async function openHoldfast(): Promise<Newcomer> {
   const folder = makeFolder()
-  const port = await findFreePort()
+  const port = await getPort()
   const daemon = startSide('daemon', port, folder)
   await untilListening(port)
   return newcomer('holdfast', `ws://127.0.0.1:${port}`, async () => {

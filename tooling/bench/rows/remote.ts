@@ -1,8 +1,8 @@
 /** Locks of a program with a node of its own, mastered by another node. */
 import { createNode } from '@holdfast/node'
+import getPort from 'get-port'
 import { compare } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from '../sides/tokens.ts'
 import { rate, thousands, unlocking } from './client.ts'
@@ -22,7 +22,7 @@ export const remoteRows: readonly Row[] = [
 
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using master = startSide('master', MANY)
-  const port = await findFreePort()
+  const port = await getPort()
   master.say(`ws://127.0.0.1:${port}`)
   await using node = await createNode({
     name: 'near',

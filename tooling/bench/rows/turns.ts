@@ -1,7 +1,7 @@
 /** How long a node with many names stands still while the cluster changes. */
 
+import getPort from 'get-port'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { findFreePort } from '../peers/free-port.ts'
 import { startSide } from '../sides/start-side.ts'
 
 export const BOUND_MS = 20
@@ -19,7 +19,7 @@ export const turnRows: readonly Row[] = [
 async function measure({ many }: MeasureOptions): Promise<Finding> {
   await using host = startSide('host', many)
   const address = await host.hear()
-  await using _joiner = startSide('joiner', await findFreePort(), address)
+  await using _joiner = startSide('joiner', await getPort(), address)
   host.say('measure')
   const { p999, longest } = JSON.parse(await host.hear()) as Record<'p999' | 'longest', number>
   const names = many.toLocaleString('en')

@@ -8,20 +8,16 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { menu } from './faults/menu.ts'
 import { readHistory } from './history/read-history.ts'
-import { type Arguments, readArguments, usage } from './run/args.ts'
+import { type Arguments, readArguments } from './run/args.ts'
 import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
 import { judgeRun, type Outcome } from './run/outcome.ts'
 import { formatOutcome } from './run/report.ts'
 import { type Played, run } from './run/run.ts'
 
-const EXIT = { green: 0, red: 1, usage: 64, skipped: 77 } as const
+const EXIT = { green: 0, red: 1, skipped: 77 } as const
 
 async function main(argv: readonly string[]): Promise<number> {
   const options = readArguments(argv)
-  if ('error' in options) {
-    console.error(`${options.error}\n\n${usage}`)
-    return EXIT.usage
-  }
   if (options.list) {
     for (const { name, about } of menu) console.log(`${name.padEnd(16)} ${about}`)
     return EXIT.green

@@ -3,7 +3,7 @@
  * finds them.
  */
 import process from 'node:process'
-import { type Arguments, readArguments, usage } from './cli/args.ts'
+import { type Arguments, readArguments } from './cli/args.ts'
 import { hunt } from './cli/hunt.ts'
 import { replay } from './cli/replay.ts'
 import { plants } from './plants/plants.ts'
@@ -20,10 +20,4 @@ async function run(options: Arguments): Promise<number> {
   return sweep(options)
 }
 
-const options = readArguments(process.argv.slice(2))
-if ('error' in options) {
-  console.error(`${options.error}\n\n${usage}`)
-  process.exitCode = 64
-} else {
-  process.exitCode = await run(options)
-}
+process.exitCode = await run(readArguments(process.argv.slice(2)))

@@ -1,3 +1,4 @@
+import { markdownTable } from 'markdown-table'
 import type { FaultReport, Outcome } from './outcome.ts'
 
 /** The most violations that are printed in words. */
@@ -11,7 +12,7 @@ export function formatOutcome(outcome: Outcome): string {
   const shown = violations.slice(0, SHOWN_MAX).map(({ checker, what }) => `${checker}: ${what}`)
   const more = violations.length - shown.length
   return [
-    ...formatTable([titles, ...rows]),
+    markdownTable([titles, ...rows]),
     '',
     ...shown,
     ...(more > 0 ? [`and ${more} more`] : []),
@@ -35,15 +36,3 @@ function cellsOf(report: FaultReport): readonly string[] {
 }
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
-
-function formatTable(rows: readonly (readonly string[])[]): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, column) =>
-    Math.max(...rows.map((row) => row[column]?.length ?? 0)),
-  )
-  return rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  )
-}

@@ -1,4 +1,4 @@
-import { parseArgs } from 'node:util'
+import { Command, InvalidArgumentError } from 'commander'
 import type { ForcedOptions } from '../draw/draw-options.ts'
 
 export interface Arguments {
@@ -31,56 +31,32 @@ export function forcedText({ schedule, long, programs }: Arguments): string {
   return `${script}${long ? ' --long' : ''}${programs ? ' --programs' : ''}`
 }
 
-export const usage = `pnpm swarm [--seeds N] [--from S] [--jobs 2] [--json]   play N worlds
-pnpm swarm --seed S [--trace] [--shrink]               play one world, show its end
-pnpm swarm --plant NAME [--seeds N]                    plant a bug; succeeds when it is found
-pnpm swarm --plant all | --plant list                  all bugs, one after the other; their names
-           --long                                      over a minute each, with the timing of production
-           --programs                                  the clients are programs with the real client library
-           --schedule NAME                             every world runs this hand-written script`
-
-export function readArguments(argv: readonly string[]): Arguments | { readonly error: string } {
-  try {
-    const { values } = parseArgs({
-      args: [...argv].filter((argument) => argument !== '--'),
-      options: {
-        seeds: { type: 'string' },
-        from: { type: 'string', default: '1' },
-        seed: { type: 'string' },
-        trace: { type: 'boolean', default: false },
-        shrink: { type: 'boolean', default: false },
-        plant: { type: 'string' },
-        schedule: { type: 'string' },
-        long: { type: 'boolean', default: false },
-        programs: { type: 'boolean', default: false },
-        jobs: { type: 'string', default: '2' },
-        json: { type: 'boolean', default: false },
-      },
-    })
-    const { trace, shrink, plant, schedule, long, programs, json } = values
-    const seeds = values.seeds ?? (plant === undefined ? '200' : '3000')
-    return {
-      seeds: wholeNumber('--seeds', seeds),
-      from: wholeNumber('--from', values.from),
-      seed: values.seed === undefined ? undefined : wholeNumber('--seed', values.seed),
-      trace,
-      shrink,
-      plant,
-      schedule,
-      long,
-      programs,
-      jobs: wholeNumber('--jobs', values.jobs),
-      json,
-    }
-  } catch (error) {
-    return { error: error instanceof Error ? error.message : String(error) }
-  }
+/** Ends the process after `--help`, and with 64 after a mistake. */
+export function readArguments(argv: readonly string[]): Arguments {
+  const given = new Command('pnpm swarm')
+    .description('Plays simulated worlds of whole nodes, one from each seed.')
+    .option('--seeds <n>', 'how many worlds (default: 200; with --plant at most 3000)', wholeNumber)
+    .option('--from <seed>', 'the first seed', wholeNumber, 1)
+    .option('--seed <seed>', 'play one world, and show its end', wholeNumber)
+    .option('--trace', 'with --seed: show all that happens', false)
+    .option('--shrink', 'with --seed: find a smaller world that fails', false)
+    .option('--plant <name>', 'plant a bug, and succeed when it is found; or all, or list')
+    .option('--schedule <name>', 'every world runs this script')
+    .option('--long', 'over a minute each, with the timing of production', false)
+    .option('--programs', 'the clients are programs with the real client library', false)
+    .option('--jobs <n>', 'worker processes', wholeNumber, 2)
+    .option('--json', 'the report as one object', false)
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))
+    .parse(
+      argv.filter((argument) => argument !== '--'),
+      { from: 'user' },
+    )
+    .opts<Omit<Arguments, 'seeds'> & { readonly seeds?: number }>()
+  return { seeds: given.plant === undefined ? 200 : 3_000, ...given }
 }
 
-function wholeNumber(option: string, text: string): number {
+function wholeNumber(text: string): number {
   const value = Number(text)
-  if (!Number.isSafeInteger(value) || value < 1) {
-    throw new RangeError(`${option} takes a whole number from 1 up, not "${text}"`)
-  }
-  return value
+  if (Number.isSafeInteger(value) && value >= 1) return value
+  throw new InvalidArgumentError('Give a whole number from 1 up.')
 }

@@ -9,6 +9,9 @@ catalogs:
     '@bomb.sh/tab':
       specifier: 0.0.23
       version: 0.0.23
+    '@humanwhocodes/momoa':
+      specifier: 3.3.15
+      version: 3.3.15
     '@msgpack/msgpack':
       specifier: 3.1.3
       version: 3.1.3
@@ -196,6 +199,9 @@ importers:
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
+      '@humanwhocodes/momoa':
+        specifier: 'catalog:'
+        version: 3.3.15
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
@@ -853,6 +859,10 @@ packages:
     resolution: {integrity: sha512-wtF6h+DY6M3YaDBPAmvuuA6jV8Sif9MjtOI5euKFWRgCDl5PeDpPsHR9u2l6St5ceY8AZgoNDww5+HvEsXFsGg==}
     engines: {node: '>=6'}
     hasBin: true
+
+  '@humanwhocodes/momoa@3.3.15':
+    resolution: {integrity: sha512-hdgsC0locD2iTog8xzA/gl/d/vlyh0OUj4hWKSrmFA3OOLT9ykxsSCVN8BWuyz0qkunbSGtsPSeJduK7r3hihQ==}
+    engines: {node: '>=18'}
 
   '@inquirer/ansi@2.1.2':
     resolution: {integrity: sha512-gs91nc/KlpNAEWKdSrxZ+Sqwv/IxWMXvGkORdr0gmAz1eDre1o9Y7RCusRMS78TvUyNGiy+nPjQpIsMk2FDZfg==}
@@ -3277,6 +3287,8 @@ snapshots:
       long: 5.3.2
       protobufjs: 7.6.6
       yargs: 17.7.3
+
+  '@humanwhocodes/momoa@3.3.15': {}
 
   '@inquirer/ansi@2.1.2': {}
 

@@ -5,6 +5,7 @@ packages:
 
 catalog:
   '@bomb.sh/tab': 0.0.23
+  '@humanwhocodes/momoa': 3.3.15
   '@msgpack/msgpack': 3.1.3
   '@stryker-mutator/api': 10.1.1
   '@stryker-mutator/core': 10.1.1

@@ -1,7 +1,11 @@
-import { existsSync } from 'node:fs'
-import { parseEnv } from 'node:util'
+import { stat } from 'node:fs/promises'
+import { readPemFile, readTokenFile } from '@holdfast/driver'
+import { readPlain, readVariables } from '@holdfast/primitives'
 import { readTypedAddresses } from './address.ts'
 import { readGivenFile } from './given-file.ts'
+import { ignoredVariables } from './ignored-variables.ts'
+import { readSettings } from './settings-file.ts'
+import { warnOn } from './warning.ts'
 
 /** How the command reaches the cluster. */
 export interface Access {
@@ -19,6 +23,7 @@ export interface AccessOptions {
   readonly address?: string
   readonly cluster?: string
   readonly tokenFile?: string
+  readonly json?: boolean
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -34,46 +39,73 @@ const CHOICES = [
   'HOLDFAST_CLIENT_TOKEN_FILE',
 ]
 
+const OF_FILE = [...CHOICES, 'HOLDFAST_TLS_CA']
+
+type Warn = (sentence: string) => void
+
 /**
  * Reads the flags, then the environment, then the file of the machine, then the defaults. An empty variable counts as
- * not set.
+ * not set. `warn` hears of all that was given and counts for nothing.
  */
 export async function readAccess(
-  { address, cluster, tokenFile }: AccessOptions,
+  { address, cluster, tokenFile, json = false }: AccessOptions,
   environment: Environment,
+  warn: Warn = warnOn(json),
 ): Promise<Access> {
-  const given = withoutEmpty({
+  const ignored = ignoredVariables(environment, [...OF_FILE, 'HOLDFAST_CLIENT_SETTINGS'])
+  if (ignored !== undefined) warn(ignored)
+  if (cluster === '') warn('--cluster is empty, and counts as not given')
+  if (tokenFile === '') warn('--token-file is empty, and counts as not given')
+  const given = readVariables({
     ...environment,
     HOLDFAST_ADDRESS: address ?? environment['HOLDFAST_ADDRESS'],
     HOLDFAST_CLUSTER: cluster ?? environment['HOLDFAST_CLUSTER'],
     HOLDFAST_CLIENT_TOKEN_FILE: tokenFile ?? environment['HOLDFAST_CLIENT_TOKEN_FILE'],
   })
-  // A token is for its own cluster only, so the file and the caller never supply a half each.
-  const isOwnChoice = CHOICES.some((name) => name in given)
-  const ofMachine = isOwnChoice ? {} : await readMachineFile(given['HOLDFAST_CLIENT_SETTINGS'])
-  const all = { ...ofMachine, ...given }
-  const authority = all['HOLDFAST_TLS_CA']
+  const all = { ...(await readMachineFile(given, warn)), ...given }
+  const { HOLDFAST_TLS_CA: authority, HOLDFAST_CLIENT_TOKEN: token } = all
+  const path = all['HOLDFAST_CLIENT_TOKEN_FILE']
+  const ofFile = path && (await readGivenFile('the token file', path, readTokenFile))
+  if (tokenFile === undefined && ofFile && token && ofFile !== token.trim()) {
+    warn('HOLDFAST_CLIENT_TOKEN differs from HOLDFAST_CLIENT_TOKEN_FILE; the file counts')
+  }
   return {
     addresses: readTypedAddresses(address ?? all['HOLDFAST_ADDRESS'] ?? 'localhost'),
-    cluster: all['HOLDFAST_CLUSTER'] ?? 'holdfast',
-    token: await tokenIn(all),
+    cluster: readPlain(all['HOLDFAST_CLUSTER'] ?? 'holdfast'),
+    token: ofFile ?? token?.trim(),
     ...(authority === undefined
       ? {}
-      : { ca: await readGivenFile('the certificate of the authority', authority) }),
+      : { ca: await readGivenFile('the certificate of the authority', authority, readPemFile) }),
   }
 }
 
-async function readMachineFile(given: string | undefined): Promise<Environment> {
-  if (given === undefined && !existsSync(MACHINE_FILE)) return {}
-  return withoutEmpty(parseEnv(await readGivenFile('the settings file', given ?? MACHINE_FILE)))
+async function readMachineFile(given: Environment, warn: Warn): Promise<Environment> {
+  const named = given['HOLDFAST_CLIENT_SETTINGS']
+  // A token is for its own cluster only, so the file and the caller never supply a half each.
+  if (CHOICES.some((name) => name in given)) {
+    const why = 'you gave an address, a token or a cluster'
+    if (named !== undefined) warn(`HOLDFAST_CLIENT_SETTINGS is not read: ${why}`)
+    return {}
+  }
+  if (named === undefined && !(await hasMachineFile(warn))) return {}
+  const path = named ?? MACHINE_FILE
+  const variables = readSettings(path, await readGivenFile('the settings file', path), warn)
+  const ignored = ignoredVariables(variables, OF_FILE)
+  if (ignored !== undefined) warn(`${path}: ${ignored}`)
+  const own = readVariables(variables)
+  if (OF_FILE.every((name) => !(name in own)))
+    warn(`${path} has no setting, such as HOLDFAST_ADDRESS`)
+  return own
 }
 
-async function tokenIn(variables: Environment): Promise<string | undefined> {
-  const path = variables['HOLDFAST_CLIENT_TOKEN_FILE']
-  if (path === undefined) return variables['HOLDFAST_CLIENT_TOKEN']
-  return (await readGivenFile('the token file', path)).trim()
-}
-
-function withoutEmpty(variables: Environment): Environment {
-  return Object.fromEntries(Object.entries(variables).filter(([, value]) => Boolean(value)))
+/** In a folder that the user may not enter, nobody can tell whether the file is there. */
+async function hasMachineFile(warn: Warn): Promise<boolean> {
+  try {
+    await stat(MACHINE_FILE)
+    return true
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    if (code !== 'ENOENT' && code !== 'ENOTDIR') warn(`the settings file is not read: ${message}`)
+    return false
+  }
 }

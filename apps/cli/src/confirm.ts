@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createInterface } from 'node:readline/promises'
 import type { Readable, Writable } from 'node:stream'
+import { readWord } from '@holdfast/primitives'
 import { EXIT, ExitError, usageError } from './exit-code.ts'
 import type { Terminal } from './terminal.ts'
 
@@ -22,7 +23,7 @@ export async function confirm(
     // Ctrl-C and Ctrl-D close the reader, and may reject the question.
     const closed = once(reader, 'close').then(() => 'no')
     const answer = await Promise.race([reader.question(`${PROMPT}: `), closed]).catch(() => 'no')
-    if (answer.trim() !== 'yes')
+    if (readWord(answer) !== 'yes')
       throw new ExitError('nothing was changed', { exitCode: EXIT.failed })
   } finally {
     reader.close()

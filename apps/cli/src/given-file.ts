@@ -1,12 +1,17 @@
-import { readFile } from 'node:fs/promises'
+import { readTextFile } from '@holdfast/driver'
 import { usageError } from './exit-code.ts'
 
 /** Reads a file that the user has named. `what` says what it is, for the error. */
-export async function readGivenFile(what: string, path: string): Promise<string> {
+export async function readGivenFile(
+  what: string,
+  path: string,
+  read: (path: string) => Promise<string> = readTextFile,
+): Promise<string> {
   try {
-    return await readFile(path, 'utf8')
+    return await read(path)
   } catch (cause) {
     const detail = cause instanceof Error ? cause.message : String(cause)
-    throw usageError(`${what} cannot be read: ${detail}`, { cause })
+    const named = detail.includes(path.trim()) ? what : `${what} ${path}`
+    throw usageError(`${named} cannot be read: ${detail}`, { cause })
   }
 }

@@ -1,11 +1,10 @@
 /** The flags of all commands that use a cluster. */
-import type { Command } from 'commander'
+import { readWord } from '@holdfast/primitives'
+import type { Command, Option } from 'commander'
 import type { AccessOptions } from './access.ts'
 import { createTerminal, type Terminal } from './terminal.ts'
 
-export interface GlobalOptions extends AccessOptions {
-  readonly json?: boolean
-}
+export type GlobalOptions = AccessOptions
 
 export function withAccess(command: Command): Command {
   return command
@@ -16,6 +15,12 @@ export function withAccess(command: Command): Command {
     .option('--cluster <name>', 'the name of the cluster (HOLDFAST_CLUSTER)')
     .option('--token-file <file>', 'the token of clients (HOLDFAST_CLIENT_TOKEN_FILE)')
     .option('--json', 'for programs: JSON on both streams')
+}
+
+/** Lets a flag with choices take them in any letter case. */
+export function inAnyCase(option: Option): Option {
+  const { parseArg } = option
+  return option.argParser((text, before) => parseArg?.(readWord(text), before))
 }
 
 export function terminalFor({ json = false }: GlobalOptions): Terminal {

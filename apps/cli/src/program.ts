@@ -4,9 +4,11 @@ import { readAccess } from './access.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './exit-code.ts'
-import { type GlobalOptions, terminalFor, withAccess } from './global-options.ts'
+import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './global-options.ts'
+import { ignoredVariables } from './ignored-variables.ts'
 import { addClusterCommands, addOperatorCommands } from './operator-commands.ts'
 import { addRun } from './run-command.ts'
+import { warnOn } from './warning.ts'
 import { wholeNumber } from './whole-number.ts'
 
 export interface ProgramOptions {
@@ -114,10 +116,14 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
     .option('--data <folder>', 'the folder for the data of the nodes', '.holdfast')
     .option('--cluster <name>', 'the name of the cluster', 'holdfast')
     .addOption(
-      new Option('--timing <profile>', 'of a new cluster').choices(['default', 'fast', 'wan']),
+      inAnyCase(
+        new Option('--timing <profile>', 'of a new cluster').choices(['default', 'fast', 'wan']),
+      ),
     )
     .option('--json', 'for programs: JSON on both streams')
     .action(async ({ nodes, port, data, cluster = 'holdfast', timing, json }: UpFlags) => {
+      const ignored = ignoredVariables(process.env, [])
+      if (ignored !== undefined) warnOn(json === true)(ignored)
       const { up } = await import('./commands/up.ts')
       onExitCode(
         await up({

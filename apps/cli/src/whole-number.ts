@@ -1,8 +1,9 @@
+import { readWhole } from '@holdfast/primitives'
 import { usageError } from './exit-code.ts'
 
 /** The value of a flag as a whole number between these two. */
 export function wholeNumber(flag: string, text: string, least: number, most: number): number {
-  const number = /^\d+$/.test(text) ? Number(text) : Number.NaN
+  const number = readWhole(text) ?? Number.NaN
   if (number >= least && number <= most) return number
   throw usageError(`${flag} ${text} must be a whole number from ${least} to ${most}`)
 }

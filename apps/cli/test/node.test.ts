@@ -44,9 +44,15 @@ test('refuses to be reached from other machines without TLS', async () => {
   expect(stderr()).toMatch(/^holdfast: host: .* needs TLS: give --tls-cert FILE and --tls-key FILE/)
 })
 
-test('leaves in order at SIGTERM and ends with 0', async () => {
-  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--log', 'json'])
+test('takes its settings and its token from files of Windows, and leaves in order at SIGTERM', async () => {
+  const [token, config] = [join(folder, 'token'), join(folder, 'node.json')]
+  await writeFile(token, '\ufeffa-token-from-a-file\r\n', 'utf16le')
+  await writeFile(config, '\ufeff{ "name": "n1", "log": "JSON" }\r\n', 'utf16le')
+  const environment = { HOLDFAST_CLIENT_TOKEN_FILE: token }
+  const { child, ended, said, stdout } = daemon(['--config', config], environment)
   await said('"activated"')
+  const address = /listens at ([^"]+)/.exec(stdout())?.[1] ?? ''
+  await (await connect(address, { token: 'a-token-from-a-file\n' })).close()
   child.kill('SIGTERM')
   expect((await ended).code).toBe(0)
   const lines = stdout().trim().split('\n')

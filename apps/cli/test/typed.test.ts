@@ -9,11 +9,16 @@ import { readTypedAddresses } from '../src/address.ts'
 import { parseDuration } from '../src/duration.ts'
 import { folderOfTest } from './folder.ts'
 
-test.each(['', ' , ', 'ftp://n1:7400', 'n1:99999', 'two words', 'n1:port'])(
+test.each(['', ' , ', 'ftp://n1:7400', 'n1:99999', 'n1 7400', 'n1: 7400', 'n1:port'])(
   '"%s" is no address',
   (typed) => {
     expect(() => readTypedAddresses(typed)).toThrow(/is no address: it looks like localhost:7400/)
   },
+)
+
+test.each(['n1 n2:1', 'n1;n2:1', '"n1, n2:1,"', '["n1", "n2:1"]', 'n1\r\nWSS://n2:1'])(
+  '%j are two addresses',
+  (typed) => expect(readTypedAddresses(typed)).toEqual(['wss://n1:7400', 'wss://n2:1']),
 )
 
 test.each([
@@ -23,6 +28,11 @@ test.each([
   ['3m', 180_000],
   ['1h30m', 5_400_000],
   ['1m0.5s20ms', 60_520],
+  ['5min', 300_000],
+  [' 2 Seconds\r', 2_000],
+  ['1 hour 30 mins', 5_400_000],
+  ['PT1M30S', 90_000],
+  ['1.1', 1_100],
   ['12h', 43_200_000],
   ['1000d', 86_400_000_000],
 ])('%s is %d ms', (typed, ms) => {
@@ -31,7 +41,7 @@ test.each([
 
 test('a length of time without its unit, and what is none', () => {
   expect(readDuration('500', 'ms')).toBe(500)
-  for (const typed of ['', 'soon', '-1', '1y', '1 s', '1e3', '1h30', '1h1y']) {
+  for (const typed of ['', 'soon', '-1', '1y', '1,5s', '1e3', '1h30', '1h1y']) {
     expect(() => parseDuration('--wait', typed)).toThrow(`--wait "${typed}" is no length of time`)
   }
 })

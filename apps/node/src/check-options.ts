@@ -1,9 +1,9 @@
 import { UNNOTICED_MS_MAX } from '@holdfast/driver'
 import { checkTiming, type MembershipTiming, TIMINGS } from '@holdfast/membership'
-import { optionFaults } from '@holdfast/primitives'
 import { isLoopback } from '@holdfast/transport-ws'
 import { NodeError } from './errors.ts'
-import { isNodeOptions, isTls } from './option-shapes.ts'
+import { faultsIn } from './option-faults.ts'
+import { optionsSchema, tlsSchema } from './option-schema.ts'
 import type { NodeOptions, NodeTls } from './options.ts'
 
 /** The timing in the options; `undefined` when the node uses that of its cluster. */
@@ -13,13 +13,13 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
 
 /** Throws `NodeError` with all mistakes in the options, so that the caller can correct them together. */
 export function checkOptions(options: NodeOptions): void {
-  const wrong = optionFaults(isNodeOptions, options, 'createNode')
+  const wrong = faultsIn(optionsSchema, options, 'createNode')
   refuse(wrong.length > 0 ? wrong : conflicts(options))
 }
 
 /** The same for the certificates that a running node gets. */
 export function checkTls(tls: NodeTls): void {
-  refuse(optionFaults(isTls, tls, 'renewTls'))
+  refuse(faultsIn(tlsSchema, tls, 'renewTls'))
 }
 
 function refuse(faults: readonly string[]): void {
@@ -31,7 +31,17 @@ function conflicts(options: NodeOptions): readonly string[] {
   const timing = timingOf(options)
   return [
     ...peerFaults(options),
-    ...listenFaults(options),
+    ...lacks(
+      {
+        peers: options.peers ?? [],
+        join: options.join ?? false,
+        host: options.listen?.host ?? '127.0.0.1',
+        // A transport of the program's own has its own means for both.
+        hasPeerToken: (options.peerToken ?? options.transport) !== undefined,
+        hasTls: (options.tls ?? options.transport) !== undefined,
+      },
+      { peerToken: 'the same one', tls: 'tls' },
+    ),
     ...(timing === undefined ? [] : [...checkTiming(timing), ...guardFaults(timing)]),
   ]
 }
@@ -43,25 +53,43 @@ function guardFaults({ guardMs }: MembershipTiming): readonly string[] {
   ]
 }
 
-function listenFaults({ listen, tls, transport }: NodeOptions): readonly string[] {
-  const { host = '127.0.0.1' } = listen ?? {}
-  if (tls !== undefined || transport !== undefined || isLoopback(host)) return []
-  return [
-    `tls is needed to listen on ${host}, where other machines come in; or listen on 127.0.0.1`,
-  ]
+/** What a node is to do, and what it has for that. */
+interface Means {
+  readonly peers: readonly unknown[]
+  readonly join: boolean
+  readonly host: string
+  readonly hasPeerToken: boolean
+  readonly hasTls: boolean
+}
+
+/** What a node lacks. `give` says how the caller supplies it. */
+export function lacks(
+  { peers, join, host, hasPeerToken, hasTls }: Means,
+  give: { readonly peerToken: string; readonly tls: string },
+): readonly string[] {
+  const faults: string[] = []
+  if (peers.length > 0 && !hasPeerToken) {
+    faults.push(
+      `peerToken is missing: nodes need one in common; give ${give.peerToken} on every node`,
+    )
+  }
+  if (join && peers.length === 0) {
+    faults.push('join: there is nobody to join; name at least one node in peers')
+  }
+  if (!hasTls && !isLoopback(host)) {
+    const fault = `host: other machines come in at ${host}, which needs TLS`
+    faults.push(`${fault}: give ${give.tls}, or listen on 127.0.0.1`)
+  }
+  return faults
 }
 
 function peerFaults(options: NodeOptions): readonly string[] {
-  const { name, peers = [], peerToken, join = false, transport } = options
+  const { name, peers = [] } = options
   const faults: string[] = []
   const names = [name, ...peers.map(({ node }) => node)]
   if (new Set(names).size < names.length) faults.push('every node of peers needs a name of its own')
   if (options.witness === true && options.votes === 0) {
     faults.push('witness: it needs a vote, so votes cannot be 0')
-  }
-  if (join && peers.length === 0) faults.push('join: name at least one node in peers')
-  if (peers.length > 0 && peerToken === undefined && transport === undefined) {
-    faults.push('peerToken is needed, the same on every node')
   }
   return [...faults, ...tokenFaults(options)]
 }
@@ -73,11 +101,6 @@ function tokenFaults(options: NodeOptions): readonly string[] {
     { peerToken, sparePeerToken },
     { clientToken, spareClientToken },
   ]
-  for (const [key, token] of Object.entries({ ...ofPeers, ...ofClients })) {
-    if (token !== undefined && !/^[\x21-\x7e]{16,256}$/.test(token)) {
-      faults.push(`${key} must be 16 to 256 visible ASCII characters`)
-    }
-  }
   for (const [key, token] of Object.entries(ofClients)) {
     const [same] = Object.entries(ofPeers).find(([, one]) => one === token) ?? []
     if (token === undefined || same === undefined) continue

@@ -1,9 +1,12 @@
 import { randomBytes } from 'node:crypto'
-import { open, readFile, rename } from 'node:fs/promises'
+import { open, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { readTextFile } from '@holdfast/driver'
 import { NodeError } from './errors.ts'
 
-const FILE = 'client-token'
+export function clientTokenPath(dataDir: string): string {
+  return join(dataDir, 'client-token')
+}
 
 /**
  * The client token of a data folder. The first start creates it, readable by its user only. Call this when the
@@ -12,7 +15,7 @@ const FILE = 'client-token'
 export async function keepClientToken(dataDir: string | undefined): Promise<string> {
   const fresh = randomBytes(24).toString('base64url')
   if (dataDir === undefined) return fresh
-  const path = join(dataDir, FILE)
+  const path = clientTokenPath(dataDir)
   const kept = await inFolder(path, () => readKept(path))
   if (kept === '') {
     await inFolder(path, () => writeFresh(path, fresh))
@@ -26,7 +29,7 @@ export async function keepClientToken(dataDir: string | undefined): Promise<stri
 /** Returns an empty text when there is no token. */
 async function readKept(path: string): Promise<string> {
   try {
-    return (await readFile(path, 'utf8')).trim()
+    return (await readTextFile(path)).trim()
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
     throw error

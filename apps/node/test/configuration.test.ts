@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { checkOptions } from '../src/check-options.ts'
 import { readConfiguration } from '../src/daemon/configuration.ts'
 
 const empty = { flags: {}, environment: {} }
@@ -96,12 +97,12 @@ describe('configuration', () => {
     const file = { name: 'node.json', text: '{ "votes": -1, "prot": 7400, "timing": "quick" }' }
     const environment = { HOLDFAST_PORT: '99999', HOLDFAST_CLUSTR: 'x' }
     expect(faults({ flags: { name: 'n 1' }, environment, file })).toEqual([
-      'prot: unknown in the file node.json; did you mean port?',
+      'prot: unknown in line 1 of the file node.json; did you mean port?',
       'HOLDFAST_CLUSTR: unknown variable; did you mean HOLDFAST_CLUSTER?',
       'name: "n 1" in the flag --name must be 1 to 64 characters of a-z A-Z 0-9 . _ -',
       'port: 99999 in the variable HOLDFAST_PORT must be a whole number from 0 to 65535',
-      'votes: -1 in the file node.json must be a whole number from 0 to 100',
-      'timing: "quick" in the file node.json must be default, fast or wan',
+      'votes: -1 in line 1 of the file node.json must be a whole number from 0 to 100',
+      'timing: "quick" in line 1 of the file node.json must be default, fast or wan',
     ])
   })
 
@@ -121,12 +122,12 @@ describe('configuration', () => {
 
   test('does not show a secret that is wrong', () => {
     expect(faults({ flags: { name: 'n1', clientToken: 'short' } })).toEqual([
-      'clientToken: the value in the flag --client-token must be a secret of 16 to 256 characters',
+      'clientToken: the value in the flag --client-token must be a text of 16 to 256 visible ASCII characters, without spaces or line breaks',
     ])
   })
 
   test('a file that is no JSON object is one clear fault', () => {
-    const file = { name: 'node.json', text: '[1' }
+    const file = { name: 'node.json', text: '[1]' }
     expect(faults({ flags: { name: 'n1' }, file })).toEqual([
       'the file node.json must hold one JSON object',
     ])
@@ -143,4 +144,84 @@ describe('configuration', () => {
     const read = readConfiguration({ ...empty, flags: { name: 'n1', host: '0.0.0.0', ...tls } })
     expect(read.ok).toBe(true)
   })
+})
+
+describe('as people write it', () => {
+  const file = (text: string) => ({ name: 'node.json', text })
+
+  test('a file with comments, a last comma, quoted numbers and other spellings of keys', () => {
+    const text = `// ours
+      { "Name": "N1", "port": "7401", /* soon */ "leave-ms": "1.1s", "quick_start": 1, "witness": "No", }`
+    expect(readConfiguration({ ...empty, file: file(text) })).toMatchObject({
+      settings: { name: 'N1', port: 7_401, leaveMs: 1_100, quickStart: true, witness: false },
+    })
+  })
+
+  test('variables with capitals, quotes, line ends and spaces', () => {
+    const environment = {
+      HOLDFAST_NAME: 'N1\r',
+      HOLDFAST_PORT: '"7401"',
+      HOLDFAST_LOG_LEVEL: 'WARNING',
+      HOLDFAST_JOIN: 'On\r',
+      HOLDFAST_DATA_DIR: ' "/var/Data"\r',
+      HOLDFAST_VOTES: '\r',
+      HOLDFAST_PEERS: 'n2 = a:1 n3*2=WSS://b:2/',
+      HOLDFAST_PEER_TOKEN: `${secret}\n`,
+    }
+    expect(readConfiguration({ ...empty, environment })).toMatchObject({
+      settings: {
+        name: 'N1',
+        port: 7_401,
+        logLevel: 'warn',
+        join: true,
+        dataDir: '/var/Data',
+        votes: 1,
+        peers: [{ address: 'wss://a:1' }, { address: 'wss://b:2', votes: 2 }],
+        peerToken: secret,
+      },
+    })
+  })
+
+  test.each([
+    ['{\n  "name": "n1"\n  "port": 1\n}', 'is no JSON at line 3, column 3'],
+    ['{ "peerToken": unquoted }', 'is no JSON at line 1, column 16'],
+    ['\n', 'the file node.json is empty'],
+    ['{ "name": "n1", "dataDir": "gr\ufffdn" }', 'is not UTF-8, but perhaps Latin-1'],
+    ['{ "name": "n1", "leaveMs": "10.000" }', 'must be a whole number'],
+    ['{ "name": "n1", "join": "" }', 'must be true or false'],
+  ])('%j gets one fault, with its cause', (text, cause) => {
+    expect(faults({ file: file(text) })).toEqual([expect.stringContaining(cause)])
+    expect(faults({ file: file(text) })[0]).not.toContain('unquoted')
+  })
+
+  test('what counts for nothing gets a warning, and the node starts', () => {
+    const environment = {
+      HOLDFAST_ADDRESS: 'n1',
+      holdfast_port: '1',
+      HOLDFAST_TLS_CA: 'ca.pem',
+      HOLDFAST_CLIENT_TOKEN: secret,
+      HOLDFAST_CLIENT_TOKEN_FILE: 'token',
+    }
+    const text = '{ "name": "a",\n"name": "b" }'
+    expect(readConfiguration({ ...empty, environment, file: file(text) })).toMatchObject({
+      settings: { name: 'b' },
+      warnings: [
+        'name: given again in line 2 of the file node.json; the last one counts',
+        'HOLDFAST_ADDRESS: a node does not read this variable; see holdfast node --help',
+        'holdfast_port: unknown variable; did you mean HOLDFAST_PORT?',
+        'tlsCa: counts for nothing without tlsCert and tlsKey',
+        'clientTokenFile: is not read, because clientToken is given, too',
+      ],
+    })
+  })
+})
+
+test.each([
+  ['sessionLeaseMs', 1],
+  ['sessionLeaseMs', 3_600_000],
+  ['locksMax', 0],
+  ['locksMax', Number.POSITIVE_INFINITY],
+])('createNode takes %s of %d, and a daemon does not', (key, value) => {
+  expect(() => checkOptions({ name: 'n1', limits: { [key]: value } })).not.toThrow()
+  expect(faults({ flags: { name: 'n1', [key]: String(value) } })).toHaveLength(1)
 })

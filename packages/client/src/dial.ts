@@ -169,7 +169,7 @@ async function dialOne(
 ): Promise<SessionPort | ConnectAttempt> {
   const wrong = faultIn(address)
   if (wrong !== undefined) return fault(address, wrong)
-  const given = tokens.get(address) ?? forAll
+  const given = tokens.get(address) ?? forAll?.trim()
   const token = given ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {

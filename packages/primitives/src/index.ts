@@ -45,3 +45,14 @@ export { hasShape, isEach, isOpenUnion, isShape, isUnion, isWord, secret, worded
 export { faultIn, optionFaults } from './shape-fault.ts'
 export type { TimerTable } from './timer-table.ts'
 export { createTimerTable } from './timer-table.ts'
+export {
+  encodingFault,
+  encodingOf,
+  readList,
+  readMillis,
+  readPlain,
+  readSwitch,
+  readVariables,
+  readWhole,
+  readWord,
+} from './typed.ts'

@@ -1,3 +1,4 @@
+import { encodingOf } from '@holdfast/primitives'
 import type { TlsSettings } from './options.ts'
 
 type Pem = { readonly [Key in keyof TlsSettings]: Buffer }
@@ -5,8 +6,14 @@ type Pem = { readonly [Key in keyof TlsSettings]: Buffer }
 /** The certificates and the key, in the form that the TLS of Node.js takes. */
 export function pemOf({ cert, key, ca }: TlsSettings): Pem {
   return {
-    ...(cert === undefined ? {} : { cert: Buffer.from(cert) }),
-    ...(key === undefined ? {} : { key: Buffer.from(key) }),
-    ...(ca === undefined ? {} : { ca: Buffer.from(ca) }),
+    ...(cert === undefined ? {} : { cert: inUtf8(cert) }),
+    ...(key === undefined ? {} : { key: inUtf8(key) }),
+    ...(ca === undefined ? {} : { ca: inUtf8(ca) }),
   }
+}
+
+/** A program may pass the bytes of a file in UTF-16. Node.js would take such an authority for none. */
+function inUtf8(pem: string | Uint8Array): Buffer {
+  const bytes = Buffer.from(pem)
+  return Buffer.from(new TextDecoder(encodingOf(bytes)).decode(bytes))
 }

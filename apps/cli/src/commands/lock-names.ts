@@ -18,7 +18,9 @@ export async function lockNames(
 ): Promise<readonly string[]> {
   setTimeout(() => process.exit(EXIT.unavailable), WAIT_MS).unref()
   try {
-    await using cluster = await openCluster(await readAccess(flags, process.env), { patienceMs: 0 })
+    // A warning would land in the line that the user types.
+    const access = await readAccess(flags, process.env, () => undefined)
+    await using cluster = await openCluster(access, { patienceMs: 0 })
     const names = (await findLocks(cluster, {}))
       .filter(({ resource }) => resource.space === nameOfText(space))
       .map(({ resource: { path, name } }) => textOfName(path?.[0] ?? name))

@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises'
+import { readPath } from '@holdfast/driver'
 import { runDaemon } from '@holdfast/node/daemon'
 import { readConfiguration } from '@holdfast/node/settings'
+import { readVariables } from '@holdfast/primitives'
 import { usageError } from '../exit-code.ts'
 import { readGivenFile } from '../given-file.ts'
 
@@ -9,13 +11,15 @@ export async function node(
   flags: Readonly<Record<string, string | boolean | undefined>>,
 ): Promise<number> {
   const { config, endWithStdin, ...others } = flags
-  const path = typeof config === 'string' ? config : process.env['HOLDFAST_CONFIG'] || undefined
+  const typed = typeof config === 'string' ? config : readVariables(process.env)['HOLDFAST_CONFIG']
+  const path = typed === undefined ? undefined : readPath(typed)
   const read = readConfiguration({
     flags: Object.fromEntries(Object.entries(others).map(([key, value]) => [key, textOf(value)])),
     environment: process.env,
     ...(path === undefined ? {} : { file: { name: path, text: await readConfigFile(path) } }),
   })
   if (!read.ok) throw usageError(read.faults.join('\nholdfast: '))
+  for (const warning of read.warnings ?? []) process.stderr.write(`holdfast: ${warning}\n`)
   return runDaemon({ settings: read.settings, endWithStdin: endWithStdin === true })
 }
 
@@ -27,7 +31,9 @@ async function readConfigFile(path: string): Promise<string> {
   const text = await readGivenFile('the configuration', path)
   const mode = process.platform === 'win32' ? 0 : (await stat(path)).mode
   const rights = [
-    ...(mode & OTHERS_READ && /"\w*(client|peer)Token"/i.test(text) ? ['read the token in'] : []),
+    ...(mode & OTHERS_READ && /(client|peer)[ _-]?Token\s*"/i.test(text)
+      ? ['read the token in']
+      : []),
     ...(mode & OTHERS_WRITE ? ['change'] : []),
   ]
   for (const right of rights) {

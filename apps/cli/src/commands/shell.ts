@@ -1,4 +1,6 @@
 import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import { readTextStream } from '@holdfast/driver'
 import type { Access } from '../access.ts'
 import { EXIT } from '../exit-code.ts'
 import { readGivenFile } from '../given-file.ts'
@@ -32,9 +34,16 @@ export async function shell(request: ShellRequest): Promise<number> {
     file: file ?? 'standard input',
   }
   try {
-    if (file === undefined)
-      return await runScript(createInterface({ input: process.stdin }), options)
-    const lines = (await readGivenFile('the script', file)).split(/\r?\n/)
+    if (file === undefined) {
+      const input = Readable.from(readTextStream(process.stdin))
+      // The end of standard input, below, is no error.
+      input.on('error', () => undefined)
+      return await runScript(
+        createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY }),
+        options,
+      )
+    }
+    const lines = (await readGivenFile('the script', file)).split('\n')
     return checkScript(lines, options) ? await runScript(lines, options) : EXIT.usage
   } finally {
     options.shell.close()

@@ -8,12 +8,19 @@ import {
   wordsAfter,
   wordsOf,
 } from '@holdfast/lock-engine/script'
+import { encodingFault } from '@holdfast/primitives'
 import { commands } from './commands.ts'
 import type { Line } from './interpret.ts'
 
 /** Reads a line in either form: typed words, or one JSON object. */
 export function readLine(text: string): Line | undefined {
-  return /^\s*\{/.test(text) ? parseJsonLine(text) : parseLine(text, commands)
+  const line = /^\s*\{/.test(text) ? parseJsonLine(text) : parseLine(text, commands)
+  const fault = encodingFault(text)
+  if (fault === undefined || line === undefined) return line
+  // A comment may have any encoding.
+  const word = [line.session, ...line.given.values()].find((one) => encodingFault(one?.value ?? ''))
+  if (word !== undefined) throw new Fault(`this word ${fault}`, { word })
+  return line
 }
 
 /**

@@ -1,12 +1,12 @@
 /** The certificates of a daemon. It reads them at its start, when their files change, and at each SIGHUP. */
 import { unwatchFile, watchFile } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { readPemFile } from '@holdfast/driver'
 import type { Millis } from '@holdfast/primitives'
 import type { Node } from '../create-node.ts'
-import { NodeError } from '../errors.ts'
 import type { NodeTls } from '../options.ts'
 import type { Log } from './log.ts'
 import type { TlsSettings } from './node-settings.ts'
+import { readSettingFile } from './setting-file.ts'
 
 /**
  * Calls `renew` when the files have changed and then rested, so that a new certificate meets its new key. It polls,
@@ -57,14 +57,6 @@ export async function tlsOf({ tlsCert, tlsKey, tlsCa }: TlsSettings): Promise<No
   return tlsCa === undefined ? { cert, key } : { cert, key, ca: await readPem('tlsCa', tlsCa) }
 }
 
-async function readPem(key: string, path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
-    throw new NodeError(`${key}: the file cannot be read: ${detail}`, {
-      code: 'bad-options',
-      cause,
-    })
-  }
+function readPem(key: string, path: string): Promise<string> {
+  return readSettingFile(key, path, readPemFile)
 }

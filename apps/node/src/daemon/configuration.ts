@@ -1,5 +1,8 @@
-import { nearestName } from '@holdfast/primitives'
-import { isLoopback } from '@holdfast/transport-ws'
+import { existsSync } from 'node:fs'
+import { encodingFault, nearestName, readVariables } from '@holdfast/primitives'
+import { lacks } from '../check-options.ts'
+import { shown } from '../option-faults.ts'
+import { type Entry, plainKey, type Remarks, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { flagOf, type Setting, settings, variableOf } from './setting.ts'
 
@@ -13,43 +16,37 @@ export interface ConfigurationSources {
 }
 
 export type Configuration =
-  | { readonly ok: true; readonly settings: NodeSettings }
+  /** `warnings` has a sentence for each thing that was given and counts for nothing. */
+  | { readonly ok: true; readonly settings: NodeSettings; readonly warnings?: readonly string[] }
   /** One sentence for each mistake, with the key, the source and the correction. */
   | { readonly ok: false; readonly faults: readonly string[] }
 
-/** Variables with the same prefix that are no settings of a node. */
-const otherVariables = [
-  'HOLDFAST_ADDRESS',
-  'HOLDFAST_CLIENT_SETTINGS',
-  'HOLDFAST_CLIENT_TOKEN_FILE',
-  'HOLDFAST_CONFIG',
-  'HOLDFAST_LOCK',
-  'HOLDFAST_RUN',
-  'HOLDFAST_TOKEN',
-]
+/** Variables that only other commands read. A node often shares its environment with them. */
+const OF_CLIENTS = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLIENT_SETTINGS']
+/** What `holdfast run` gives to its command, which may be a node. */
+const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 
-type Environment = ConfigurationSources['environment']
-
-interface Given {
-  readonly value: unknown
-  readonly origin: string
-}
+type Given = Omit<Entry, 'key'>
 
 /** Reads and checks the settings of a node. A setting of a stronger source replaces that of a weaker one. */
-export function readConfiguration(all: ConfigurationSources): Configuration {
-  const sources = { ...all, environment: withoutServiceLinks(all.environment) }
-  const faults: string[] = []
-  const file = readFile(sources.file, faults)
-  faults.push(...unknownVariables(sources.environment))
+export function readConfiguration({
+  flags,
+  environment,
+  file,
+}: ConfigurationSources): Configuration {
+  const remarks: Remarks = { faults: [], warnings: [] }
+  const { faults, warnings } = remarks
+  const entries = file === undefined ? [] : readEntries(file, remarks)
+  if (entries === undefined) return { ok: false, faults }
+  const variables = readVariables(environment)
+  faults.push(...unknownKeys(entries))
+  judgeVariables(Object.keys(variables), remarks)
   const values: Record<string, unknown> = {}
   for (const setting of settings) {
-    const given = find(setting, sources, file)
-    const parsed = setting.schema.safeParse(given?.value)
-    if (parsed.success) {
-      if (parsed.data !== undefined) values[setting.key] = parsed.data
-    } else if (given !== undefined) {
-      faults.push(faultOf(setting, given))
-    } else if (setting.key === 'name') {
+    const given = find(setting, { flags, environment: variables }, entries)
+    const value = given === undefined ? setting.usual : valueIn(given, setting, remarks)
+    if (value !== undefined) values[setting.key] = value
+    if (given === undefined && setting.key === 'name') {
       faults.push(`name is missing: give ${flagOf('name')} NAME, ${variableOf('name')} or "name"`)
     }
   }
@@ -57,76 +54,65 @@ export function readConfiguration(all: ConfigurationSources): Configuration {
   const given = values as unknown as NodeSettings
   // All nodes may have the same list of peers, which then includes the node itself.
   const complete = { ...given, peers: given.peers.filter(({ node }) => node !== given.name) }
-  const crossFaults = faultsTogether(complete)
-  return crossFaults.length > 0
-    ? { ok: false, faults: crossFaults }
-    : { ok: true, settings: complete }
-}
-
-/** Kubernetes gives each pod such variables for a service called `holdfast` or `holdfast-…`. */
-function withoutServiceLinks(environment: Environment): Environment {
-  const isLink = (name: string, value = ''): boolean =>
-    /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP)/.test(name) ||
-    (name.endsWith('_PORT') && /^(tcp|udp):/.test(value))
-  return Object.fromEntries(Object.entries(environment).filter((entry) => !isLink(...entry)))
+  judgeTogether(complete, remarks)
+  if (faults.length > 0) return { ok: false, faults }
+  return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
 }
 
 function find(
-  { key, read }: Setting,
-  { flags, environment, file }: ConfigurationSources,
-  content: Readonly<Record<string, unknown>>,
+  { key, isSwitch }: Setting,
+  { flags, environment }: ConfigurationSources,
+  entries: readonly Entry[],
 ): Given | undefined {
   const flag = flags[key]
-  if (flag !== undefined) return { value: read(flag), origin: `the flag ${flagOf(key)}` }
+  if (flag !== undefined) {
+    return { value: isSwitch && flag === '' ? true : flag, place: `the flag ${flagOf(key)}` }
+  }
   const variable = environment[variableOf(key)]
-  // An empty variable counts as not set, because a file of variables may have a name without a value.
-  if (variable !== undefined && variable !== '') {
-    return { value: read(variable), origin: `the variable ${variableOf(key)}` }
-  }
-  if (!Object.hasOwn(content, key)) return undefined
-  const value = content[key]
-  const isListInWords = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
-  return { value: isListInWords ? read(String(value)) : value, origin: `the file ${file?.name}` }
+  if (variable !== undefined) return { value: variable, place: `the variable ${variableOf(key)}` }
+  return entries.findLast((entry) => plainKey(entry.key) === plainKey(key))
 }
 
-function faultOf({ key, expects }: Setting, { value, origin }: Given): string {
-  const shown = /token/i.test(key) ? 'the value' : JSON.stringify(value)
-  return `${key}: ${shown} in ${origin} must be ${expects}`
-}
-
-function readFile(
-  file: ConfigurationSources['file'],
-  faults: string[],
-): Readonly<Record<string, unknown>> {
-  if (file === undefined) return {}
-  const content = parseObject(file.text)
-  if (content === undefined) {
-    faults.push(`the file ${file.name} must hold one JSON object`)
-    return {}
-  }
-  const keys: readonly string[] = settings.map(({ key }) => key)
-  for (const key of Object.keys(content)) {
-    if (keys.includes(key)) continue
-    faults.push(`${key}: unknown in the file ${file.name}${hint(key, keys)}`)
-  }
-  return content
-}
-
-function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-    return isObject ? (value as Record<string, unknown>) : undefined
-  } catch {
+/** `undefined` after a fault. */
+function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks): unknown {
+  const { key, schema, read, isSwitch } = setting
+  const isListOfTexts = key === 'peers' && [value].flat().every((peer) => typeof peer === 'string')
+  const isTyped =
+    typeof value === 'string' || isListOfTexts || (isSwitch && typeof value === 'number')
+  const text = isTyped ? String(value) : undefined
+  const meant = text === undefined ? value : (read(text) ?? text)
+  // A folder that an earlier start has made under such a name is still the node's.
+  const foreign = text === undefined ? undefined : encodingFault(text)
+  if (foreign !== undefined && !existsSync(text ?? '')) {
+    faults.push(`${key}: the value in ${place} ${foreign}`)
     return undefined
   }
+  const { success, data } = schema.safeParse(meant, { jitless: true })
+  const wrong = shown(key, typeof meant === 'number' ? meant : value)
+  if (!success) faults.push(`${key}: ${wrong} in ${place} must be ${schema.description}`)
+  return data
 }
 
-function unknownVariables(environment: Environment): readonly string[] {
-  const known = [...settings.map(({ key }) => variableOf(key)), ...otherVariables]
-  return Object.keys(environment)
-    .filter((name) => name.startsWith('HOLDFAST_') && !known.includes(name))
-    .map((name) => `${name}: unknown variable${hint(name, known)}`)
+function unknownKeys(entries: readonly Entry[]): readonly string[] {
+  const keys = settings.map(({ key }) => key)
+  return entries
+    .filter((entry) => keys.every((key) => plainKey(key) !== plainKey(entry.key)))
+    .map(({ key, place }) => `${key}: unknown in ${place}${hint(key, keys)}`)
+}
+
+/** A misspelt name is a fault, because a node without its folder or its authority would still start. */
+function judgeVariables(names: readonly string[], { faults, warnings }: Remarks): void {
+  const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
+  const isUnderRun = names.includes('HOLDFAST_LOCK')
+  for (const name of names) {
+    if (known.includes(name) || (isUnderRun && OF_RUN.includes(name))) continue
+    if (OF_CLIENTS.includes(name) || OF_RUN.includes(name)) {
+      warnings.push(`${name}: a node does not read this variable; see holdfast node --help`)
+    } else {
+      const remarks = name.startsWith('HOLDFAST_') ? faults : warnings
+      remarks.push(`${name}: unknown variable${hint(name, [...known, ...OF_CLIENTS])}`)
+    }
+  }
 }
 
 function hint(name: string, known: readonly string[]): string {
@@ -134,21 +120,21 @@ function hint(name: string, known: readonly string[]): string {
   return nearest === undefined ? '; remove it' : `; did you mean ${nearest}?`
 }
 
-function faultsTogether(given: NodeSettings): readonly string[] {
-  const faults: string[] = []
-  if (given.peers.length > 0 && given.peerToken === undefined) {
-    const variable = variableOf('peerToken')
-    faults.push(`peerToken is missing: nodes need one in common; give ${variable} on every node`)
-  }
-  if (given.join && given.peers.length === 0) {
-    faults.push('join: there is nobody to join; name at least one node in peers')
-  }
+function judgeTogether(given: NodeSettings, { faults, warnings }: Remarks): void {
+  const hasTls = (given.tlsCert ?? given.tlsKey) !== undefined
+  const hasPeerToken = (given.peerToken ?? given.peerTokenFile) !== undefined
+  const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
+  faults.push(
+    ...lacks({ ...given, hasTls, hasPeerToken }, { peerToken: variableOf('peerToken'), tls }),
+  )
   if ((given.tlsCert === undefined) !== (given.tlsKey === undefined)) {
     faults.push('tlsCert and tlsKey: give both or none')
-  } else if (given.tlsCert === undefined && !isLoopback(given.host)) {
-    const files = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
-    const fault = `host: other machines come in at ${given.host}, which needs TLS`
-    faults.push(`${fault}: give ${files}, or listen on 127.0.0.1`)
   }
-  return faults
+  if (!hasTls && given.tlsCa !== undefined) {
+    warnings.push('tlsCa: counts for nothing without tlsCert and tlsKey')
+  }
+  for (const key of ['clientToken', 'peerToken'] as const) {
+    if (given[key] === undefined || given[`${key}File`] === undefined) continue
+    warnings.push(`${key}File: is not read, because ${key} is given, too`)
+  }
 }

@@ -1,5 +1,7 @@
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
+import { readTokenFile } from '@holdfast/driver'
 import { defined } from '@holdfast/primitives'
+import { clientTokenPath } from '../client-token.ts'
 import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
@@ -7,6 +9,7 @@ import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { rehearse } from './rehearsal.ts'
+import { readSettingFile } from './setting-file.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
 export interface DaemonOptions {
@@ -58,8 +61,8 @@ export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Prom
       .leave({ permanent: settings.permanent })
       .catch(() => undefined)
       .then(() => 'left' as const)
-    const limit = new Promise<'late'>((resolve) => {
-      leaveTimer = setTimeout(() => resolve('late'), withinMs).unref()
+    const limit = new Promise<'late'>((end) => {
+      leaveTimer = setTimeout(() => end('late'), withinMs).unref()
     })
     const how = await Promise.race([left, limit, stop.second])
     if (how !== 'left') {
@@ -146,7 +149,9 @@ function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): 
 
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
   const { name, cluster, host, port, peers, votes, weight, locksMax } = settings
-  const { httpHost, httpPort } = settings
+  const { httpHost, httpPort, clientTokenFile, dataDir = join('.holdfast', name) } = settings
+  // Node and clients may share the setting that names the token in the data folder. The first start makes that file.
+  const isOwnFile = resolve(clientTokenFile ?? '') === resolve(clientTokenPath(dataDir))
   return defined<NodeOptions>({
     name,
     cluster,
@@ -158,7 +163,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     join: settings.join,
     quickStart: settings.quickStart,
     http: { host: httpHost, ...(httpPort === undefined ? {} : { port: httpPort }) },
-    dataDir: settings.dataDir ?? join('.holdfast', name),
+    dataDir,
     limits: {
       sessionLeaseMs: settings.sessionLeaseMs,
       restartMs: settings.restartMs,
@@ -168,10 +173,19 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     tieBreaker: settings.tieBreaker,
     votersMax: settings.votersMax,
     advertise: settings.advertise,
-    clientToken: settings.clientToken,
-    peerToken: settings.peerToken,
+    clientToken: isOwnFile ? settings.clientToken : await tokenOf('clientToken', settings),
+    peerToken: await tokenOf('peerToken', settings),
     spareClientToken: settings.spareClientToken,
     sparePeerToken: settings.sparePeerToken,
     tls: await tlsOf(settings),
   })
+}
+
+async function tokenOf(
+  key: 'clientToken' | 'peerToken',
+  settings: NodeSettings,
+): Promise<string | undefined> {
+  const path = settings[`${key}File`]
+  if (settings[key] !== undefined || path === undefined) return settings[key]
+  return await readSettingFile(`${key}File`, path, readTokenFile)
 }

@@ -38,6 +38,10 @@ interface EntrySettings {
 interface TokenSettings {
   readonly clientToken?: string
   readonly peerToken?: string
+  /** Counts only without `clientToken`. */
+  readonly clientTokenFile?: string
+  /** Counts only without `peerToken`. */
+  readonly peerTokenFile?: string
   readonly spareClientToken?: string
   readonly sparePeerToken?: string
 }

@@ -1,4 +1,4 @@
-import { nearestName } from '@holdfast/primitives'
+import { nearestName, readMillis, readSwitch } from '@holdfast/primitives'
 import type { LockMode, LockRange } from '../model/messages.ts'
 import { readBytes, readName, writeBytes, writeHex, writeName } from './bytes.ts'
 import { Fault } from './fault.ts'
@@ -59,8 +59,9 @@ export const switchKind: Kind<boolean> = {
   form: '',
   hint: 'yes or no; the word alone means yes',
   read(text) {
-    if (text === 'yes' || text === 'no') return text === 'yes'
-    throw wrong(text, switchKind.hint)
+    const isOn = readSwitch(text)
+    if (isOn === undefined) throw wrong(text, switchKind.hint)
+    return isOn
   },
   write: (value) => (value ? 'yes' : 'no'),
   toJson: (value) => value,
@@ -93,12 +94,12 @@ export const bigKind: Kind<bigint> = {
   write: String,
 }
 
-const units = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-
-/** Reads `500ms`, `1.5s`, `3m`, `12h` or `30d` as milliseconds. `undefined` for any other text. */
-export function readDuration(text: string, unitOfNumbers: keyof typeof units): number | undefined {
-  const [, amount, unit = unitOfNumbers] = /^(\d+(?:\.\d+)?|\.\d+)(ms|s|m|h|d)?$/.exec(text) ?? []
-  return amount === undefined ? undefined : Number(amount) * units[unit as keyof typeof units]
+/** Reads `500ms`, `1.5s`, `5min`, `1h30m` or `30d` as milliseconds. `undefined` for any other text. */
+export function readDuration(
+  text: string,
+  unitOfNumbers: 'ms' | 's' | 'm' | 'h' | 'd',
+): number | undefined {
+  return readMillis(text, unitOfNumbers)
 }
 
 /** A length of time. Without a unit it is in milliseconds, as in all calls. */

@@ -78,7 +78,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/simulator': { workspace: ['primitives'], registry: [] },
   'apps/node': {
     workspace: everyPackage,
-    registry: ['zod', 'ws', '@msgpack/msgpack', 'prom-client'],
+    registry: ['zod', 'ws', '@msgpack/msgpack', 'prom-client', '@humanwhocodes/momoa'],
     testing: ['simulator'],
   },
   'apps/cli': {

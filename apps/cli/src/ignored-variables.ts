@@ -1,0 +1,27 @@
+import { nearestName, readVariables } from '@holdfast/primitives'
+
+/** What `holdfast run` gives to its command, which may call `holdfast` again. */
+const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
+
+/** A sentence about the variables of Holdfast that are set, and that a command does not read. `undefined` without any. */
+export function ignoredVariables(
+  environment: Readonly<Record<string, string | undefined>>,
+  read: readonly string[],
+): string | undefined {
+  const given = Object.keys(readVariables(environment))
+  const known = given.includes('HOLDFAST_LOCK') ? [...read, ...OF_RUN] : read
+  const ignored = given.filter((name) => !known.includes(name))
+  if (ignored.length === 0) return undefined
+  const told = ignored.map((name) => {
+    const meant = meantBy(name, read)
+    return meant === undefined ? name : `${name} (did you mean ${meant}?)`
+  })
+  return `this command does not read ${told.join(', ')}`
+}
+
+function meantBy(name: string, read: readonly string[]): string | undefined {
+  // With their common beginning, all names would be much alike.
+  const endOf = (whole: string): string => whole.toUpperCase().replace(/^\W*HOLDFAST./, '')
+  const nearest = nearestName(endOf(name), read.map(endOf))
+  return read.find((one) => endOf(one) === nearest) ?? read.find((one) => one.includes(endOf(name)))
+}

@@ -1,0 +1,67 @@
+/** Puts what a schema of options refuses into words: which option is wrong, and what to do. */
+import { nearestName } from '@holdfast/primitives'
+import { z } from 'zod'
+
+/** A sentence for each mistake in the options of the call `whose`. */
+export function faultsIn(schema: z.ZodType, options: unknown, whose: string): readonly string[] {
+  const { error } = schema.safeParse(options, { jitless: true })
+  const faults = (error?.issues ?? []).flatMap((issue) => {
+    const { schema: own, value, name } = follow(issue.path, { schema, value: options })
+    if (issue.code === 'unrecognized_keys' && own instanceof z.ZodObject) {
+      const given = issue.keys.filter((key) => Object(value)[key] !== undefined)
+      return given.map((key) => unknownFault(key, own, name, whose))
+    }
+    // The value is not shown: it may be a token in the wrong place.
+    if (name === '') return [`the options of ${whose} must be an object`]
+    const words = own.description ?? 'an object'
+    if (value === undefined) return [`${name} is missing: it must be ${words}`]
+    return [`${name}: ${shown(name, value)} must be ${words}`]
+  })
+  return [...new Set(faults)]
+}
+
+/** A value for a message, unless it may be a secret. */
+export function shown(name: string, value: unknown): string {
+  if (/token|^(tls|tls\.\w+|key)$/i.test(name)) return 'the value'
+  if (typeof value === 'string') return JSON.stringify(value.slice(0, SHOWN_MAX))
+  if (Array.isArray(value)) return 'a list'
+  if (typeof value === 'object' && value !== null) return 'an object'
+  return typeof value === 'function' ? 'a function' : String(value)
+}
+
+const SHOWN_MAX = 256
+
+interface Option {
+  readonly schema: z.core.$ZodType
+  readonly value: unknown
+}
+
+/** The option at the end of a path. A union ends the path, because its words describe all its forms. */
+function follow(
+  path: readonly PropertyKey[],
+  { schema, value }: Option,
+  name = '',
+): { readonly schema: z.ZodType; readonly value: unknown; readonly name: string } {
+  if (schema instanceof z.ZodOptional) return follow(path, { schema: schema.unwrap(), value }, name)
+  const [key, ...rest] = path
+  if (key === undefined || schema instanceof z.ZodUnion) {
+    return { schema: schema as z.ZodType, value, name }
+  }
+  const inner = schema instanceof z.ZodArray ? schema.element : fieldsOf(schema)[String(key)]
+  const step = typeof key === 'number' ? `[${key}]` : `${name === '' ? '' : '.'}${String(key)}`
+  return follow(rest, { schema: inner ?? schema, value: Object(value)[key] }, `${name}${step}`)
+}
+
+function fieldsOf(schema: unknown): Readonly<Record<string, z.core.$ZodType>> {
+  if (schema instanceof z.ZodOptional) return fieldsOf(schema.unwrap())
+  return schema instanceof z.ZodObject ? schema.shape : {}
+}
+
+function unknownFault(key: string, { shape }: z.ZodObject, name: string, whose: string): string {
+  const path = name === '' ? '' : `${name}.`
+  // The key may have been given one level too high, such as `port` for `listen.port`.
+  const outer = Object.keys(shape).find((field) => Object.hasOwn(fieldsOf(shape[field]), key))
+  const nearest = outer === undefined ? nearestName(key, Object.keys(shape)) : `${outer}.${key}`
+  const advice = nearest === undefined ? 'leave it out' : `did you mean ${path}${nearest}?`
+  return `${path}${key}: unknown in ${name || whose}; ${advice}`
+}

@@ -1,0 +1,102 @@
+/**
+ * The type and the range of each option of a node, for `createNode` and for the settings of a daemon. A mistyped `dataDir`
+ * would start a node that forgets, and a mistyped `tls.ca` a node that asks for no certificates.
+ * The description of each schema has the right values, in words that follow "must be".
+ */
+import { ORDERED_PROMISE_MAX, TIMINGS } from '@holdfast/membership'
+import { isNodeName, option } from '@holdfast/primitives'
+import { CLIENT_LIMITS } from '@holdfast/session'
+import { z } from 'zod'
+import type { NodeOptions, NodePeer, NodeTls } from './options.ts'
+
+/** A schema for each field of a type. The compiler reports a missing one. */
+type Fields<Type> = Readonly<Record<keyof Type, z.ZodType>>
+
+export function whole(least: number, most: number): z.ZodType {
+  return z.int().min(least).max(most).describe(`a whole number from ${least} to ${most}`)
+}
+
+export function oneOf(words: readonly string[]): z.ZodType {
+  return z.enum(words).describe(words.join(', ').replace(/, (?=[^,]*$)/, ' or '))
+}
+
+const each = (keys: object, schema: z.ZodType): z.ZodObject =>
+  z.strictObject(Object.fromEntries(Object.keys(keys).map((key) => [key, schema])))
+
+const text = z.string().describe('a text')
+const callback = z.custom(option.callback).describe('a function')
+const pem = z.custom(option.pem).describe('a text or bytes in PEM')
+// `z.number()` refuses Infinity, which stands for no limit.
+const amount = z.custom(option.limit).describe('a number, 0 or more')
+const name = z.custom(isNodeName).describe('1 to 64 characters of a-z A-Z 0-9 . _ -')
+const votes = whole(0, 100)
+const token = z
+  .string()
+  .regex(/^[\x21-\x7e]{16,256}$/)
+  .describe('a text of 16 to 256 visible ASCII characters, without spaces or line breaks')
+
+export const flag: z.ZodType = z.boolean().describe('true or false')
+export const port: z.ZodType = whole(0, 65_535)
+export const timingName: z.ZodType = oneOf(Object.keys(TIMINGS))
+
+export const peerSchema: z.ZodObject = z.strictObject({
+  node: name,
+  address: text,
+  votes: votes.optional(),
+} satisfies Fields<NodePeer>)
+
+export const tlsSchema: z.ZodType = z.strictObject({
+  cert: pem,
+  key: pem,
+  ca: pem.optional(),
+} satisfies Fields<NodeTls>)
+
+export const limitFields: Fields<NonNullable<NodeOptions['limits']>> = {
+  sessionLeaseMs: whole(1, 3_600_000),
+  drainMs: amount,
+  restartMs: whole(0, ORDERED_PROMISE_MAX),
+  sessionsMax: amount,
+  locksMax: amount,
+  heldCallsMax: amount,
+  reportedLocksMax: amount,
+  sessionCallsMax: amount,
+  channelsMax: amount,
+  clientUnreadMax: amount,
+  allUnreadMax: amount,
+}
+
+const place = z.strictObject({ host: text, port }).partial()
+
+export const optionFields: Fields<NodeOptions> = {
+  name,
+  cluster: name,
+  listen: place,
+  advertise: text,
+  peers: z.array(peerSchema).describe('a list'),
+  votes,
+  weight: whole(0, 10),
+  join: flag,
+  quickStart: flag,
+  witness: flag,
+  tieBreaker: name,
+  votersMax: whole(1, 32),
+  dataDir: text,
+  clientToken: token,
+  peerToken: token,
+  spareClientToken: token,
+  sparePeerToken: token,
+  tls: tlsSchema,
+  timing: z
+    .union([timingName, each(TIMINGS.default, amount)])
+    .describe(
+      `${Object.keys(TIMINGS).join(', ')}, or an object with the numbers ${Object.keys(TIMINGS.default).join(', ')}`,
+    ),
+  limits: z.strictObject(limitFields).partial(),
+  clientLimits: each(CLIENT_LIMITS, amount).partial(),
+  transport: callback,
+  fence: callback,
+  http: place,
+  onEvent: callback,
+}
+
+export const optionsSchema: z.ZodType = z.strictObject(optionFields).partial().extend({ name })

@@ -1,0 +1,54 @@
+/** Reads the files that people write, as editors and Windows save them. Each error has a sentence with its cause. */
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { encodingOf, readPlain } from '@holdfast/primitives'
+
+/** Reads a typed path, without the space and the quotes around it, and with `~/` for the home. A path that exists stays as it is. */
+export function readPath(text: string): string {
+  return existsSync(text) ? text : readPlain(text).replace(/^~(?=\/)/, () => homedir())
+}
+
+/**
+ * Reads UTF-8 or UTF-16, and ends each line with LF. Other bytes become U+FFFD: they do no harm in a comment, and
+ * `encodingFault` finds them in a value.
+ */
+export async function readTextFile(path: string): Promise<string> {
+  const bytes = await readFile(readPath(path))
+  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
+  if (text.includes('\0'))
+    throw new Error(`${path} is no text in UTF-8 or UTF-16: save it as UTF-8`)
+  // Files that were joined have a byte order mark in the middle, and `copy` of Windows adds Ctrl-Z at their end.
+  const whole = text.endsWith('\x1a') ? text.slice(0, -1) : text
+  return whole.replace(/\r\n?/g, '\n').replace(/^\ufeff+/gm, '')
+}
+
+/** Decodes a stream, such as standard input, in the same encodings. */
+export async function* readTextStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let unread = Buffer.alloc(0)
+  for await (const chunk of chunks) {
+    unread = Buffer.concat([unread, chunk])
+    if (decoder === undefined && unread.length < 2) continue
+    decoder ??= new TextDecoder(encodingOf(unread))
+    yield decoder.decode(unread, { stream: true })
+    unread = Buffer.alloc(0)
+  }
+  yield (decoder ?? new TextDecoder()).decode(unread)
+}
+
+/** Reads a file that has one token. No error shows its content. */
+export async function readTokenFile(path: string): Promise<string> {
+  const token = (await readTextFile(path)).trim()
+  if (token === '') throw new Error(`${path} is empty`)
+  if (/^[\x21-\x7e]+$/.test(token)) return token
+  const found = /\s/.test(token) ? 'several words or lines' : 'letters that are not visible ASCII'
+  throw new Error(`${path} has ${found}: it must have the token and nothing else`)
+}
+
+/** Reads certificates or a key. Node.js would take an authority in another form for no authority at all. */
+export async function readPemFile(path: string): Promise<string> {
+  const pem = (await readTextFile(path)).replace(/^[^\S\n]+|[^\S\n]+$/gm, '')
+  if (/^-----BEGIN .*-----$/m.test(pem) && /^-----END .*-----$/m.test(pem)) return pem
+  throw new Error(`${path} is not in the form PEM, with lines "-----BEGIN ..." and "-----END ..."`)
+}

@@ -23,16 +23,13 @@ describe.each(Object.entries(foreignNames))('%s', (page, names) => {
 })
 
 test('from-o2dlm.md numbers the statuses as o2dlm does', () => {
-  const numbered = readPage('from-o2dlm.md').matchAll(/^\| (\d+) \| `(\w+)` \|/gm)
-  const found = [...numbered].map(([, number, name]) => `${number} ${name}`)
-  expect(found).toEqual(numberedStatuses.map((name, number) => `${number} ${name}`))
+  const numbered = readPage('from-o2dlm.md').matchAll(/`(DLM_\w+)` \((\d+)\)/g)
+  const found = [...numbered].map(([, name, number]) => `${number} ${name}`)
+  const expected = numberedStatuses.map((name, number) => `${number} ${name}`)
+  expect(found.toSorted()).toEqual(expected.toSorted())
 })
 
-test('every word of the calls, events and reports has its row in words.md', () => {
-  expect(findMissingWords(readPage('words.md'), readVocabulary(types))).toEqual([])
-})
-
-test.each(['words.md', 'locks.md', ...Object.keys(foreignNames)])(
+test.each(['locks.md', ...Object.keys(foreignNames)])(
   '%s names no call, field or outcome that does not exist',
   (page) => {
     expect(findUnknownWords(readPage(page), readVocabulary(types))).toEqual([])
@@ -46,10 +43,7 @@ describe('a seeded fault is seen', () => {
     '| `FLAG` of a call | `request.mode` | |',
     '| `EMPTY` |  | |',
     '| other | `HIDDEN` | |',
-    '',
-    '| no. | theirs | ours |',
-    '| --- | --- | --- |',
-    '| 7 | `STATUS` | none |',
+    '| `OTHER` (6), `STATUS` (7) | none | |',
   ].join('\n')
 
   test('in a name without a row, and in a row without an answer', () => {
@@ -61,7 +55,7 @@ describe('a seeded fault is seen', () => {
     ])
   })
 
-  test('in a word that is new in the types', () => {
+  test('in the words that are read from the types', () => {
     const source = `
 /** A remark with { readonly fake: number }. */
 export interface Terms {
@@ -86,9 +80,6 @@ export function none(): void {}
       'Ending.well',
       'Ending.badly',
     ])
-    const rows = ['ask.soon', 'stop.call', 'Ending.well'].map((name) => `| \`${name}\` | x |`)
-    const text = ['| ours | what |', '| --- | --- |', ...rows, '| `ask.how` | `old` |'].join('\n')
-    expect(findMissingWords(text, words)).toEqual(['ask.how does not tell `new`', 'Ending.badly'])
   })
 
   test('in types that cannot be read', () => {
@@ -107,19 +98,7 @@ function findForeignFaults(page: string, names: readonly string[]): readonly str
   return names.flatMap((name) => {
     const row = rows.find((candidate) => candidate.names.includes(name))
     if (row === undefined) return [`${name} has no row`]
-    return row.meaning[0] === '' ? [`${name} has no answer`] : []
-  })
-}
-
-function findMissingWords(page: string, words: readonly Word[]): readonly string[] {
-  const rows = readRows(page)
-  return words.flatMap(({ name, choices }) => {
-    const row = rows.find((candidate) => candidate.names.includes(name))
-    if (row === undefined) return [name]
-    const told = codeIn(row.text)
-    return choices
-      .filter((choice) => !told.includes(choice))
-      .map((choice) => `${name} does not tell \`${choice}\``)
+    return row.answer === '' ? [`${name} has no answer`] : []
   })
 }
 

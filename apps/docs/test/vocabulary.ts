@@ -1,4 +1,4 @@
-/** Reads the words of a session from the file of their types, so that a new one cannot be forgotten. */
+/** Reads the words of a session from the file of their types, so that no page names one that is gone. */
 
 export interface Word {
   /** `request.range`, `LockReport.queue`, `Outcome.granted`. */

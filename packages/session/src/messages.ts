@@ -134,9 +134,13 @@ export type PlainCall = Exclude<SessionCall, LockCall | OwnCall>
 
 /** Why a node ends a session that its client has not closed. */
 export type LossReason =
+  /** The client was silent for longer than its lease. */
   | 'session-expired'
+  /** No quorum supports the node any more. */
   | 'authority-lost'
+  /** The cluster has agreed on a view without the node. */
   | 'node-evicted'
+  /** The node has shut down. */
   | 'node-stopped'
   /** An operator has taken the session, or the lock, from its program. */
   | 'revoked'
@@ -146,7 +150,9 @@ export type SessionEvent =
   /** The first event of a session. */
   | {
       readonly kind: 'opened'
+      /** The name of the session in the cluster, such as `n1/3`. */
       readonly session: string
+      /** How long the client may be silent. */
       readonly leaseMs: Millis
       readonly node: NodeName
       /** The node has a disk and was started without peers, so the session may send `save`. */
@@ -159,7 +165,7 @@ export type SessionEvent =
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
     } & Omit<EngineReport, 'locks'>)
-  /** The program of the session was notified. */
+  /** Answers `revoke`: the program of the session was notified. */
   | { readonly kind: 'revoked'; readonly call: number }
   /** An operator takes these locks away. The node frees them when the program answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
@@ -199,6 +205,7 @@ export type SessionEvent =
       readonly kind: 'closed'
       /** `continued`: another session continues this one. */
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
+      /** More about the reason, for people. */
       readonly detail?: string
       /**
        * The node has saved the locks, and its next start keeps them for so long. So the program may go on trusting

@@ -35,6 +35,7 @@ export interface NodeStatus {
 /** A member of the view, as the node sees it. */
 export interface MemberReport {
   readonly node: NodeName
+  /** The small number that the cluster has given the node. The node keeps it over restarts. */
   readonly id: number
   /** The epoch of the view that admitted this start of the node. */
   readonly joined: Epoch

@@ -103,7 +103,9 @@ export type EngineCall =
       readonly useValue: boolean
       readonly notify: boolean
       readonly parent?: number
+      /** Takes only an orphan of this owner. */
       readonly owner?: string
+      /** The lock becomes an orphan again when this session ends. */
       readonly persistent?: boolean
     }
   /**

@@ -7,15 +7,18 @@ import type { SpaceAttributes } from './space-attributes.ts'
 /** The outcome of a call, as data. */
 export type Outcome =
   | 'granted'
+  /** The call would have had to wait, and has `noQueue`. For `adopt`: there are orphans in other modes only. */
   | 'denied'
   /**
    * The call would wait for ever. `reason` describes the cycle. A conversion keeps its old mode; a request is
    * gone.
    */
   | 'deadlock'
+  /** A `cancel` has ended the wait. Both calls have this outcome. */
   | 'cancelled'
   /** The time limit (`timeoutMs`) is over. */
   | 'timed-out'
+  /** The lock is gone. An unlock and the pending call that it ends both have this outcome. */
   | 'unlocked'
   /** The session or the node's authority ended while the call was pending or the lock was held. */
   | 'lost'
@@ -89,7 +92,9 @@ export type EngineEvent =
       readonly alternate?: boolean
       /** Other locks of the session that this unlock freed, or whose calls this cancel ended. */
       readonly also?: readonly number[]
+      /** Why the call failed, for people. */
       readonly reason?: string
+      /** Why the call was refused, for programs. */
       readonly code?: RefusalCode
     }
   /** Another call waits for a mode that this lock blocks. */
@@ -121,6 +126,7 @@ export type EngineEvent =
    * `isKnown` is false when the ticket was wrong, or when the earlier node is lost with its locks.
    */
   | { readonly kind: 'continued'; readonly call: number; readonly isKnown: boolean }
+  /** Answers `open-space` and `leave-space`. */
   | {
       readonly kind: 'space'
       readonly call: number
@@ -145,12 +151,14 @@ export type EngineEvent =
       readonly kind: 'recovery'
       readonly space: string
       readonly phase: 'stopped' | 'lost' | 'resumed'
+      /** The number of the view. */
       readonly epoch: Epoch
       /** Ids of the members. */
       readonly members: readonly number[]
       /** Ids of the members that were lost without leaving in an orderly way. */
       readonly lost: readonly number[]
     }
+  /** Answers `query`. */
   | {
       readonly kind: 'report'
       readonly call: number
@@ -171,11 +179,15 @@ export interface LockReport extends Partial<LockDetails> {
   readonly session: string
   readonly lock: number
   readonly queue: 'granted' | 'converting' | 'waiting'
+  /** The mode that the lock holds. */
   readonly granted?: LockMode
+  /** The mode that the lock waits for. */
   readonly wanted?: LockMode
+  /** The fencing token of the last grant. */
   readonly token?: bigint
+  /** The node that keeps the queues of the resource. */
   readonly master: NodeName
-  /** How long the lock has been in its queue. */
+  /** How long the lock has been in its queue, whichever nodes were its master meanwhile. */
   readonly forMs: Millis
   /** The node that knows the master of the name. */
   readonly directory?: NodeName
@@ -202,9 +214,11 @@ export interface LockDetails {
   readonly counts: LockCounts
   /** The locks that block this one, up to 64: first by their granted mode, then by their earlier place. */
   readonly blockedBy: readonly LockName[]
+  /** True when `blockedBy` was cut off after 64 locks. */
   readonly moreBlockedBy?: boolean
   /** The queued calls that this lock blocks, up to 64. */
   readonly blocks: readonly LockName[]
+  /** True when `blocks` was cut off after 64 locks. */
   readonly moreBlocks?: boolean
 }
 
@@ -224,5 +238,6 @@ export interface LockName {
   readonly lock: number
   readonly queue: 'granted' | 'converting' | 'waiting'
   readonly mode: LockMode
+  /** How long the lock has been in its queue. */
   readonly forMs: Millis
 }

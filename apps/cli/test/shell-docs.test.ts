@@ -1,23 +1,46 @@
 import { readFile } from 'node:fs/promises'
-import { wordsOf } from '@holdfast/lock-engine/script'
+import { wordsOf, wordsOfEvent } from '@holdfast/lock-engine/script'
 import { describe, expect, test } from 'vitest'
 import { commands } from '../src/shell/commands.ts'
-import { grammarTables } from './shell-page.ts'
+import { eventTable } from '../src/shell/event-words.ts'
+import { helpText } from '../src/shell/help.ts'
 
 const page = await readFile(new URL('../../docs/shell.md', import.meta.url), 'utf8')
+const lineWith = (text, ...parts) =>
+  text.split('\n').find((line) => parts.every((part) => line.includes(part)))
 
-describe('the page about the shell', () => {
-  test.each([...grammarTables()])('has the table of the grammar under "%s"', (heading, table) => {
-    const [, section = ''] = page.split(new RegExp(`^#+ ${heading}$`, 'm'))
-    const [found] = /^\|.*(?:\n\|.*)*/m.exec(section) ?? []
-    expect(found).toBe(table)
+describe('the help, to which the page leaves the grammar', () => {
+  test.each(commands)('explains $word and each of its words', ({ word, about, fields }) => {
+    expect(lineWith(helpText(), word, about)).toBeDefined()
+    for (const one of wordsOf(fields)) {
+      const form = one.place === undefined ? one.word : one.kind.form
+      expect(lineWith(helpText(word), form, one.about), one.word).toBeDefined()
+    }
   })
 
-  test('has a table for every command that has words, and for no other', () => {
-    const headings = [...page.matchAll(/^### ([\w-]+)$/gm)].map(([, heading]) => heading)
-    const withWords = commands
-      .filter(({ fields }) => wordsOf(fields).length > 0)
-      .map(({ word }) => word)
-    expect(headings.toSorted()).toEqual(withWords.toSorted())
+  test('explains each word of each event', () => {
+    for (const [kind, event] of Object.entries(eventTable)) {
+      for (const { word, about } of wordsOfEvent(event)) {
+        expect(lineWith(helpText('expect'), word, `${kind}: ${about}`), word).toBeDefined()
+      }
+    }
+  })
+})
+
+describe('the page about the shell', () => {
+  test('names every outcome', () => {
+    const section = page.slice(page.indexOf('## Events'), page.indexOf('## Scripts'))
+    const outcomes = Object.values(eventTable).flatMap((event) => event.outcomes)
+    expect(outcomes.filter((outcome) => !section.includes(`\`${outcome}\``))).toEqual([])
+  })
+
+  test('lists the JSON keys that the help does not show', () => {
+    const lines = commands.flatMap(({ word, fields }) => {
+      const keys = wordsOf(fields)
+        .filter((one) => one.place !== undefined && one.kind.form.toLowerCase() !== one.word)
+        .map((one) => `\`${one.word}\``)
+      return keys.length === 0 ? [] : [`- \`${word}\`: ${keys.join(', ')}`]
+    })
+    expect(page.match(/^- `[\w-]+`: .*$/gm)).toEqual(lines)
   })
 })

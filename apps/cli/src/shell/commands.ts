@@ -1,4 +1,4 @@
-/** Every command of the shell. The parser, the completion, the help and the documentation use this list. */
+/** Every command of the shell. The parser, the completion and the help use this list. */
 import {
   type Command as AnyCommand,
   type AnyFields,

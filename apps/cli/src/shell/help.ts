@@ -33,7 +33,7 @@ function eventHelp([kind, event]: readonly [string, EventWords]): readonly strin
 }
 
 /** The form of a command: `request LOCK NAME MODE`. Its other words are optional. */
-export function usageOf({ word, fields, isOfSession }: Command): string {
+function usageOf({ word, fields, isOfSession }: Command): string {
   const words = wordsOf(fields)
   const placed = words.filter(({ place }) => place !== undefined)
   const others = words.length > placed.length ? ' ...' : ''
@@ -42,7 +42,7 @@ export function usageOf({ word, fields, isOfSession }: Command): string {
 }
 
 /** The form of a word in a line: `range=FROM-TO`, `no-queue`, `LOCK`. */
-export function formOf(word: Word<unknown>): string {
+function formOf(word: Word<unknown>): string {
   if (word.place !== undefined) return placeOf(word)
   return word.kind.form === '' ? word.word : `${word.word}=${word.kind.form}`
 }

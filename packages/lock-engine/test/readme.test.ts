@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest'
-import { shareAnAccount } from '../examples/alone.ts'
+import { outputs } from '../examples/alone.ts'
 
-test('the example of the README shares an account between a writer and a reader', () => {
-  expect(shareAnAccount()).toEqual([
-    '1: granted, holds EX, balance unknown',
-    '1: blocks PR',
-    '1: granted, holds PR, balance 42',
-    '2: granted, holds PR, balance 42',
-    '2: unlocked, holds nothing',
+test('the example hands a lock from one session to the next', () => {
+  expect(outputs.filter(({ kind }) => kind === 'event')).toMatchObject([
+    { session: 1, event: { outcome: 'granted', mode: 'EX' } },
+    { session: 1, event: { kind: 'blocking', mode: 'EX' } },
+    { session: 1, event: { outcome: 'unlocked' } },
+    { session: 2, event: { outcome: 'granted', mode: 'EX' } },
   ])
 })

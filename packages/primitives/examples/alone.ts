@@ -1,44 +1,21 @@
 // examples/alone.ts
-import { createRandom, createTimerTable, type Instant, type Machine } from '@holdfast/primitives'
+import { createRandom, createTimerTable, type Machine } from '@holdfast/primitives'
 
-type Input = { readonly kind: 'tick' } | { readonly kind: 'heard' }
-type Output = { readonly kind: 'ask' } | { readonly kind: 'give-up' }
-
-/** Asks a peer until it is heard, at growing intervals with some chance in them; gives up in the end. */
-export function createAsker(seed: string): Machine<Input, Output> {
+/** Asks a peer again and again, at random intervals, until the peer is heard. */
+export function createAsker(seed: string): Machine<'tick' | 'heard', 'ask'> {
   const random = createRandom(seed)
   const timers = createTimerTable<'ask'>()
-  let outputs: Output[] = []
-  let asked = 0
+  const outputs: 'ask'[] = []
   timers.set('ask', 0)
-
-  const ask = (now: Instant): void => {
-    asked += 1
-    outputs.push({ kind: asked > 5 ? 'give-up' : 'ask' })
-    if (asked <= 5) timers.set('ask', now + 100 * 2 ** asked + random.below(50))
-  }
-
   return {
     handle(input, now) {
-      if (input.kind === 'heard') timers.clear('ask')
-      for (const _due of timers.expire(now)) ask(now)
+      if (input === 'heard') timers.clear('ask')
+      for (const due of timers.expire(now)) {
+        outputs.push(due)
+        timers.set('ask', now + 100 + random.below(50))
+      }
     },
-    drain() {
-      const drained = outputs
-      outputs = []
-      return drained
-    },
+    drain: () => outputs.splice(0),
     deadline: () => timers.next(),
   }
-}
-
-/** Runs the machine to its end in no time at all, since time is an argument. */
-export function play(seed: string): readonly string[] {
-  const asker = createAsker(seed)
-  const lines: string[] = []
-  for (let at = asker.deadline(); at !== undefined; at = asker.deadline()) {
-    asker.handle({ kind: 'tick' }, at)
-    for (const output of asker.drain()) lines.push(`${at} ms: ${output.kind}`)
-  }
-  return lines
 }

@@ -1,18 +1,24 @@
 import { expect, test } from 'vitest'
-import { createAsker, play } from '../examples/alone.ts'
+import { createAsker } from '../examples/alone.ts'
 
-test('the example of the README asks at growing intervals and gives up, the same for the same seed', () => {
-  const lines = play('a seed')
-  expect(lines).toHaveLength(6)
-  expect(lines[0]).toBe('0 ms: ask')
-  expect(lines.at(-1)).toMatch(/^\d+ ms: give-up$/)
-  expect(play('a seed')).toEqual(lines)
-  expect(play('another seed')).not.toEqual(lines)
+function timesOfAsking(seed) {
+  const asker = createAsker(seed)
+  return Array.from({ length: 6 }, () => {
+    const at = asker.deadline()
+    asker.handle('tick', at)
+    expect(asker.drain()).toEqual(['ask'])
+    return at
+  })
+}
+
+test('the example asks at times that its seed decides', () => {
+  expect(timesOfAsking('a seed')).toEqual(timesOfAsking('a seed'))
+  expect(timesOfAsking('another seed')).not.toEqual(timesOfAsking('a seed'))
 })
 
 test('the example is quiet once it has heard', () => {
   const asker = createAsker('a seed')
-  asker.handle({ kind: 'tick' }, 0)
-  asker.handle({ kind: 'heard' }, 1)
+  asker.handle('tick', 0)
+  asker.handle('heard', 1)
   expect(asker.deadline()).toBeUndefined()
 })

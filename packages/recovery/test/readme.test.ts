@@ -1,15 +1,12 @@
 import { expect, test } from 'vitest'
-import { rebuildTogether } from '../examples/alone.ts'
+import { steps } from '../examples/alone.ts'
 
-test('the example of the README rebuilds the keys of a dead node from two survivors', () => {
-  const lines = rebuildTogether()
-  expect(lines.filter((line) => line.startsWith('1:'))).toEqual([
-    '1: install view 2',
-    '1: node 1 holds key-of-1',
-    '1: send pending calls again',
-    '1: free what the dead held',
-    '1: node 2 holds key-of-2',
-    '1: open 2 keys',
+test('the example takes its tables through the steps in order', () => {
+  expect(steps).toEqual([
+    'install view 2',
+    'node 1 holds order/42',
+    'repeat pending calls',
+    'free the locks of lost nodes',
+    'grant again',
   ])
-  expect(lines.filter((line) => line.startsWith('2:')).at(-1)).toBe('2: open 0 keys')
 })

@@ -1,4 +1,3 @@
-// examples/token-ring.ts
 import type { Instant, Machine } from '@holdfast/primitives'
 import { createSimulation, cutOneWay, type Program } from '@holdfast/simulator'
 

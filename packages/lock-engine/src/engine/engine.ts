@@ -1,6 +1,10 @@
 /**
  * The lock tables of one node.
  *
+ * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
+ * directory. A is for adoptions, B for batches of the deadlock search, and C for continuations. F is for fencing
+ * tokens, L for lone locks, O for open lockspaces, and S for the steps of a takeover.
+ *
  * Holders, directory nodes and masters send each other messages:
  *
  *   session ── call ──► holder ── lookup ──────────► directory

@@ -73,7 +73,21 @@ export interface Portion {
 
 type Request = Extract<LockCall, { readonly kind: 'request' }>
 
-/** The lock tables of one node. */
+/**
+ * The lock tables of one node.
+ *
+ * To connect several engines, carry each `send` output to its engine as a `received` input. The caller guarantees:
+ *
+ * - Messages between two processes arrive in order and exactly once.
+ * - A message from a newer view waits until the receiver has installed that view.
+ * - Messages of processes outside the installed view are dropped.
+ *
+ * A malformed message or record changes nothing, and an `observed` fact reports it. When the view changes,
+ * `@holdfast/recovery` calls `install`, `transfers`, `resume`, `accept`, `activate` and `open` in the right order.
+ *
+ * The engine does long work in portions, one in each turn, and `drain` ends a turn. While work is left, `deadline()`
+ * is not later than now. The engine goes on at the next `tick`, and takes other calls in between.
+ */
 export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   /**
    * Grants a lock within the call, if a plain request would be granted and no other lock is on the name.

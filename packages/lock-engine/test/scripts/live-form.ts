@@ -1,6 +1,22 @@
 /**
  * Gives a step-by-step scenario its live form, which real nodes can play. The simulator plays that form, and writes its
  * events and locks into it. As a program, this file prints all live forms as JSON for the tests of the command.
+ *
+ *   in the scenario           in the live form        on real nodes
+ *   halt                      kill                    SIGKILL
+ *   cut, without=             freeze                  SIGSTOP, until the others evict the node
+ *   leaving=                  leave                   SIGTERM
+ *   boot                      start                   the node starts and joins
+ *   weightless=               drain, resume           an operator's order
+ *   move=                     move                    the target node takes NL locks until the tree has moved
+ *   any other view or change  renew                   an order makes a view with the same members
+ *   tick, sleep               sleep                   the test waits
+ *   holders, queues           locks                   a query must show the simulator's locks and masters
+ *   master                    a request, and locks    each node's request must reach the simulator's master
+ *
+ * The live form drops all other remarks, the calls of sessions whose node has gone, and moves that no real master
+ * would propose. It also lacks the loss of a lock that was never granted, which no client passes on. Each change gets
+ * its own view, and the last node always stays. A witness has most votes, so the cluster survives any deaths.
  */
 import { globSync, readFileSync } from 'node:fs'
 import { writeHeard } from '../../src/script/index.ts'

@@ -1,6 +1,7 @@
 /**
  * The sessions of a virtual client, one after the other. Some clients survive a broken connection and a leaving
  * node with their locks. The next session of such a client continues the former ones, as in the client library.
+ * The library's `SessionKeeper` cannot do this job, because a world with virtual clients never waits for a promise.
  */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionEvent, SessionOutput } from '@holdfast/session'

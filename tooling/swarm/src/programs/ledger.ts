@@ -1,4 +1,15 @@
-/** Checks the locks of all programs by what the client library shows, and by nothing else. */
+/**
+ * Checks the locks of all programs by what the client library shows, and by nothing else. Together with the programs
+ * themselves it checks these properties:
+ *
+ * - The signal of a lock has aborted before another program gets a conflicting lock. A program that stands still finds
+ *   `held` false by then. Tokens rise, and no valid value is an old one.
+ * - A cached lock that blocks another one gets its notice.
+ * - Each call ends within its time limit, and only with an error that a fault or another program explains.
+ * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its place. Only a write may end in doubt.
+ * - In `one-node-fails` a program keeps each steady lock, and each one for which `backUp` has returned true.
+ * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
+ */
 import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'

@@ -94,7 +94,7 @@ async function shortWayTo(directory: string, name: string): Promise<ShortWay> {
     const handle = await open(directory, 'r')
     return { path: `/proc/self/fd/${handle.fd}`, close: () => handle.close() }
   }
-  const link = `/tmp/holdfast-link-${randomBytes(8).toString('hex')}`
+  const link = join('/tmp', `holdfast-link-${randomBytes(8).toString('hex')}`)
   await symlink(directory, link)
   return { path: link, close: () => unlink(link).catch(() => undefined) }
 }

@@ -21,6 +21,9 @@ catalogs:
     '@stryker-mutator/core':
       specifier: 10.1.1
       version: 10.1.1
+    '@types/cross-spawn':
+      specifier: 6.0.6
+      version: 6.0.6
     '@types/node-zookeeper-client':
       specifier: 1.1.0
       version: 1.1.0
@@ -36,6 +39,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    cross-spawn:
+      specifier: 7.1.2
+      version: 7.1.2
     etcd3:
       specifier: 1.1.2
       version: 1.1.2
@@ -136,9 +142,16 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      cross-spawn:
+        specifier: 'catalog:'
+        version: 7.1.2
       picocolors:
         specifier: 'catalog:'
         version: 1.1.1
+    devDependencies:
+      '@types/cross-spawn':
+        specifier: 'catalog:'
+        version: 6.0.6
 
   apps/docs:
     devDependencies:
@@ -1498,6 +1511,9 @@ packages:
 
   '@types/chai@5.2.3':
     resolution: {integrity: sha512-Mw558oeA9fFbv65/y4mHtXDs9bPnFMZAL/jxdPFUpOHHIXX91mcgEHbS5Lahr+pwZFR8A7GQleRWeI6cGFC2UA==}
+
+  '@types/cross-spawn@6.0.6':
+    resolution: {integrity: sha512-fXRhhUkG4H3TQk5dBhQ7m/JDdSNHKwR2BBia62lhwEIq9xGiQKLxd6LymNhn47SjXhsUEPmxi+PKw2OkW4LLjA==}
 
   '@types/deep-eql@4.0.2':
     resolution: {integrity: sha512-c9h9dVVMigMPc4bwTvC5dxqtqJZwQPePsWjPlpSOnojbor6pGqdk541lfA7AqFQr5pB1BRdq0juY9db81BwyFw==}
@@ -3775,6 +3791,10 @@ snapshots:
     dependencies:
       '@types/deep-eql': 4.0.2
       assertion-error: 2.0.1
+
+  '@types/cross-spawn@6.0.6':
+    dependencies:
+      '@types/node': 26.6.6
 
   '@types/deep-eql@4.0.2': {}
 

@@ -9,11 +9,13 @@ catalog:
   '@msgpack/msgpack': 3.1.3
   '@stryker-mutator/api': 10.1.1
   '@stryker-mutator/core': 10.1.1
+  '@types/cross-spawn': 6.0.6
   '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1
   '@types/ws': 8.18.2
   async-mutex: 0.5.0
   commander: 15.1.0
+  cross-spawn: 7.1.2
   etcd3: 1.1.2
   get-port: 7.2.0
   ioredis: 6.2.0

@@ -5,6 +5,8 @@ export const EXIT = {
   usage: 64,
   /** A script of the shell got another event than it expected. */
   unmet: 65,
+  /** The file of `run --file` cannot be opened. */
+  noFile: 66,
   /** No node could be reached, or the cluster cannot act. */
   unavailable: 69,
   /** A bug of this program. */
@@ -33,6 +35,7 @@ Exit codes:
   1         you did not confirm, so nothing was changed
   64        a wrong call: nothing was changed
   65        shell: a script got another event than it expected
+  66        run: the file of --file cannot be opened
   69        no node answers, or the cluster has no majority and grants nothing
   70        a bug in holdfast, or a Node.js that is too old
   73        run: gave way in a deadlock

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { nameOfBytes, nameOfText } from '@holdfast/client'
 import { Fault, readBytes } from '@holdfast/lock-engine/script'
 import { usageError } from './exit-code.ts'
@@ -8,10 +9,24 @@ import { usageError } from './exit-code.ts'
  */
 export function readGivenName(what: string, text: string): Uint8Array {
   return orUsage(what, text, () => {
-    const bytes = readBytes(text)
+    const whole = readBytes(text)
+    const isLongText = whole.length > NAME_BYTES_MAX && Buffer.from(text).equals(whole)
+    const bytes = isLongText ? readBytes(shortName(text)) : whole
     nameOfBytes(bytes)
     return bytes
   })
+}
+
+const NAME_BYTES_MAX = 255
+
+/**
+ * The name of the lock for a text of any length. A long text keeps its beginning, and gets its hash in place of
+ * the rest. Each release must give the same name. `spare` bytes stay free behind it.
+ */
+export function shortName(text: string, spare = 0): string {
+  if (Buffer.byteLength(text) + spare <= NAME_BYTES_MAX) return text
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(128))
+  return `${text.slice(0, read)}...${createHash('sha256').update(text).digest('hex')}`
 }
 
 /** Throws unless the text can be used as a name. */

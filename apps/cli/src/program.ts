@@ -124,6 +124,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
     .action(async ({ nodes, port, data, cluster = 'holdfast', timing, json }: UpFlags) => {
       const ignored = ignoredVariables(process.env, [])
       if (ignored !== undefined) warnOn(json === true)(ignored)
+      assertNodesCanRun('up')
       const { up } = await import('./commands/up.ts')
       onExitCode(
         await up({
@@ -137,6 +138,12 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
         }),
       )
     })
+}
+
+function assertNodesCanRun(command: string): void {
+  if (process.platform !== 'win32') return
+  const sentence = `${command} needs Linux or macOS for its nodes: run it in WSL`
+  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
 function addNode(program: Command, onExitCode: OnExitCode): Command {
@@ -184,6 +191,7 @@ function addStory(program: Command, command: string, onExitCode: OnExitCode): vo
     .option('--once', 'play it once; exit 0 only if every check passed')
     .option('--port <port>', 'the first port that is tried', '7400')
     .action(async ({ once = false, port }: { readonly once?: boolean; readonly port: string }) => {
+      assertNodesCanRun('story')
       const first = wholeNumber('--port', port, 1, 65_535)
       const { story } = await import('./story/story.ts')
       onExitCode(await story({ once, port: first, command }))

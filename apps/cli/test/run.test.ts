@@ -33,18 +33,16 @@ describe('holdfast run', () => {
 
   test.each([
     [['', '--', 'true'], 'the lock "" is no name: a name has 1 to 255 bytes, this one 0'],
-    [['x'.repeat(256), '--', 'true'], 'is no name: a name has 1 to 255 bytes, this one 256'],
     [['--space', '', 'x', '--', 'true'], '--space "" is no name: a name has 1 to 255 bytes'],
-    [['-w', '1', '-n', 'x', '--', 'true'], '-w and -n do not go together: give one of them'],
     [['-s', '-m', 'EX', 'x', 'true'], '--shared and --mode do not go together'],
     [['--range', '5-1', 'x', 'true'], '--range 5-1 is no range'],
     [['-E', '256', 'x', 'true'], '--conflict-exit-code 256 must be a whole number from 0 to 255'],
     [['x', '-q', 'true'], "unknown option '-q'"],
     [['x', '--tokn=secret', 'true'], "unknown option '--tokn'"],
-    [['-x', '-s', 'x', 'true'], '--exclusive does not go together with --shared and --mode'],
-    [['--timeout', '1', '--nonblock', 'x', 'true'], '-w and -n do not go together'],
+    [['-x', '-m', 'PR', 'x', 'true'], '--exclusive and --mode do not go together'],
     [['x', '-c', 'echo', 'a'], '-c takes the whole line as one word'],
     [['x'], 'no command was given'],
+    [['-n', '9'], 'write holdfast run --file FILE SCRIPT'],
   ])(
     'ends with 64 and one sentence for wrong call %#, before anything is locked',
     async (args, sentence) => {
@@ -66,16 +64,6 @@ describe('holdfast run', () => {
 
   test('has its exit codes in its help', async () => {
     expect((await run('--help').ended).stdout).toMatch(/^ {2}76 +run: the lock was lost/m)
-  })
-
-  test('takes the flags of flock', async () => {
-    const first = run('-x', 'flock', '-c', 'echo one && read line')
-    await first.said('one')
-    for (const flag of ['--nonblock', '--timeout=0.1']) {
-      expect((await run(flag, 'flock', 'true').ended).code).toBe(75)
-    }
-    first.child.stdin?.end('\n')
-    expect((await first.ended).code).toBe(0)
   })
 
   test('reports a missing command like every other error, with --json before its name', async () => {

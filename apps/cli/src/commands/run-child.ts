@@ -1,9 +1,9 @@
 /** Runs a command under a lock. The lock is free when all processes of the command have ended. */
-import type { ChildProcess } from 'node:child_process'
-import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Lock } from '@holdfast/client'
 import { EXIT } from '../exit-code.ts'
 import { isInForeground } from '../processes/process-list.ts'
+import type { Launch } from '../processes/root.ts'
 import { startWork, type Work } from '../processes/work.ts'
 import { after } from '../timer.ts'
 
@@ -22,11 +22,8 @@ const LEFT_BEHIND_MS = 1_000
 /** How long the command waits for a process that cannot be killed, such as one of another user, in ms. */
 const KILLED_MS = 2_000
 
-export interface ChildOptions {
-  readonly command: readonly string[]
-  readonly environment: NodeJS.ProcessEnv
-  /** Aborts when the lock is lost. */
-  readonly lost: AbortSignal
+export interface ChildOptions extends Launch {
+  readonly lock: Pick<Lock, 'signal'>
   /** How long the processes have between the request to end and SIGKILL, in ms. */
   readonly graceMs: number
   /** True when the lock is free as soon as the command's own process has ended. */
@@ -47,43 +44,28 @@ export interface ChildOptions {
  * - 76 when the lock was lost meanwhile.
  */
 export async function runChild(options: ChildOptions): Promise<number> {
-  const { lost, leavesRunning } = options
-  const work = tryToStart(options)
-  if (work === undefined) return EXIT.notExecutable
-  const stopPassingOn = passSignalsOn(work)
-  const ending = endWhenLost(work, options)
+  const { lock, leavesRunning } = options
+  const starting = startWork(options).catch((error: NodeJS.ErrnoException) => error)
+  const stopPassingOn = passSignalsOn(starting)
   try {
-    const code = await exitOf(work.root, options)
-    if (!leavesRunning || lost.aborted) await Promise.race([endOfRest(work, options), ending.over])
-    return lost.aborted ? EXIT.lost : code
+    const work = await starting
+    if (work instanceof Error) {
+      options.onNotStarted(work)
+      return work.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
+    }
+    const ending = endWhenLost(work, options)
+    const code = await work.code
+    // Each look at `lock.signal` reads the clock. This process may have stood still while the command ran.
+    if (!leavesRunning || lock.signal.aborted) {
+      await Promise.race([endOfRest(work, options), ending.over])
+    }
+    const isLost = lock.signal.aborted
+    ending.stop()
+    work.leave()
+    return isLost ? EXIT.lost : code
   } finally {
     stopPassingOn()
-    ending.stop()
   }
-}
-
-/** Node.js throws for some commands that cannot be started, and reports others later. */
-function tryToStart({ command, environment, onNotStarted }: ChildOptions): Work | undefined {
-  try {
-    return startWork(command, environment)
-  } catch (error) {
-    onNotStarted(error as NodeJS.ErrnoException)
-    return undefined
-  }
-}
-
-function exitOf(child: ChildProcess, { onNotStarted }: ChildOptions): Promise<number> {
-  return new Promise((resolve) => {
-    child.once('error', (error: NodeJS.ErrnoException) => {
-      // A signal that could not be delivered also causes this event. The process then ends by itself.
-      if (child.pid !== undefined) return
-      onNotStarted(error)
-      resolve(error.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable)
-    })
-    child.once('exit', (code, signal) => {
-      resolve(signal === null ? (code ?? EXIT.failed) : EXIT.signalled + constants.signals[signal])
-    })
-  })
 }
 
 async function endOfRest(work: Work, { onLeftBehind }: ChildOptions): Promise<void> {
@@ -92,13 +74,20 @@ async function endOfRest(work: Work, { onLeftBehind }: ChildOptions): Promise<vo
   clearTimeout(timer)
 }
 
-function passSignalsOn({ root, running }: Work): () => void {
+/** A signal that comes while the command starts is passed on afterwards. */
+function passSignalsOn(starting: Promise<Work | Error>): () => void {
+  let hasStarted = false
+  void starting.then(() => {
+    hasStarted = true
+  })
   const handlers = [...TO_ALL, ...TO_ROOT].map((signal) => {
     const isForAll = TO_ALL.some((one) => one === signal)
-    const handler = (): void => {
-      if (FROM_TERMINAL.includes(signal) && isInForeground()) return
-      if (isForAll) signalAll(running(), signal)
-      else root.kill(signal)
+    const handler = async (): Promise<void> => {
+      const isFromTerminal = hasStarted && FROM_TERMINAL.includes(signal) && isInForeground()
+      const work = await starting
+      if (isFromTerminal || work instanceof Error) return
+      if (isForAll) work.signalAll(signal)
+      else work.signalRoot(signal)
     }
     process.on(signal, handler)
     return { signal, handler }
@@ -114,7 +103,8 @@ interface Ending {
   stop(): void
 }
 
-function endWhenLost({ running }: Work, { lost, graceMs, onLost }: ChildOptions): Ending {
+function endWhenLost(work: Work, { lock, graceMs, onLost }: ChildOptions): Ending {
+  const lost = lock.signal
   const over = Promise.withResolvers<void>()
   let stopWaiting: (() => void) | undefined
   let isStopped = false
@@ -122,17 +112,15 @@ function endWhenLost({ running }: Work, { lost, graceMs, onLost }: ChildOptions)
     const since = performance.now()
     // A process may start another one just before its end, so the signal is repeated.
     while (!isStopped && performance.now() - since < KILLED_MS) {
-      signalAll(running(), 'SIGKILL')
+      work.signalAll('SIGKILL')
       await delay(50)
     }
     over.resolve()
   }
   const end = (): void => {
-    onLost()
-    const processes = running()
-    signalAll(processes, 'SIGTERM')
     // A stopped process would handle the request to end only later.
-    signalAll(processes, 'SIGCONT')
+    work.signalAll('SIGTERM', 'SIGCONT')
+    onLost()
     stopWaiting = after(graceMs, () => void force())
   }
   if (lost.aborted) end()
@@ -144,15 +132,5 @@ function endWhenLost({ running }: Work, { lost, graceMs, onLost }: ChildOptions)
       stopWaiting?.()
       lost.removeEventListener('abort', end)
     },
-  }
-}
-
-function signalAll(processes: readonly number[], signal: NodeJS.Signals): void {
-  for (const pid of processes) {
-    try {
-      process.kill(pid, signal)
-    } catch {
-      // The process has ended already, or belongs to another user.
-    }
   }
 }

@@ -24,6 +24,8 @@ const SILENCE_MS = 2_000
 /** How long the command waits for a node's reason why nothing is granted, in ms. */
 const ANSWER_MS = 1_000
 
+const SILENCE = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
+
 export interface LockRequest {
   readonly name: string
   /** The name of the holder in lists of locks. */
@@ -96,7 +98,7 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
   } catch (error) {
     const isOver = error instanceof TimeOver
     if (!isOver && !isBusy(error)) throw error
-    const trouble = isOver ? await troubleError(cluster, request.name) : undefined
+    const trouble = isOver ? await troubleError(cluster, request) : undefined
     throw (
       trouble ??
       new NotHad(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
@@ -232,10 +234,18 @@ function statusSoon(cluster: Cluster): Promise<NodeStatus | undefined> {
 }
 
 /** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
-async function troubleError(cluster: Cluster, name: string): Promise<ExitError | undefined> {
+async function troubleError(
+  cluster: Cluster,
+  request: LockRequest,
+): Promise<ExitError | undefined> {
+  const { name, options } = request
   const status = await statusSoon(cluster)
   const gone = { why: 'no node answers', help: 'start a node, or check its address' }
-  const trouble = cluster.node === undefined ? gone : status && troubleIn(status)
+  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
+  const isSilent =
+    (status === undefined || options.noWait) && (await whoHasIt(cluster, request)) === undefined
+  const known = cluster.node === undefined ? gone : status && troubleIn(status)
+  const trouble = known ?? (isSilent ? SILENCE : undefined)
   if (trouble === undefined) return undefined
   const sentence = `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
   return new ExitError(sentence, { exitCode: EXIT.unavailable })

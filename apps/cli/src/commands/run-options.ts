@@ -4,11 +4,13 @@ import type { LockMode, RangeLike } from '@holdfast/client'
 import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/script'
 import { parseDuration } from '../duration.ts'
 import { EXIT, usageError } from '../exit-code.ts'
-import { assertName } from '../given-name.ts'
+import { assertName, shortName } from '../given-name.ts'
 import { wholeNumber } from '../whole-number.ts'
+import { realPathOf } from './run-file.ts'
 
 /** The flags as text. */
 export interface RunFlags {
+  readonly file?: boolean
   readonly space: string
   readonly mode?: string
   readonly shared?: boolean
@@ -16,10 +18,7 @@ export interface RunFlags {
   readonly range?: string
   readonly slots?: string
   readonly atLeast?: string
-  /** False stands for `--no-wait`, because commander keeps both under one name. */
-  readonly wait?: string | boolean
-  /** The names that flock has for `--wait` and `--no-wait`. */
-  readonly timeout?: string
+  readonly wait?: string
   readonly nonblock?: boolean
   readonly conflictExitCode?: string
   readonly grace: string
@@ -28,6 +27,9 @@ export interface RunFlags {
 }
 
 export interface RunOptions {
+  /** The name of the lock, shortened if it is long. */
+  readonly name: string
+  readonly wholeName: string
   readonly space: string
   readonly mode: LockMode
   readonly range: RangeLike | undefined
@@ -45,34 +47,46 @@ export interface RunOptions {
   readonly isVerbose: boolean
 }
 
-export function readRunFlags(name: string, flags: RunFlags): RunOptions {
-  assertName('the lock', name)
+export function readRunFlags(given: string, flags: RunFlags): RunOptions {
   assertName('--space', flags.space)
-  const { timeout, wait = timeout, range, conflictExitCode: busyCode } = flags
-  return {
+  const { wait, range, conflictExitCode: busyCode } = flags
+  const options = {
     space: flags.space,
     mode: readMode(flags),
     range: range === undefined ? undefined : readPart(range),
     slots: readSlots(flags),
     atLeastMs: parseDuration('--at-least', flags.atLeast ?? '0'),
-    noWait: wait === false || flags.nonblock === true,
-    waitMs:
-      typeof wait === 'string'
-        ? parseDuration(wait === timeout ? '--timeout' : '--wait', wait)
-        : undefined,
+    noWait: flags.nonblock === true,
+    waitMs: wait === undefined ? undefined : readWait(wait),
     busyCode:
-      busyCode === undefined ? EXIT.busy : wholeNumber('--conflict-exit-code', busyCode, 0, 255),
+      busyCode === undefined
+        ? EXIT.busy
+        : wholeNumber('--conflict-exit-code', busyCode.replace(/^\s*\+?/, ''), 0, 255),
     graceMs: parseDuration('--grace', flags.grace),
     leavesRunning: flags.leaveRunning === true,
     isVerbose: flags.verbose === true,
   }
+  // This comes last, so that a wrong call creates no file.
+  const wholeName = flags.file === true ? realPathOf(given) : given
+  const name = shortName(wholeName, options.slots === undefined ? 0 : SLOT_BYTES)
+  assertName('the lock', name)
+  return { ...options, name, wholeName }
+}
+
+/** The recipe for slots adds at most so many bytes to a name. */
+const SLOT_BYTES = '/1000'.length
+
+/** `flock` takes seconds in each form of a number, such as `5.`, `+5` and `5e-1`. */
+function readWait(text: string): number {
+  const seconds = text.trim() === '' ? Number.NaN : Number(text)
+  return seconds >= 0 ? seconds * 1_000 : parseDuration('--wait', text)
 }
 
 const modes: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX']
 
 function readMode({ mode: text, shared = false, exclusive }: RunFlags): LockMode {
-  if (exclusive === true && (shared || text !== undefined)) {
-    throw usageError('--exclusive does not go together with --shared and --mode')
+  if (exclusive === true && text !== undefined) {
+    throw usageError('--exclusive and --mode do not go together: give one of them')
   }
   if (text === undefined) return shared ? 'PR' : 'EX'
   if (shared) throw usageError('--shared and --mode do not go together: give one of them')

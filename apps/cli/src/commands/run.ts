@@ -14,9 +14,12 @@ import { visible } from '@holdfast/session'
 import type { Access } from '../access.ts'
 import { EXIT, ExitError } from '../exit-code.ts'
 import { typedName } from '../lock-words.ts'
+import { withExactBytes } from '../processes/exact-bytes.ts'
+import type { Launch } from '../processes/root.ts'
 import type { Terminal } from '../terminal.ts'
 import { delay } from '../timer.ts'
 import { runChild } from './run-child.ts'
+import { pathWarning } from './run-file.ts'
 import { NotHad, tellWhyLost, waitForLock } from './run-lock.ts'
 import { holderName } from './run-name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './run-options.ts'
@@ -30,17 +33,24 @@ export interface RunRequest {
 }
 
 /** Resolves with the exit code. */
-export async function run({ name, command, flags, access, terminal }: RunRequest): Promise<number> {
-  const options = readRunFlags(name, flags)
-  const interruption = interruptible()
+export async function run(request: RunRequest): Promise<number> {
+  const { command, flags, access, terminal } = request
+  const launch = withExactBytes(command)
+  const options = readRunFlags(request.name, flags)
+  const { name, isVerbose } = options
+  const isWatched = isVerbose || terminal.isLive
+  const warning = flags.file === true ? undefined : pathWarning(request.name, isWatched)
+  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
+  // Without a handler, SIGUSR1 would open the debugger of Node.js.
+  const interruption = interruptible('SIGUSR1')
   const { signal } = interruption
   try {
     const wish = { name, holder: holderName(command), options, access, terminal, signal }
     const { cluster, lock, hasBackup } = await waitForLock(wish)
     interruption.end()
-    if (options.isVerbose) tellGranted(terminal, lock, hasBackup)
+    if (isVerbose) tellGranted(terminal, lock, hasBackup)
     try {
-      return await runUnder(lock, { name, command, options, terminal })
+      return await runUnder(lock, { launch, options, terminal })
     } finally {
       await tellWhyLost(cluster, lock, terminal)
       // A lost lock cannot be given back, and the exit code reports it.
@@ -49,7 +59,7 @@ export async function run({ name, command, flags, access, terminal }: RunRequest
     }
   } catch (error) {
     // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
-    const isQuiet = options.busyCode === EXIT.ok && !options.isVerbose && !terminal.json
+    const isQuiet = options.busyCode === EXIT.ok && !isVerbose && !terminal.json
     if (error instanceof NotHad && isQuiet) return EXIT.ok
     throw signal.aborted ? signal.reason : explain(error, name, options)
   } finally {
@@ -58,21 +68,21 @@ export async function run({ name, command, flags, access, terminal }: RunRequest
 }
 
 interface Job {
-  readonly name: string
-  readonly command: readonly string[]
+  readonly launch: Launch
   readonly options: RunOptions
   readonly terminal: Terminal
 }
 
-async function runUnder(lock: Lock, { name, command, options, terminal }: Job): Promise<number> {
-  const { atLeastMs, graceMs, leavesRunning, isVerbose } = options
+async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise<number> {
+  const { command } = launch
+  const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
   const since = performance.now()
   // From now on, so that a signal counts that comes while the command runs or ends.
   const interruption = interruptible()
   const code = await runChild({
     command,
-    environment: childEnvironment(name, lock),
-    lost: lock.signal,
+    environment: childEnvironment(launch, wholeName, lock),
+    lock,
     graceMs,
     leavesRunning,
     onNotStarted: (error) => tellNotStarted(terminal, error, command),
@@ -136,17 +146,20 @@ function leftBehind(name: string, processes: readonly number[], { held }: Lock):
 }
 
 /** The command keeps the caller's own variables, also a client token, because it may take locks itself. */
-function childEnvironment(name: string, lock: Lock): NodeJS.ProcessEnv {
-  const environment: NodeJS.ProcessEnv = { ...process.env, HOLDFAST_LOCK: name }
+function childEnvironment(launch: Launch, name: string, lock: Lock): NodeJS.ProcessEnv {
+  const environment: NodeJS.ProcessEnv = { ...launch.environment, HOLDFAST_LOCK: name }
   delete environment['HOLDFAST_TOKEN']
   if (lock.token !== undefined) environment['HOLDFAST_TOKEN'] = String(lock.token)
   return environment
 }
 
 /** Lets a signal end the wait for the lock, and the command with it. */
-function interruptible(): { readonly signal: AbortSignal; end(): void } {
+function interruptible(...more: readonly NodeJS.Signals[]): {
+  readonly signal: AbortSignal
+  end(): void
+} {
   const controller = new AbortController()
-  const handlers = (['SIGINT', 'SIGTERM', 'SIGHUP'] as const).map((name) => {
+  const handlers = (['SIGINT', 'SIGTERM', 'SIGHUP', ...more] as const).map((name) => {
     const code = EXIT.signalled + constants.signals[name]
     const handler = (): void =>
       controller.abort(new ExitError(`ended by ${name}`, { exitCode: code }))

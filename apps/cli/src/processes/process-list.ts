@@ -1,6 +1,7 @@
 /** The processes of this machine that this one may see. */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { isatty } from 'node:tty'
 
 export interface ListedProcess {
   readonly pid: number
@@ -13,7 +14,34 @@ export interface ListedProcess {
 
 /** Lists the running processes. Processes that have ended and wait for their parent are left out. */
 export function listProcesses(): readonly ListedProcess[] {
-  return readStat('self') === undefined ? listByPs() : listByProc()
+  if (process.platform === 'win32') return []
+  return hasProc() ? listByProc() : listByPs()
+}
+
+/** True when the system shows its processes in `/proc`, as Linux does. */
+export function hasProc(): boolean {
+  return readStat('self') !== undefined
+}
+
+/**
+ * How a process has ended that its parent has not collected yet; `undefined` while it runs. The signal is 0 when
+ * there was none, or when the system hides the process.
+ */
+export function endOf(pid: number): { readonly signal: number } | undefined {
+  const stat = readStat(String(pid))
+  if (stat === undefined) return { signal: 0 }
+  if (stat.state !== 'Z') return undefined
+  return { signal: stat.waitStatus & 0x7f || fatalSignalOf(pid) }
+}
+
+/** Linux hides the status of another user's process, such as `sudo`. But the signal that ended it stays pending. */
+function fatalSignalOf(pid: number): number {
+  const status = read(`/proc/${pid}/status`)?.toString('latin1') ?? ''
+  const set = (name: string): bigint =>
+    BigInt(`0x${new RegExp(`^${name}:\\s(\\w+)`, 'm').exec(status)?.[1] ?? 0}`)
+  const fatal = (set('SigPnd') | set('ShdPnd')) & ~(set('SigBlk') | set('SigIgn') | set('SigCgt'))
+  // Signal n has bit n - 1. Node.js itself reports the signals below 32.
+  return fatal >> 31n === 0n ? 0 : fatal.toString(2).length
 }
 
 /**
@@ -22,7 +50,7 @@ export function listProcesses(): readonly ListedProcess[] {
  */
 export function isInForeground(): boolean {
   const stat = readStat('self')
-  return stat === undefined ? process.stdin.isTTY === true : stat.group === stat.foreground
+  return stat === undefined ? isatty(0) : stat.group === stat.foreground
 }
 
 /** The name of what a process has open under that number. `undefined` when the system does not tell it. */
@@ -32,6 +60,12 @@ export function openFileOf(pid: number | undefined, descriptor: number): string 
   } catch {
     return undefined
   }
+}
+
+/** The arguments or variables that this process was started with. Empty when the system does not tell them. */
+export function startedWith(what: 'cmdline' | 'environ'): readonly Buffer[] {
+  const entries = read(`/proc/self/${what}`)?.toString('latin1').split('\0') ?? []
+  return entries.slice(0, -1).map((entry) => Buffer.from(entry, 'latin1'))
 }
 
 function listByProc(): readonly ListedProcess[] {
@@ -53,6 +87,8 @@ interface Stat {
   readonly group: number
   /** The process group that has the terminal at the moment. */
   readonly foreground: number
+  /** As `waitpid` gives it. */
+  readonly waitStatus: number
 }
 
 function readStat(process: string): Stat | undefined {
@@ -68,6 +104,7 @@ function readStat(process: string): Stat | undefined {
     parent: Number(parent),
     group: Number(group),
     foreground: Number(foreground),
+    waitStatus: Number(fields[49]),
   }
 }
 
@@ -82,7 +119,9 @@ function read(path: string): Buffer | undefined {
 
 /** Lists processes on systems without `/proc`. There `ps` has no common way to show their environments. */
 function listByPs(): readonly ListedProcess[] {
-  const { stdout, pid: own } = spawnSync('ps', ['-A', '-o', 'pid=,ppid=,stat=,lstart='])
+  // POSIX lets `ps` take all text after a `=` as the heading, so each column has its own flag.
+  const columns = ['pid', 'ppid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`])
+  const { stdout, pid: own } = spawnSync('ps', ['-A', ...columns])
   return (stdout?.toString('latin1') ?? '')
     .split('\n')
     .map((line) => line.trim().split(/\s+/))

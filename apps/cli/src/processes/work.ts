@@ -8,33 +8,35 @@
  * - The parents of each process lead to this process, or its environment has a mark. The mark finds a process
  *   whose parent has ended. But a list of processes can miss one that starts while the list is made.
  *
- * SIGKILL would end this process and free its lock, while the work goes on. So a *guard* waits for the end of this process, and
+ * SIGKILL or a crash would end this process and free its lock, while the work goes on. So a *guard* waits for the end of this process, and
  * then kills the work. The guard is a shell until then, because that costs little memory.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcessByStdio, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { Socket } from 'node:net'
+import { join } from 'node:path'
+import type { Writable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { listProcesses, openFileOf } from './process-list.ts'
+import { type Launch, PIPE, startRoot } from './root.ts'
 
 /** The variable with the marks of all commands around a process, since one `holdfast run` may run another. */
 const VARIABLE = 'HOLDFAST_RUN'
-
-/**
- * The number of the pipe in each process. Scripts use low numbers for their own files, and Node.js closes the
- * low ones before it starts a process.
- */
-const PIPE = 100
 
 const LOOK_MS_MAX = 500
 const KILL_ROUNDS = 5
 
 export interface Work {
-  readonly root: ChildProcess
-  /** The processes that run now. */
+  /** Resolves with the exit code of the command's own process, the *root*. */
+  readonly code: Promise<number>
+  /** The processes that run now. The root is among them, even where the system lists no processes. */
   running(): readonly number[]
-  /** Resolves when all of them have ended. Call it after the first process has ended. */
+  signalRoot(signal: NodeJS.Signals): void
+  signalAll(...signals: readonly NodeJS.Signals[]): void
+  /** Resolves when all of them have ended. Call it after the root has ended. */
   ended(): Promise<void>
+  /** Ends the guard. Then the processes may outlive this one. */
+  leave(): void
 }
 
 /** The pid of the nearest `holdfast run` around this process. Its mark begins with it. */
@@ -42,28 +44,35 @@ export function runAround(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
 
-/** Starts the command without a shell, with the input and output of this process. */
-export function startWork(command: readonly string[], environment: NodeJS.ProcessEnv): Work {
-  const [file = '', ...rest] = command
+/** Starts the command without a shell. Rejects when it cannot be started. */
+export async function startWork({ command, environment }: Launch): Promise<Work> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
-  const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
-  const root = spawn(file, rest, {
-    stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe'],
-    env: { ...environment, [VARIABLE]: marks },
-    shell: false,
-  })
-  const signs = { mark, pipe: openFileOf(root.pid, PIPE), seen: new Map<number, string>() }
-  const guard = startGuard(signs)
-  const pipeEnd = endOfPipe(root)
+  // The guard comes first, so that no moment is without it. It knows the mark, and learns the other signs later.
+  const guard = startGuard(mark)
+  const root = await startRoot({ command, environment: { ...environment, [VARIABLE]: marks } })
+  const { pipe = 'none', pipeEnd } = root
+  const signs: Signs = { mark, pipe, root: [root.pid], seen: new Map() }
+  guard.stdin.write(`${pipe} ${root.pid}\n`)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findWork(signs).filter((pid) => pid !== guard)
+  const running = (): readonly number[] => findWork(signs).filter((pid) => pid !== guard.pid)
   return {
-    root,
+    code: root.code.finally(() => {
+      // Another process may get the number of the root.
+      signs.root = []
+      guard.stdin.write(`${pipe}\n`)
+    }),
     running,
+    signalRoot: (signal) => signalEach(signs.root, signal),
+    signalAll(...signals) {
+      if (process.platform === 'win32') signs.root.forEach(killTree)
+      const processes = running()
+      for (const signal of signals) signalEach(processes, signal)
+    },
+    leave: () => void guard.kill('SIGKILL'),
     async ended() {
       for (let pauseMs = 10; ; pauseMs = Math.min(LOOK_MS_MAX, pauseMs * 2)) {
         await Promise.race([pipeEnd, delay(pauseMs)])
@@ -75,62 +84,62 @@ export function startWork(command: readonly string[], environment: NodeJS.Proces
   }
 }
 
-/** Returns the number of the guard's process. A system without `/bin/sh` gets no guard. */
-function startGuard({ mark, pipe = '' }: Signs): number | undefined {
+/** A system without `/bin/sh` gets no guard. On Windows, Node.js itself takes the root with it. */
+function startGuard(mark: string): ChildProcessByStdio<Writable, null, null> {
   const code = 'import(process.argv[1]).then((work) => work.killWork(...process.argv.slice(2)))'
-  const node = [process.execPath, '-e', code, import.meta.url, mark, pipe]
-  const guard = spawn('/bin/sh', ['-c', 'read end; exec "$@"', 'holdfast-guard', ...node], {
+  const node = [process.execPath, '-e', code, import.meta.url, mark]
+  const script = 'set -f; signs=; while read line; do signs=$line; done; exec "$@" $signs'
+  const guard = spawn('/bin/sh', ['-c', script, 'holdfast-guard', ...node], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
+    env: { ...process.env, NODE_OPTIONS: '' },
   })
   guard.on('error', () => undefined).unref()
+  guard.stdin.on('error', () => undefined)
   if (guard.stdin instanceof Socket) guard.stdin.unref()
-  process.once('exit', () => guard.kill('SIGKILL'))
-  return guard.pid
+  return guard
 }
 
 /**
  * Only the guard calls this function. Other programs may have the lock already, so the work gets no time to finish.
  * @public
  */
-export function killWork(mark: string, pipe: string): void {
-  const signs = { mark, pipe, seen: new Map<number, string>() }
+export function killWork(mark: string, pipe = 'none', ...root: readonly string[]): void {
+  const signs = { mark, pipe, root: root.map(Number), seen: new Map() }
   // A process may start another one meanwhile. A process of another user stays in each round.
-  for (let round = 0; round < KILL_ROUNDS; round += 1) {
-    for (const pid of findWork(signs)) {
-      try {
-        process.kill(pid, 'SIGKILL')
-      } catch {
-        // The process has ended, or belongs to another user.
-      }
+  for (let round = 0; round < KILL_ROUNDS; round += 1) signalEach(findWork(signs), 'SIGKILL')
+}
+
+function signalEach(processes: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of processes) {
+    try {
+      process.kill(pid, signal)
+    } catch {
+      // The process has ended already, or belongs to another user.
     }
   }
 }
 
-function endOfPipe({ stdio }: ChildProcess): Promise<void> {
-  const pipe = stdio?.at(PIPE)
-  return new Promise((resolve) => {
-    if (pipe === null || pipe === undefined) return resolve()
-    // A broken pipe also means the end, and `close` reports it.
-    pipe.on('error', () => undefined).once('close', () => resolve())
-    if ('resume' in pipe) pipe.resume()
-    // A caller that does not wait for the other processes may end before them.
-    if (pipe instanceof Socket) pipe.unref()
-  })
+/** Windows has no signal that asks for the end, and only its own tool finds the processes below one. */
+function killTree(pid: number): void {
+  const tool = join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'taskkill.exe')
+  spawnSync(tool, ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' })
 }
 
 interface Signs {
   readonly mark: string
-  readonly pipe: string | undefined
+  readonly pipe: string
+  /** The number of the root. Empty after its end. */
+  root: readonly number[]
   /** The start of each process that was found before. Its parent may have ended since. */
   readonly seen: Map<number, string>
 }
 
-function findWork({ mark, pipe, seen }: Signs): readonly number[] {
+function findWork({ mark, pipe, root, seen }: Signs): readonly number[] {
   const all = listProcesses()
-  const found = new Set([process.pid])
+  const found = new Set([process.pid, ...root])
   for (const { pid, start, isMarked } of all) {
-    const hasPipe = pipe?.startsWith('socket:') === true && openFileOf(pid, PIPE) === pipe
+    const hasPipe = pipe.startsWith('socket:') && openFileOf(pid, PIPE) === pipe
     if (hasPipe || seen.get(pid) === start || isMarked(mark)) found.add(pid)
   }
   let count = 0

@@ -93,8 +93,8 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'primitives',
     ],
     subpathsOnly: { 'lock-engine': ['script'] },
-    // Completion for four shells is a craft of its own.
-    registry: ['commander', '@bomb.sh/tab', 'picocolors'],
+    // Completion for four shells is a craft of its own, and so are the quotes of cmd.exe.
+    registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors'],
   },
 }
 

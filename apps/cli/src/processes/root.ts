@@ -1,0 +1,134 @@
+/**
+ * The *root* of a command is its own process.
+ *
+ * Node.js reports the exit code 0 for a process that a real-time signal has ended. Linux shows the signal, but only
+ * until Node.js has collected the process. So a thread starts the root, and stands still until this file has looked.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { on, once } from 'node:events'
+import { openSync, readlinkSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { constants } from 'node:os'
+import { parentPort, Worker, workerData } from 'node:worker_threads'
+import { EXIT } from '../exit-code.ts'
+import { endOf, hasProc, openFileOf } from './process-list.ts'
+
+/**
+ * The number of the pipe in each process. Scripts use low numbers for their own files, and Node.js closes the
+ * low ones before it starts a process.
+ */
+export const PIPE = 100
+
+export interface Launch {
+  readonly command: readonly string[]
+  readonly environment: NodeJS.ProcessEnv
+}
+
+export interface Root {
+  readonly pid: number
+  /** The system's name for the pipe that the root has inherited. */
+  readonly pipe: string | undefined
+  /** Resolves with the exit code, or with 128 plus the number of the signal that ended the root. */
+  readonly code: Promise<number>
+  /** Resolves when no process has the pipe any more. */
+  readonly pipeEnd: Promise<unknown>
+}
+
+/** Starts the command with the input and output of this process. Rejects when it cannot be started. */
+export function startRoot(launch: Launch): Promise<Root> {
+  return hasProc() ? startInThread(launch) : startHere(launch)
+}
+
+async function startInThread(launch: Launch): Promise<Root> {
+  const gate = new Int32Array(new SharedArrayBuffer(4))
+  const thread = new Worker(new URL(import.meta.url), {
+    workerData: { launch, gate, cwd: leaveRemovedFolder() },
+    // Without flags and variables the thread does not run the preloads of `NODE_OPTIONS` again.
+    execArgv: [],
+    env: {},
+    // The default reserves more addresses than a job with `ulimit -v` may have.
+    resourceLimits: { codeRangeSizeMb: 16 },
+    stdout: true,
+    stderr: true,
+  })
+  const messages = on(thread, 'message')
+  const next = async <Message>(): Promise<Message> => (await messages.next()).value?.[0]
+  const { pid, pipe } = await next<Pick<Root, 'pid' | 'pipe'>>()
+  const code = signalThatEnds(pid).then(async (signal) => {
+    Atomics.store(gate, 0, 1)
+    Atomics.notify(gate, 0)
+    const reported = await next<number>()
+    thread.unref()
+    return reported === EXIT.ok && signal !== 0 ? EXIT.signalled + signal : reported
+  })
+  return { pid, pipe, code, pipeEnd: code.then(next) }
+}
+
+/** A thread cannot start in a folder that was removed. Returns a path by which the root still reaches that folder. */
+function leaveRemovedFolder(): string | undefined {
+  if (!readlinkSync('/proc/self/cwd').endsWith(' (deleted)')) return undefined
+  const folder = openSync('.', 'r')
+  process.chdir('/')
+  return `/proc/self/fd/${folder}`
+}
+
+async function runThread(): Promise<void> {
+  const { pid, pipe, code, pipeEnd } = await startHere(workerData.launch, workerData.cwd)
+  parentPort?.ref()
+  parentPort?.postMessage({ pid, pipe })
+  Atomics.wait(workerData.gate, 0, 0)
+  parentPort?.postMessage(await code)
+  parentPort?.postMessage(await pipeEnd)
+}
+
+/** Resolves at the end of a child of this process, with the number of its signal or with 0. */
+function signalThatEnds(pid: number): Promise<number> {
+  return new Promise((resolve) => {
+    const look = (): void => {
+      const end = endOf(pid)
+      if (end === undefined) return
+      process.off('SIGCHLD', look)
+      resolve(end.signal)
+    }
+    process.on('SIGCHLD', look)
+    look()
+  })
+}
+
+async function startHere({ command, environment }: Launch, cwd?: string): Promise<Root> {
+  const [file = '', ...rest] = command
+  // Windows starts a script such as `npm.cmd` only through cmd.exe, which has its own rules for quotes.
+  const start = process.platform === 'win32' ? (await import('cross-spawn')).default : spawn
+  const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
+  const child = start(file, rest, {
+    stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe'],
+    env: environment,
+    cwd,
+  })
+  const { pid } = child
+  if (pid === undefined) throw (await once(child, 'error'))[0]
+  return { pid, pipe: openFileOf(pid, PIPE), code: codeOf(child), pipeEnd: endOfPipe(child) }
+}
+
+function codeOf(child: ChildProcess): Promise<number> {
+  return new Promise((resolve) => {
+    // On Windows only cmd.exe finds out that there is no such command. It tells the user itself.
+    child.once('error', () => resolve(EXIT.notFound))
+    child.once('exit', (code, signal) => {
+      resolve(signal === null ? (code ?? EXIT.failed) : EXIT.signalled + constants.signals[signal])
+    })
+  })
+}
+
+function endOfPipe({ stdio }: ChildProcess): Promise<void> {
+  const pipe = stdio.at(PIPE)
+  return new Promise((resolve) => {
+    if (!(pipe instanceof Socket)) return resolve()
+    // A broken pipe also means the end, and `close` reports it.
+    pipe.on('error', () => undefined).once('close', () => resolve())
+    // A caller that does not wait for the other processes may end before them.
+    pipe.resume().unref()
+  })
+}
+
+if (workerData?.gate !== undefined) await runThread()

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { readPath } from '@holdfast/driver'
 import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
@@ -130,7 +131,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
         await up({
           nodes: wholeNumber('--nodes', nodes, 1, 9),
           port: port === undefined ? undefined : wholeNumber('--port', port, 1, 65_535),
-          data,
+          data: readPath(data),
           cluster,
           timing,
           command,
@@ -174,7 +175,7 @@ function addFoundAnew(program: Command, onExitCode: OnExitCode): void {
     .option('--json', 'for programs: JSON on both streams')
     .action(async ({ dataDir, yes = false, json = false }: FoundAnewFlags) => {
       const { foundAnew } = await import('./commands/found-anew.ts')
-      onExitCode(await foundAnew({ dataDir, yes, terminal: terminalFor({ json }) }))
+      onExitCode(await foundAnew({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }))
     })
 }
 

@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { readAccess } from '../src/access.ts'
 import { readLine } from '../src/shell/json-line.ts'
 import { folderOfTest } from './folder.ts'
+import { startCommand } from './running.ts'
 
 async function saved(content: string | Buffer): Promise<string> {
   const path = join(await folderOfTest(), 'file')
@@ -109,6 +110,14 @@ test('reads certificates that were indented, or joined with their marks', async 
 
 test('a script may have Latin-1 in a comment, but not in a name', () => {
   const read = (text: string) => readLine(Buffer.from(text, 'latin1').toString())
-  expect(read('request a EX # für b')).toBeDefined()
-  expect(() => read('request Größe EX')).toThrow(/Latin-1/)
+  expect(read('request x a EX # für b')).toBeDefined()
+  expect(() => read('request x Größe EX')).toThrow(/Latin-1/)
+})
+
+test('the shell reads UTF-16 from a pipe, and ends at a wrong line while the pipe stays open', async () => {
+  const { child, ended } = startCommand(['shell'])
+  child.stdin?.write('\ufeff# first\r\nnonsense\r\n', 'utf16le')
+  const { code, stderr } = await ended
+  expect(stderr).toMatch(/^standard input:2:1: no command is called nonsense/)
+  expect(code).toBe(64)
 })

@@ -2,8 +2,9 @@
 import { nearestName } from '@holdfast/primitives'
 import { z } from 'zod'
 
-/** A sentence for each mistake in the options of the call `whose`. */
-export function faultsIn(schema: z.ZodType, options: unknown, whose: string): readonly string[] {
+/** A sentence for each mistake in the options of `whose`. `place` says where they were given. */
+export function faultsIn(schema: z.ZodType, options: unknown, whose: string, place?: string): readonly string[] {
+  const at = place === undefined ? '' : ` in ${place}`
   const { error } = schema.safeParse(options, { jitless: true })
   const faults = (error?.issues ?? []).flatMap((issue) => {
     const { schema: own, value, name } = follow(issue.path, { schema, value: options })
@@ -14,14 +15,14 @@ export function faultsIn(schema: z.ZodType, options: unknown, whose: string): re
     // The value is not shown: it may be a token in the wrong place.
     if (name === '') return [`the options of ${whose} must be an object`]
     const words = own.description ?? 'an object'
-    if (value === undefined) return [`${name} is missing: it must be ${words}`]
-    return [`${name}: ${shown(name, value)} must be ${words}`]
+    if (value === undefined) return [`${name} is missing${at}: it must be ${words}`]
+    return [`${name}: ${shown(name, value)}${at} must be ${words}`]
   })
   return [...new Set(faults)]
 }
 
 /** A value for a message, unless it may be a secret. */
-export function shown(name: string, value: unknown): string {
+function shown(name: string, value: unknown): string {
   if (/token|^(tls|tls\.\w+|key)$/i.test(name)) return 'the value'
   if (typeof value === 'string') return JSON.stringify(value.slice(0, SHOWN_MAX))
   if (Array.isArray(value)) return 'a list'

@@ -36,12 +36,11 @@ export async function shell(request: ShellRequest): Promise<number> {
   try {
     if (file === undefined) {
       const input = Readable.from(readTextStream(process.stdin))
-      // The end of standard input, below, is no error.
+      const typed = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })
+      // Both report an error when standard input is destroyed, below.
       input.on('error', () => undefined)
-      return await runScript(
-        createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY }),
-        options,
-      )
+      typed.on('error', () => undefined)
+      return await runScript(typed, options)
     }
     const lines = (await readGivenFile('the script', file)).split('\n')
     return checkScript(lines, options) ? await runScript(lines, options) : EXIT.usage

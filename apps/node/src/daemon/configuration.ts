@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives'
+import { z } from 'zod'
 import { lacks } from '../check-options.ts'
-import { shown } from '../option-faults.ts'
+import { faultsIn } from '../option-faults.ts'
 import { type Entry, plainKey, type Remarks, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { flagOf, type Setting, settings, variableOf } from './setting.ts'
@@ -88,8 +89,7 @@ function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks)
     return undefined
   }
   const { success, data } = schema.safeParse(meant, { jitless: true })
-  const wrong = shown(key, typeof meant === 'number' ? meant : value)
-  if (!success) faults.push(`${key}: ${wrong} in ${place} must be ${schema.description}`)
+  if (!success) faults.push(...faultsIn(z.object({ [key]: schema }), { [key]: meant }, key, place))
   return data
 }
 

@@ -62,7 +62,12 @@ const address = z
   .string()
   .transform((typed) => readAddresses([typed])[0]?.replace(/\/$/, '') ?? '')
   .pipe(z.string().regex(/^wss?:\/\/[^/\s]+$/))
-const peer = peerSchema.extend({ address, votes: optionFields.votes.default(1) })
+  .describe('an address such as wss://n1.example.org:7400')
+const votes = z
+  .preprocess((given) => readWhole(String(given)) ?? given, optionFields.votes)
+  .default(1)
+  .describe(`${optionFields.votes.description}`)
+const peer = peerSchema.extend({ address, votes })
 
 export const settings: readonly Setting[] = [
   { key: 'name', about: 'the name of this node', ...name },
@@ -87,7 +92,7 @@ export const settings: readonly Setting[] = [
   {
     key: 'advertise',
     about: 'the address that others dial (default: the one listened on)',
-    schema: address.describe('an address such as wss://n1.example.org:7400'),
+    schema: address,
     read: readPlain,
   },
   {

@@ -22,5 +22,8 @@ function programName(): string {
 }
 
 function sendable(text: string): string {
-  return text.slice(0, LENGTH_MAX).toWellFormed()
+  return text
+    .replace(/^\ufeff+/, '')
+    .slice(0, LENGTH_MAX)
+    .toWellFormed()
 }

@@ -45,11 +45,14 @@ export const isOptional =
   (value) =>
     value === undefined || check(value)
 
-/** Accepts a list up to a length, when `check` accepts each of its items. */
+/** Accepts a list up to a length, when `check` accepts each of its items. `every` alone would skip a hole. */
 export const isListOf =
   <Value>(check: Check<Value>, lengthMax: number): Check<Value[]> =>
   (value) =>
-    Array.isArray(value) && value.length <= lengthMax && value.every(check)
+    Array.isArray(value) &&
+    value.length <= lengthMax &&
+    !value.includes(undefined) &&
+    value.every(check)
 
 /** An object with exactly these fields. A field may be absent if its check accepts `undefined`. */
 export function isRecordOf(fields: Readonly<Record<string, Check>>): Check {

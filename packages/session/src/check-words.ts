@@ -14,10 +14,11 @@ import type { LockMode, LockRange, ResourceName, SpaceAttributes } from './messa
 export const isFlag: Check<boolean> = worded('true or false', plain.isFlag)
 export const isCount: Check<number> = worded('a whole number from 0', plain.isUint())
 
-/** A lone surrogate, half a character, cannot be sent. */
+/** A lone surrogate, half a character, cannot be sent. Nor can a text that begins with a byte order mark. */
 export function isSendableText(lengthMax: number, words: string): Check<string> {
   const isText = plain.isText(lengthMax)
-  return worded(words, (value) => isText(value) && (value as string).isWellFormed())
+  const isWhole = (text: string): boolean => text.isWellFormed() && !text.startsWith('\ufeff')
+  return worded(words, (value) => isText(value) && isWhole(value as string))
 }
 
 export const isMode: Check<LockMode> = isWord<LockMode>({

@@ -3,6 +3,7 @@ import { Decoder, Encoder, type ExtensionCodecType } from '@msgpack/msgpack'
 import type { ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 import { type CodecLimits, codecLimits } from './limits.ts'
+import { readable } from './readable.ts'
 import { createScanner, type RefusedReason } from './scan.ts'
 
 /** The value of a frame, or the reason why the frame was refused. */
@@ -15,7 +16,8 @@ export type Decoded<Value> =
  *
  * A value is `null`, a boolean, a finite number, a 64-bit bigint, a well-formed string or a byte string. It can
  * also be a list, or an object with text keys. A field that is `undefined` is left out. A bigint stays a bigint
- * and a number stays a number, whatever its size.
+ * and a number stays a number, whatever its size. U+FFFD takes the place of a lone surrogate, and of a byte order mark
+ * that begins a string.
  */
 export interface Codec {
   /**
@@ -75,9 +77,9 @@ export function createCodec(options: { readonly limits?: Partial<CodecLimits> } 
   }
 
   return {
-    encode: (value) => new Uint8Array(encodeShared(encoder, value)),
+    encode: (value) => new Uint8Array(encodeShared(encoder, value, limits)),
     decode,
-    write: (to, value) => to.bytes(encodeShared(encoder, value)),
+    write: (to, value) => to.bytes(encodeShared(encoder, value, limits)),
     read(from) {
       const bytes = from.bytes()
       if (from.fault !== undefined) return undefined
@@ -90,9 +92,9 @@ export function createCodec(options: { readonly limits?: Partial<CodecLimits> } 
 }
 
 /** Returns bytes that belong to the encoder, and are valid until its next use. */
-function encodeShared(encoder: Encoder, value: unknown): Uint8Array {
+function encodeShared(encoder: Encoder, value: unknown, { depthMax }: CodecLimits): Uint8Array {
   try {
-    return encoder.encodeSharedRef(value)
+    return encoder.encodeSharedRef(readable(value, depthMax))
   } catch (cause) {
     const sentence = cause instanceof Error ? cause.message : String(cause)
     throw new InvariantViolation(`only plain values are encoded: ${sentence}`, { cause })

@@ -1,6 +1,9 @@
 /**
  * True for well-formed UTF-8 (Unicode 16, table 3-7): no overlong form, no surrogate, nothing above U+10FFFF. A
  * leading byte order mark is refused, too. Text decoders drop it, so two different names would become one.
+ *
+ * `isUtf8` of `node:buffer` needs a view and a native call for each text. For keys and other texts of a few bytes, which
+ * are most, that takes several times as long.
  */
 export function isUtf8(bytes: Uint8Array, start: number, end: number): boolean {
   if (bytes[start] === 0xef && bytes[start + 1] === 0xbb && bytes[start + 2] === 0xbf) return false

@@ -82,3 +82,24 @@ describe('the codec', () => {
     expect(reasonOf(['abc', new Uint8Array(1)])).toHaveProperty('ok', true)
   })
 })
+
+describe('the codec writes nothing that it would refuse, or read as another value', () => {
+  const codec = createCodec()
+
+  it('mends a byte order mark at the beginning and a lone surrogate, in a copy', () => {
+    const given = Object.freeze({
+      a: '\ufeffx',
+      list: Object.freeze(['x\ufeff', { b: 'a\ud83d' }]),
+    })
+    const value = { a: '\ufffdx', list: ['x\ufeff', { b: 'a\ufffd' }] }
+    expect(codec.decode(codec.encode(given))).toEqual({ ok: true, value })
+  })
+
+  it('throws for a bigint beyond 64 bits', () => {
+    for (const value of [2n ** 64n, 2n ** 64n + 5n, -(2n ** 63n) - 1n]) {
+      expect(() => codec.encode({ list: [value] })).toThrow('does not fit into 64 bits')
+    }
+    const value = [2n ** 64n - 1n, -(2n ** 63n)]
+    expect(codec.decode(codec.encode(value))).toEqual({ ok: true, value })
+  })
+})

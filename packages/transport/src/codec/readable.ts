@@ -1,0 +1,43 @@
+/** The library writes some values that the scan refuses, or that arrive as other values. One would end a channel. */
+
+const BYTE_ORDER_MARK = 0xfeff
+const [BIGINT_MIN, BIGINT_MAX] = [-(2n ** 63n), 2n ** 64n - 1n]
+
+/**
+ * The value itself, or a copy in which U+FFFD stands for each lone surrogate and leading byte order mark. A sentence
+ * gets those when it quotes a name or is cut. Throws `RangeError` for a bigint beyond 64 bits.
+ */
+export function readable(value: unknown, depthLeft: number): unknown {
+  if (typeof value === 'string') return readableText(value)
+  if (typeof value === 'bigint' && (value < BIGINT_MIN || value > BIGINT_MAX)) {
+    throw new RangeError(`${value} does not fit into 64 bits`)
+  }
+  // The library refuses what is too deep.
+  if (typeof value !== 'object' || value === null || depthLeft === 0) return value
+  if (Array.isArray(value)) return readableList(value, depthLeft - 1)
+  return ArrayBuffer.isView(value) ? value : readableFields(value, depthLeft - 1)
+}
+
+function readableText(text: string): string {
+  const whole = text.isWellFormed() ? text : text.toWellFormed()
+  return whole.charCodeAt(0) === BYTE_ORDER_MARK ? `\ufffd${whole.slice(1)}` : whole
+}
+
+function readableList(list: readonly unknown[], depthLeft: number): readonly unknown[] {
+  let result = list
+  for (let at = 0; at < list.length; at += 1) {
+    const item = readable(list[at], depthLeft)
+    if (item !== list[at]) result = result.with(at, item)
+  }
+  return result
+}
+
+function readableFields(fields: object, depthLeft: number): object {
+  let result = fields
+  for (const key in fields) {
+    const given: unknown = fields[key as keyof object]
+    const field = readable(given, depthLeft)
+    if (field !== given) result = { ...result, [key]: field }
+  }
+  return result
+}

@@ -7,6 +7,6 @@ export function readTypedAddresses(list: string): readonly string[] {
   const isWrong = (one: string): boolean => !/^wss?:$/.test(URL.parse(one)?.protocol ?? '')
   const wrong = addresses.length === 0 ? list : addresses.find(isWrong)
   if (wrong === undefined) return addresses
-  const forms = 'localhost:7400, n1, [::1]:7400 or wss://n1.example.org:7400'
+  const forms = 'localhost:7400, n1, [::1]:7400 or wss://gateway/locks'
   throw usageError(`"${wrong}" is no address: it looks like ${forms}`)
 }

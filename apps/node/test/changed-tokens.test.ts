@@ -51,6 +51,22 @@ test('a lock stays held while the tokens change, and the old token then opens no
   await expect(connect(addresses(), { token: oldClient, patienceMs: 0 })).rejects.toThrow(/token/)
 })
 
+test.each([0, 9_000])(
+  'a call that times out while a node refuses the token says so (mayBlockMs %i)',
+  async (mayBlockMs) => {
+    const first = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: oldClient })
+    // The client keeps on dialing, because the second address may come up.
+    const addresses = [first.address, 'ws://127.0.0.1:9']
+    const patienceMs = Number.POSITIVE_INFINITY
+    await using cluster = await connect(addresses, { token: oldClient, patienceMs, mayBlockMs })
+    await first.close()
+    const listen = { port: Number(new URL(first.address).port) }
+    await using _ = await createNode({ name: 'n1', listen, clientToken: newClient })
+    const ask = () => cluster.lockspace('s').acquire('x', { timeoutMs: 50 }).catch(String)
+    await expect.poll(ask, { timeout: 30_000 }).toMatch(/^LockTimeoutError.*is the token right/)
+  },
+)
+
 test('no token of clients is a token of nodes', async () => {
   const options = { name: 'n1', peerToken: oldPeer, spareClientToken: oldPeer }
   await expect(createNode(options)).rejects.toThrow('spareClientToken must differ from peerToken')

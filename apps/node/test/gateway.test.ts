@@ -120,6 +120,7 @@ test('a session is told when it opens and when it ends, with its client and wher
       from,
       forMs: expect.any(Number),
       reason: 'gone',
+      detail: 'the connection ended (1000)',
     },
   ])
 })

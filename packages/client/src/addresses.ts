@@ -1,11 +1,12 @@
 /** Addresses of nodes as people write them. */
 import { readList } from '@holdfast/primitives'
+import { isLoopback } from '@holdfast/transport-ws'
 
 const PORT = 7_400
 
 /**
  * Completes addresses, given as a list or as one text with commas or spaces: `localhost`, `n1:7401`, `[::1]:7400`,
- * `wss://n1.example.org:7400`. An address without a scheme gets `ws` on this machine and `wss` elsewhere, and port
+ * `wss://gateway.example.org/locks`. An address without a scheme gets `ws` on this machine and `wss` elsewhere, and port
  * 7400 if it has none. What is no address stays as it is.
  */
 export function readAddresses(given: string | readonly string[]): readonly string[] {
@@ -22,10 +23,10 @@ export function readAddresses(given: string | readonly string[]): readonly strin
 function completed(given: string): string {
   if (/^\w+:\/\//.test(given))
     return given.replace(/^(?:http|ws)(s?):/i, (_, s: string) => (s === '' ? 'ws:' : 'wss:'))
-  const typed = given.replace(/\/$/, '').replace(/^:?(\d+)$/, 'localhost:$1')
+  const [, place = '', path = ''] = /^([^/]*)(.*)$/s.exec(given) ?? []
+  const typed = place.replace(/^:?(\d+)$/, 'localhost:$1')
   // An IPv6 address without brackets has no port: its last part would look like one.
   const [, host = `[${typed}]`, port = PORT] = /^(\[[^\]]+\]|[\w.-]+)(?::(\d+))?$/.exec(typed) ?? []
-  const isHere = /^(localhost|127(\.\d+){3}|\[::1\])$/i.test(host)
-  const address = `${isHere ? 'ws' : 'wss'}://${host}:${port}`
+  const address = `${isLoopback(host) ? 'ws' : 'wss'}://${host}:${port}${path === '/' ? '' : path}`
   return URL.canParse(address) ? address : given
 }

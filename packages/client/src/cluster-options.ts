@@ -1,6 +1,7 @@
 /** The options of a `Cluster`, and the event that tells a program that its node leaves. */
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { ClientLimits, SessionPort } from '@holdfast/session'
+import type { ConnectError } from './errors.ts'
 import type { OtherNodes } from './follow.ts'
 import type { SessionClock } from './session/session-driver.ts'
 
@@ -8,11 +9,12 @@ import type { SessionClock } from './session/session-driver.ts'
 export interface ClusterOptions {
   /**
    * Opens a port to a node, for each new session. The signal ends the attempt. It is that of `connect`, or it
-   * aborts when the program closes the cluster.
+   * aborts when the program closes the cluster. A function that tries again tells `onFailed` of each failure.
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
     others?: ReadonlyMap<string, string>,
+    onFailed?: (error: ConnectError) => void,
   ) => Promise<SessionPort>
   /** Learns further addresses from the status of a node. `openPort` gets them with their tokens. */
   readonly others?: OtherNodes

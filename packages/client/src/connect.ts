@@ -3,7 +3,7 @@ import { readAddresses } from './addresses.ts'
 import { assertOptions } from './check-options.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
-import { createPortOpener, dialPatiently } from './dial.ts'
+import { createPortOpener, dialOnce } from './dial.ts'
 import { createOtherNodes } from './follow.ts'
 import { createThreadDial } from './thread/dial-in-thread.ts'
 
@@ -31,9 +31,7 @@ export async function connect(
   } = options
   const list = readAddresses(addresses)
   const dial =
-    mayBlockMs > 0
-      ? createThreadDial({ ...clientLimits(options.limits), mayBlockMs })
-      : dialPatiently
+    mayBlockMs > 0 ? createThreadDial({ ...clientLimits(options.limits), mayBlockMs }) : dialOnce
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}

@@ -1,6 +1,6 @@
 /** Connects to an address, and makes a port for a session. */
 import { randomBytes, randomInt } from 'node:crypto'
-import type { Millis } from '@holdfast/primitives'
+import { isNodeName, type Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
 import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
 import { delay, performance } from '@holdfast/transport/timers'
@@ -56,19 +56,25 @@ export const OUTLIVE_MS = 10_000
 export function createPortOpener(
   addresses: readonly string[],
   options: DialOptions = {},
-  dial: Dial = dialPatiently,
-): (signal: AbortSignal | undefined, others?: ReadonlyMap<string, string>) => Promise<SessionPort> {
+  dial: Dial = dialOnce,
+): (
+  signal: AbortSignal | undefined,
+  others?: ReadonlyMap<string, string>,
+  onFailed?: (error: ConnectError) => void,
+) => Promise<SessionPort> {
   const dialing = {
     ...options,
     cluster: options.cluster ?? 'holdfast',
   }
+  const { patienceMs = PATIENCE_MS } = options
   let turn = options.order === 'random' ? shuffled(addresses) : addresses
   let hasConnected = false
-  return async (signal, tokens = new Map()) => {
+  return async (signal, tokens = new Map(), onFailed = undefined) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
     turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
-    const { port, at } = await dial(turn, { ...dialing, tokens, isUrgent: hasConnected }, signal)
+    const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
+    const { port, at } = await patiently(() => dial(turn, { ...dialing, tokens }, signal), patience)
     hasConnected = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
     return port
@@ -92,19 +98,23 @@ export interface Dialing extends DialOptions {
   readonly cluster: string
   /** The tokens of single addresses. */
   readonly tokens: ReadonlyMap<string, string>
-  /** True when locks may depend on the next session, so that the first pauses must be short. */
-  readonly isUrgent: boolean
 }
 
-/** Advice for the caller on errors of the transport. */
-function adviceOn({ code, message }: TransportError, address: string, cluster: string): string {
+/** Advice for the caller, by what the transport has reported. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/token of a client is missing|not know the token/, 'is the token right, and meant for clients?'],
+  [
+    /self.signed|unable to (verify|get)/,
+    'name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`',
+  ],
+  [/alert protocol version/, 'the other side must allow TLS 1.3'],
+  [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
+]
+
+function adviceOn({ code, message }: TransportError, cluster: string): string {
   if (code === 'wrong-cluster') return `: the node is of another cluster than "${cluster}"`
-  if (code === 'refused') return ': is the token right, and meant for clients?'
-  if (/self.signed|unable to (verify|get)/.test(message)) {
-    return ': name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`'
-  }
-  const mayWantTls = address.startsWith('ws:') && message.includes('socket hang up')
-  return mayWantTls ? ': if the node uses TLS, write wss://' : ''
+  const advice = ADVICE.find(([sign]) => sign.test(message))?.[1]
+  return advice === undefined ? '' : `: ${advice}`
 }
 
 export interface Dialed {
@@ -113,24 +123,37 @@ export interface Dialed {
   readonly at: number
 }
 
+/** Tries each address once. Rejects with `ConnectError` or with the signal's reason. */
 export type Dial = (
   addresses: readonly string[],
   dialing: Dialing,
   signal: AbortSignal | undefined,
 ) => Promise<Dialed>
 
-/** Rejects with `ConnectError` or with the signal's reason. */
-export const dialPatiently: Dial = async (addresses, dialing, signal) => {
-  const { patienceMs = PATIENCE_MS } = dialing
+interface Patience {
+  readonly patienceMs: Millis
+  /** True when locks may depend on the next session, so that the first pauses must be short. */
+  readonly isUrgent: boolean
+  readonly signal: AbortSignal | undefined
+  readonly onFailed: ((error: ConnectError) => void) | undefined
+}
+
+/** Repeats the dial while waiting may help. */
+async function patiently(
+  dial: () => Promise<Dialed>,
+  { patienceMs, isUrgent, signal, onFailed }: Patience,
+): Promise<Dialed> {
   const since = performance.now()
   for (let round = 0; ; round += 1) {
-    const outcome = await dialFirst(addresses, dialing, signal)
-    if ('port' in outcome) return outcome
+    const outcome = await dial().catch((error: unknown) => {
+      if (ConnectError.is(error)) return error
+      throw error
+    })
+    if (!ConnectError.is(outcome)) return outcome
+    onFailed?.(outcome)
     const leftMs = since + patienceMs - performance.now()
-    if (leftMs <= 0 || !outcome.some(({ mayPass }) => mayPass)) {
-      throw new ConnectError(outcome)
-    }
-    const isHurried = dialing.isUrgent && performance.now() - since < HURRY_MS
+    if (leftMs <= 0 || !outcome.attempts.some(({ mayPass }) => mayPass)) throw outcome
+    const isHurried = isUrgent && performance.now() - since < HURRY_MS
     const waitMs = Math.min(leftMs, pauseMs(isHurried ? Math.min(round, 2) : round))
     // Only the signal ends the pause early, and the next line checks it.
     await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
@@ -149,17 +172,15 @@ function pauseMs(round: number): Millis {
 /** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
 const HEAD_START_MS = 1_000
 
-async function dialFirst(
-  addresses: readonly string[],
-  dialing: Dialing,
-  signal: AbortSignal | undefined,
-): Promise<Dialed | readonly ConnectAttempt[]> {
-  if (addresses.length === 0) return [fault('', 'no address was given')]
-  return await firstToAnswer(
+export const dialOnce: Dial = async (addresses, dialing, signal) => {
+  if (addresses.length === 0) throw new ConnectError([fault('', 'no address was given')])
+  const outcome = await firstToAnswer(
     addresses.map((address) => (over) => dialOne(address, dialing, over)),
     HEAD_START_MS,
     signal,
   )
+  if ('port' in outcome) return outcome
+  throw new ConnectError(outcome)
 }
 
 async function dialOne(
@@ -167,7 +188,7 @@ async function dialOne(
   { cluster, token: forAll, tokens, tls, outliveMs }: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
-  const wrong = faultIn(address)
+  const wrong = faultIn(address, cluster)
   if (wrong !== undefined) return fault(address, wrong)
   const given = tokens.get(address) ?? forAll?.trim()
   const token = given ?? (await readLoopbackToken(address))
@@ -188,12 +209,14 @@ async function dialOne(
     )
     const mayBreak = !endsWithProgram(address, channel)
     const usualMs = mayBreak ? OUTLIVE_MS : 0
-    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, outliveMs ?? usualMs), mayBreak }
+    // Infinity cannot be sent.
+    const sentMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
+    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak }
   } catch (error) {
     await transport.close()
     if (signal?.aborted === true) throw signal.reason
     if (!TransportError.is(error)) throw error
-    const detail = error.message + adviceOn(error, address, cluster)
+    const detail = error.message + adviceOn(error, cluster)
     // A killed node leaves its old token behind, until the next node writes a new one.
     const isOld = given === undefined && error.code === 'refused'
     // An address that a node has named is only a guess, and must not end the wait for the given ones.
@@ -229,9 +252,11 @@ function mayPass({ code, cause }: TransportError): boolean {
   return PASSING.has(String(cause.code))
 }
 
-function faultIn(address: string): string | undefined {
+function faultIn(address: string, cluster: string): string | undefined {
+  if (!isNodeName(cluster))
+    return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
   const url = URL.parse(address)
-  const isOurs = url !== null && /^wss?:$/.test(url.protocol) && url.pathname === '/'
+  const isOurs = url !== null && /^wss?:$/.test(url.protocol) && url.hash === ''
   if (!isOurs || url.username !== '') return `${address}: an address looks like ws://127.0.0.1:7400`
   return undefined
 }

@@ -343,7 +343,11 @@ export class ConnectError extends Error {
 
   constructor(attempts: readonly ConnectAttempt[], options?: ErrorOptions) {
     const list = attempts.map(({ detail }) => detail).join('; ')
-    super(`no node could be reached: ${list}`, options)
+    const isRefused = attempts.some(({ code }) => code === 'refused')
+    super(
+      `${isRefused ? 'no node let this program in' : 'no node could be reached'}: ${list}`,
+      options,
+    )
     this.attempts = attempts
   }
 

@@ -71,9 +71,13 @@ export function otherAddresses(
   const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
   const isHere = ({ hostname }: URL): boolean => isLoopback(hostname)
   const isOwn = (url: URL): boolean =>
-    url.host === own.host || (own.hostname === 'localhost' && isHere(url) && url.port === own.port)
+    url.pathname === own.pathname &&
+    (url.host === own.host ||
+      (own.hostname === 'localhost' && isHere(url) && url.port === own.port))
   const isLocal = (isHere(own) && all.some(isOwn)) || known.some((one) => isHere(new URL(one)))
-  return all.filter((url) => !isOwn(url) && (isLocal || !isHere(url))).map(({ origin }) => origin)
+  return all
+    .filter((url) => !isOwn(url) && (isLocal || !isHere(url)))
+    .map(({ origin, pathname }) => (pathname === '/' ? origin : origin + pathname))
 }
 
 /**

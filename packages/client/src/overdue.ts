@@ -40,12 +40,17 @@ async function findReason(keeper: SessionKeeper): Promise<string> {
   const asking = askAny(() => keeper.any(undefined), { kind: 'query', what: 'status' })
   const answered = await Promise.race([asking.catch(() => over), over])
   const status = answered?.report.status
-  if (status === undefined) return 'no node has answered'
+  if (status === undefined) return refusalIn(keeper) ?? 'no node has answered'
   const trouble = troubleIn(status)
   if (trouble !== undefined) return trouble
   // A node that is well may still end the call itself, and it knows who has the lock.
   await over
   return `${status.node} is busy with earlier calls, or with a change of the cluster`
+}
+
+/** A node that is up may turn the program away, as after a change of the token. */
+function refusalIn({ failure }: SessionKeeper): string | undefined {
+  return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
 }
 
 function troubleIn({ node, members, trouble, unfenced }: NodeStatus): string | undefined {

@@ -3,7 +3,7 @@ import type { SessionEnd } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from './abortable.ts'
 import type { ClusterOptions, LeavingNode } from './cluster-options.ts'
-import { SessionClosedError } from './errors.ts'
+import { type ConnectError, SessionClosedError } from './errors.ts'
 import { statusAt } from './follow.ts'
 import { KeptLocks } from './kept-locks.ts'
 import { OpenSpaces } from './open-spaces.ts'
@@ -72,6 +72,11 @@ export class SessionKeeper {
 
   get current(): Session | undefined {
     return this.#current
+  }
+
+  /** Why there is no session, when the last dial has found no node. */
+  get failure(): ConnectError | undefined {
+    return this.#current === undefined ? this.#opener.failure : undefined
   }
 
   /** The node that answers questions, whether or not it can grant. */

@@ -3,7 +3,7 @@ import type { SessionPort } from '@holdfast/session'
 import { type ClientLimits, clientLimits, type SessionMachineOptions } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
-import { SessionClosedError } from './errors.ts'
+import { type ConnectError, SessionClosedError } from './errors.ts'
 import { ReopenPace } from './reopen-pace.ts'
 import { openSession, type Session } from './session/session.ts'
 import type { SessionClock } from './session/session-driver.ts'
@@ -22,6 +22,8 @@ interface Keeper {
 export class SessionOpener {
   readonly clock: SessionClock
   readonly pace: ReopenPace = new ReopenPace()
+  /** Why the last dial has found no node; `undefined` once a dial has found one. */
+  failure: ConnectError | undefined
   readonly #options: ClusterOptions
   readonly #keeper: Keeper
   readonly #limits: ClientLimits
@@ -87,7 +89,11 @@ export class SessionOpener {
     const port = await this.#options.openPort(
       first === undefined ? signal : AbortSignal.any([signal, first]),
       this.#options.others?.tokens,
+      (error) => {
+        this.failure = error
+      },
     )
+    this.failure = undefined
     const { onCallbackError, backUp, reconnect } = this.#keeper
     const { name, backUpFirst = false } = this.#options
     const limits = this.#limits

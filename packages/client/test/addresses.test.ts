@@ -16,6 +16,10 @@ test.each([
   ['2001:db8::7', 'wss://[2001:db8::7]:7400'],
   ['ws://127.0.0.1:7401', 'ws://127.0.0.1:7401'],
   ['wss://n1', 'wss://n1'],
+  ['https://gateway/locks/', 'wss://gateway/locks/'],
+  ['gateway:443/locks/', 'wss://gateway:443/locks/'],
+  ['localhost/locks', 'ws://localhost:7400/locks'],
+  ['[0:0:0:0:0:0:0:1]:1', 'ws://[0:0:0:0:0:0:0:1]:1'],
 ])('%s is the address %s', (typed, address) => {
   expect(readAddresses(typed)).toEqual([address])
 })
@@ -44,4 +48,9 @@ test.each([
     address,
   }))
   expect(otherAddresses(given, { members } as never)).toEqual(others)
+})
+
+test('nodes behind one gateway differ by their paths', () => {
+  const members = ['wss://gateway/n1/', 'wss://gateway/n2/'].map((address) => ({ address }))
+  expect(otherAddresses('wss://gateway/n1/', { members } as never)).toEqual(['wss://gateway/n2/'])
 })

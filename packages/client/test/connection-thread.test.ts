@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import { parentPort } from 'node:worker_threads'
 import type { SessionCall, SessionPortEvents } from '@holdfast/session'
 import { afterEach, expect, test, vi } from 'vitest'
+import { checkRuntime } from '../src/thread/check-runtime.ts'
 import '../src/thread/connection-thread.ts'
 
 const node = vi.hoisted(() => ({
@@ -10,7 +11,7 @@ const node = vi.hoisted(() => ({
   receive: vi.fn<(events: SessionPortEvents) => void>(),
 }))
 
-vi.mock('../src/dial.ts', () => ({ dialPatiently: async () => ({ port: node, at: 0 }) }))
+vi.mock('../src/dial.ts', () => ({ dialOnce: async () => ({ port: node, at: 0 }) }))
 vi.mock('node:worker_threads', async () => ({
   parentPort: new (await import('node:events')).EventEmitter(),
 }))
@@ -57,6 +58,22 @@ test('the answer to a ping of the program goes to the program, and into the news
   await vi.advanceTimersByTimeAsync(0)
   expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
   expect(port.postMessage).toHaveBeenCalledWith({ kind: 'events', events: [pong] })
+})
+
+test('the news have the time of the program, also where each thread has its own clock', async () => {
+  const { port, events } = await open()
+  const at = Date.now() + 60_000
+  // The second reading has been under way for longer.
+  for (const reading of [at, at - 30]) port.emit('message', reading)
+  port.emit('message', [{ kind: 'ping', call: 1, sent: 0 }])
+  events?.onEvents([{ kind: 'pong', call: 1, sent: 0, authorityMs: 800 }])
+  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
+})
+
+test('a runtime that is too old for the thread is named', () => {
+  expect(() => checkRuntime({ bun: '1.3.11' })).toThrow('needs Bun 1.5 or later')
+  expect(() => checkRuntime({ deno: '2.8.0' })).toThrow('needs Deno 2.9 or later')
+  for (const versions of [{}, { bun: '1.5.0' }, { deno: '2.10.0' }]) checkRuntime(versions)
 })
 
 const backUp = { kind: 'continue', call: 2, session: 'n1/1', ticket: 'mine', locks: [1] }

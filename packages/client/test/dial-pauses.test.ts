@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { createPortOpener, type Dial, dialPatiently } from '../src/dial.ts'
+import { createPortOpener, type Dial, dialOnce } from '../src/dial.ts'
 
 const delay = vi.hoisted(() => vi.fn<(ms: number) => Promise<void>>())
 vi.mock('@holdfast/transport/timers', async (original) => ({
@@ -36,7 +36,7 @@ test('a client that has lost its connection makes short pauses while it may stil
   delay.mockImplementation(async (ms) => {
     if (pauses.push(ms) === 6) enough.abort('enough')
   })
-  const dial = vi.fn<Dial>(dialPatiently)
+  const dial = vi.fn<Dial>(dialOnce)
   dial.mockResolvedValueOnce({ at: 0 } as Awaited<ReturnType<Dial>>)
   const options = { token: 'the-token-of-all-clients', patienceMs: Number.POSITIVE_INFINITY }
   const openPort = createPortOpener(['ws://127.0.0.1:9'], options, dial)

@@ -1,6 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import dns from 'node:dns'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer as createWebServer } from 'node:http'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import type { SessionPort } from '@holdfast/session'
 import type { Channel, PeerIdentity, Transport } from '@holdfast/transport'
@@ -10,7 +12,7 @@ import {
   type TlsSettings,
   webSocketTransport,
 } from '@holdfast/transport-ws'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { createPortOpener, type DialOptions } from '../src/dial.ts'
 
 const token = 'the-token-of-all-clients'
@@ -78,13 +80,14 @@ test('a client that finds a node full comes in when another one goes', async () 
 test.each<[string, DialOptions, string]>([
   ['a wrong token', { token: 'not-the-right-token' }, 'refused'],
   ['a wrong cluster', { cluster: 'other' }, 'wrong-cluster'],
+  ['a cluster that is none', { cluster: '\ufeffholdfast' }, 'failed'],
   ['a token that is none', { token: 'short' }, 'failed'],
 ])('%s is told at once', async (_, options, code) => {
   const address = await door().listen()
   await expect(dial(address, options)).rejects.toMatchObject({ attempts: [{ code }] })
 })
 
-test.each(['ws://127.0.0.1:9/path', 'ws://me@127.0.0.1:9', 'http://127.0.0.1:9', 'nonsense'])(
+test.each(['ws://127.0.0.1:9/#part', 'ws://me@127.0.0.1:9', 'http://127.0.0.1:9', 'nonsense'])(
   'an address like %s is refused at once',
   async (address) => {
     await expect(dial(address)).rejects.toThrow('an address looks like ws://127.0.0.1:7400')
@@ -112,6 +115,39 @@ test('a node with TLS: the error names what the client lacks', async () => {
   await expect(dial(address)).rejects.toThrow('authority in NODE_EXTRA_CA_CERTS')
   const plain = dial(address.replace('wss:', 'ws:'), { patienceMs: 0 })
   await expect(plain).rejects.toThrow('if the node uses TLS, write wss://')
+})
+
+test.each([
+  [502, true, 'no node answers behind the proxy'],
+  [504, true, 'no node answers behind the proxy'],
+  [429, true, 'a proxy'],
+  [401, false, 'a proxy does not pass this request on'],
+  [404, false, 'a proxy does not pass this request on'],
+  [426, false, 'the headers Upgrade and Connection'],
+  [301, false, 'it redirects to /locks/'],
+])('the status %i of a proxy is no wrong token', async (status, mayPass, words) => {
+  const headers = status === 301 ? { location: '/locks/' } : {}
+  const proxy = createWebServer((_, response) => void response.writeHead(status, headers).end())
+  open.push(proxy)
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  const address = `ws://127.0.0.1:${(proxy.address() as AddressInfo).port}/locks`
+  const error = await dial(address, { patienceMs: 0 }).catch((failure) => failure)
+  expect(error.attempts).toMatchObject([{ mayPass, detail: expect.stringContaining(words) }])
+  expect(error.message).not.toContain('token')
+})
+
+test('a name with two addresses: the error has the cause of each', async () => {
+  const { port } = new URL(await freeAddress())
+  const both = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }))
+  const lookup = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation(((_: never, __: never, done: (...all: unknown[]) => void) =>
+      done(null, both)) as never)
+  open.push({ close: () => lookup.mockRestore() })
+  const detail = expect.stringMatching(/ECONNREFUSED 127.0.0.1.*ECONNREFUSED 127.0.0.2/)
+  await expect(dial(`ws://localhost:${port}`, { patienceMs: 0 })).rejects.toMatchObject({
+    attempts: [{ detail, mayPass: true }],
+  })
 })
 
 test('the signal ends the waiting', async () => {

@@ -111,6 +111,8 @@ export function loopbackPort(address: string): number | undefined {
 /** The folders that may have tokens. */
 export function tokenFolders(): readonly string[] {
   const uid = userId()
+  // Windows has no user numbers. Only its temporary folder is the user's own: any user can create `\tmp` or `\run`.
+  if (uid < 0) return [join(tmpdir(), 'holdfast')]
   const ofSession = process.env['XDG_RUNTIME_DIR'] || `/run/user/${uid}`
   const folders = [ofSession, `/run/user/${uid}`].map((folder) => join(folder, 'holdfast'))
   const temporary = [tmpdir(), '/tmp'].map((folder) => join(folder, `holdfast-${uid}`))
@@ -175,7 +177,9 @@ async function read(folder: string, name: string): Promise<Found | undefined> {
     await assertPrivate(path)
     const { mtimeMs: writtenAt } = await lstat(path)
     return { text: (await readFile(path, 'utf8')).trim(), writtenAt }
-  } catch {
+  } catch (error) {
+    // Deno names the permission that the program lacks.
+    if ((error as Error).name === 'NotCapable') throw error
     // No node of this user left a token here.
     return undefined
   }

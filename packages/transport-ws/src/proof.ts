@@ -4,38 +4,73 @@
  *
  *     dialer    GET /  Authorization: Holdfast
  *     listener  401    WWW-Authenticate: Holdfast CHALLENGE
- *     dialer    upgrade on the same connection, Authorization: Holdfast NONCE PROOF
+ *     dialer    upgrade, Authorization: Holdfast NONCE PROOF CHALLENGE
  *     listener  101    Holdfast-Proof: PROOF
  *
  * A proof is an HMAC with the token as its key. It covers the side that made it, the challenge and the nonce. A
- * challenge serves for one answer, on its own connection.
+ * challenge lets one dialer in, for a short time. The answer may come on another connection, as it does through a proxy.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { performance } from '@holdfast/transport/timers'
 
 export const SCHEME = 'Holdfast'
 export const PROOF_HEADER = 'Holdfast-Proof'
 
-/** The challenges of a listener that have no answer yet. */
+/** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. */
+type Judged = 'wrong' | 'stale' | { readonly proof: string }
+
+/**
+ * The challenges of a listener. Each carries its own end and a seal, so the listener keeps nothing for a stranger
+ * beyond its connection. Only a dialer that knows a token adds to the used challenges.
+ */
 export class Challenges {
-  readonly #open = new WeakMap<Socket, string>()
+  readonly #lifeMs: Millis
+  readonly #key = newNonce()
+  /** A dialer of an earlier release does not repeat the challenge, and answers on the same connection. */
+  readonly #lastOn = new WeakMap<Socket, string>()
+  /** The challenges that have let a dialer in, each with its end. */
+  readonly #used = new Map<string, Instant>()
+
+  constructor(lifeMs: Millis) {
+    this.#lifeMs = lifeMs
+  }
 
   /** The value for `WWW-Authenticate`. */
   issue(socket: Socket): string {
-    const challenge = newNonce()
-    this.#open.set(socket, challenge)
+    const challenge = this.#sealed(Math.ceil(performance.now() + this.#lifeMs), newNonce())
+    this.#lastOn.set(socket, challenge)
     return `${SCHEME} ${challenge}`
   }
 
-  /** The listener's own proof. `undefined` when the dialer has proven none of the tokens. */
-  answer({ headers, socket }: IncomingMessage, tokens: readonly string[]): string | undefined {
-    const [scheme, nonce = '', proof = ''] = (headers.authorization ?? '').split(' ')
-    const challenge = this.#open.get(socket)
-    this.#open.delete(socket)
-    if (scheme !== SCHEME || challenge === undefined) return undefined
+  /** Judges the dialer's answer. For a right one, returns the listener's own proof. */
+  answer({ headers, socket }: IncomingMessage, tokens: readonly string[]): Judged {
+    const words = (headers.authorization ?? '').split(' ')
+    const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = words
+    if (scheme !== SCHEME || challenge === undefined || this.#used.has(challenge)) return 'wrong'
     const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
-    return token && proofOf(token, ['listener', challenge, nonce])
+    if (token === undefined) return 'wrong'
+    if (!this.#use(challenge)) return 'stale'
+    return { proof: proofOf(token, ['listener', challenge, nonce]) }
+  }
+
+  #sealed(end: Instant, nonce: string): string {
+    return `${end}.${nonce}.${proofOf(this.#key, [String(end), nonce])}`
+  }
+
+  /** False for a challenge that has ended, or that this listener has not issued. */
+  #use(challenge: string): boolean {
+    const now = performance.now()
+    const [end, nonce = ''] = challenge.split('.')
+    if (!isSame(challenge, this.#sealed(Number(end), nonce)) || Number(end) < now) return false
+    for (const [used, itsEnd] of this.#used) {
+      if (itsEnd >= now) break
+      this.#used.delete(used)
+    }
+    this.#used.set(challenge, Number(end))
+    return true
   }
 }
 
@@ -53,7 +88,7 @@ export function answerChallenge(header: string | undefined, token: string): Answ
   const nonce = newNonce()
   const expected = proofOf(token, ['listener', challenge, nonce])
   return {
-    authorization: `${SCHEME} ${nonce} ${proofOf(token, ['dialer', challenge, nonce])}`,
+    authorization: `${SCHEME} ${nonce} ${proofOf(token, ['dialer', challenge, nonce])} ${challenge}`,
     isRight: (proof) => typeof proof === 'string' && isSame(proof, expected),
   }
 }

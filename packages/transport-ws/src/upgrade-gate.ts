@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { PeerRole } from '@holdfast/transport'
 import { hostOfHeader, isLoopback } from './loopback.ts'
@@ -36,6 +37,8 @@ const refuse = (status: number, reason: string): GateVerdict => ({ ok: false, st
  * 3. The request has no extension and one known subprotocol. (With compression a few bytes could become many.)
  * 4. The request has the token of its role, or the proof of knowing it. With an authority, a peer needs a
  *    certificate as well.
+ *
+ * The path plays no part, because a proxy may pass its own on.
  */
 export function createGate(options: GateOptions): (request: IncomingMessage) => GateVerdict {
   const rules: readonly Rule[] = [
@@ -64,13 +67,12 @@ function checkBrowser(request: IncomingMessage): GateVerdict | undefined {
 function checkHost(request: IncomingMessage): GateVerdict | undefined {
   const host = hostOfHeader(request.headers.host ?? '')
   if (host !== undefined && isLoopback(host)) return undefined
-  return refuse(403, 'the Host header names another machine')
+  return refuse(403, 'the Host header names another machine: a proxy must put localhost there')
 }
 
 function checkForm(request: IncomingMessage): GateVerdict | undefined {
   const { headers, rawHeaders } = request
   if (rawHeaders.length > 2 * HEADERS_MAX) return refuse(431, 'too many headers')
-  if (request.url !== '/') return refuse(404, 'nothing is served under this path')
   if (headers['sec-websocket-version'] !== '13') return refuse(400, 'unknown WebSocket version')
   if (headers['sec-websocket-extensions'] !== undefined) {
     return refuse(400, 'WebSocket extensions are not spoken')
@@ -83,16 +85,27 @@ function admit(request: IncomingMessage, options: GateOptions): GateVerdict {
   const role = roleOf(headers['sec-websocket-protocol'])
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
   const tokens = tokensOf(options.tokens, role)
-  const proof = options.challenges.answer(request, tokens)
-  const isKnown = tokens.some((token) => isBearerOf(headers.authorization, token))
-  if (proof === undefined && !isKnown) {
+  const answer = options.challenges.answer(request, tokens)
+  if (answer === 'stale') {
+    return refuse(503, 'the challenge is old or of another node: through a balancer, use wss://')
+  }
+  if (answer === 'wrong' && !tokens.some((token) => isBearerOf(headers.authorization, token))) {
     return refuse(401, `the token of a ${role} is missing or wrong`)
   }
-  const certified = socket instanceof TLSSocket && socket.authorized
-  if (role === 'peer' && options.peersShowCertificate && !certified) {
-    return refuse(401, 'a peer must show a certificate of the authority')
+  const needsCertificate = role === 'peer' && options.peersShowCertificate
+  const fault = needsCertificate ? certificateFault(socket) : undefined
+  if (fault !== undefined) return refuse(401, fault)
+  return { ok: true, role, ...(answer === 'wrong' ? {} : answer) }
+}
+
+function certificateFault(socket: Socket): string | undefined {
+  if (socket instanceof TLSSocket && socket.authorized) return undefined
+  if (!(socket instanceof TLSSocket) || socket.getPeerX509Certificate() === undefined) {
+    return 'a peer must show a certificate of the authority'
   }
-  return { ok: true, role, ...(proof === undefined ? {} : { proof }) }
+  const fault = String(socket.authorizationError)
+  const advice = fault === 'INVALID_PURPOSE' ? ': it must allow clientAuth besides serverAuth' : ''
+  return `the certificate of the peer is refused (${fault})${advice}`
 }
 
 function roleOf(subprotocol: string | undefined): PeerRole | undefined {

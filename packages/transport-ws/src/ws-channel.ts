@@ -52,6 +52,10 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
     if (!isBinary) close(UNSUPPORTED_DATA, 'the other side sent text')
     else if (!mailbox.frame(bytesOf(data))) close(POLICY_VIOLATION, 'too many unread frames')
   })
+  // The library has begun to close the connection, and only this event tells why.
+  webSocket.on('error', ({ message }) =>
+    close(POLICY_VIOLATION, `the WebSocket failed: ${message}`),
+  )
   webSocket.on('close', (code: number) => {
     closing = true
     mailbox.close(`the connection ended (${code})`)

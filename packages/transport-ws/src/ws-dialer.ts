@@ -10,8 +10,9 @@ import {
   TransportError,
   type TransportLimits,
 } from '@holdfast/transport'
-import { type ClientOptions, WebSocket } from 'ws'
+import type { ClientOptions, WebSocket } from 'ws'
 import { ENDS_HEADER, isDirect } from './direct.ts'
+import { failureOfConnection, failureOfResponse } from './failure.ts'
 import { isLoopback } from './loopback.ts'
 import { SUBPROTOCOLS, type WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
@@ -19,6 +20,7 @@ import { type Answer, PROOF_HEADER } from './proof.ts'
 import { askForTicket } from './ticket.ts'
 import { bearer } from './token.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
+import { wsLibrary } from './ws-library.ts'
 import { type SocketSettings, socketSettings } from './ws-settings.ts'
 
 export interface DialerOptions {
@@ -60,6 +62,7 @@ async function upgrade({ dialer, target, opening, abandoned }: Dial): Promise<vo
   const { address } = target
   const token = tokens[identity.role]
   try {
+    const { WebSocket } = wsLibrary()
     // The token itself is sent only after the listener has shown a certificate.
     const isReadable = new URL(address).protocol === 'ws:'
     const ticket =
@@ -96,8 +99,8 @@ function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handsha
   const { address, node } = target
   let upgraded: { readonly socket: Socket; readonly isDirect: boolean } | undefined
 
-  const fail = (code: 'unreachable' | 'refused', detail: string, options?: ErrorOptions): void =>
-    opening.fail(new TransportError(code, address, detail, options))
+  const fail = (code: 'unreachable' | 'refused', detail: string): void =>
+    opening.fail(new TransportError(code, address, detail))
 
   webSocket.once('upgrade', ({ socket, headers }: IncomingMessage) => {
     upgraded = { socket, isDirect: isDirect(socket, headers[ENDS_HEADER.toLowerCase()]) }
@@ -106,17 +109,10 @@ function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handsha
     }
   })
   webSocket.once('open', () => webSocket.send(helloFrame(options.identity, node)))
-  webSocket.once('unexpected-response', (request, response) => {
-    request.destroy()
-    const { statusCode } = response
-    // The listener answers 503 when it is full at the moment.
-    const code = statusCode === 503 ? 'unreachable' : 'refused'
-    fail(code, `the other side answered with HTTP status ${statusCode}`)
+  webSocket.once('unexpected-response', (_request, response) => {
+    void failureOfResponse(address, response).then(opening.fail)
   })
-  // Errors of the system have a code. An error without one means a malformed response.
-  webSocket.once('error', (cause: NodeJS.ErrnoException) => {
-    fail(cause.code === undefined ? 'refused' : 'unreachable', cause.message, { cause })
-  })
+  webSocket.once('error', (cause) => opening.fail(failureOfConnection(address, cause)))
   webSocket.once('close', (code) => fail('unreachable', `the connection ended (${code})`))
   webSocket.once('message', (data, isBinary) => {
     const frame = isBinary ? bytesOf(data) : new Uint8Array()
@@ -154,8 +150,8 @@ function addressRefusal(
 ): TransportError | undefined {
   const url = URL.parse(address)
   const isOurs = url !== null && (url.protocol === 'ws:' || url.protocol === 'wss:')
-  if (!isOurs || url.pathname !== '/' || url.username !== '') {
-    const detail = 'an address has the form ws://host:port or wss://host:port'
+  if (!isOurs || url.hash !== '' || url.username !== '') {
+    const detail = 'an address has the form ws://host:port or wss://host:port/path'
     return new TransportError('unreachable', address, detail)
   }
   const readable = url.protocol === 'ws:' && !isLoopback(url.hostname)

@@ -10,7 +10,7 @@ import {
   TransportError,
   type TransportLimits,
 } from '@holdfast/transport'
-import { type WebSocket, WebSocketServer } from 'ws'
+import type { WebSocket, WebSocketServer } from 'ws'
 import type { AdmissionLimits } from './admission.ts'
 import { ENDS_HEADER, endsAtListener } from './direct.ts'
 import { http } from './http.ts'
@@ -21,6 +21,7 @@ import { Challenges, PROOF_HEADER, SCHEME } from './proof.ts'
 import { addressOf, Strangers } from './strangers.ts'
 import { createGate, type GateVerdict } from './upgrade-gate.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
+import { wsLibrary } from './ws-library.ts'
 import { socketSettings } from './ws-settings.ts'
 
 export interface ListenerOptions {
@@ -52,7 +53,7 @@ export class Listener {
   readonly #server: Server
   readonly #upgrader: WebSocketServer
   readonly #strangers: Strangers
-  readonly #challenges = new Challenges()
+  readonly #challenges: Challenges
   /** The listener's proof for the answer to each request. */
   readonly #proofs = new WeakMap<IncomingMessage, string>()
   readonly #gate: (request: IncomingMessage) => GateVerdict
@@ -64,7 +65,7 @@ export class Listener {
     this.#listening = listening
     this.#local = options.identity
     this.#server = createHttpServer(options)
-    this.#upgrader = new WebSocketServer({
+    this.#upgrader = new (wsLibrary().WebSocketServer)({
       ...socketSettings(limits),
       noServer: true,
       clientTracking: false,
@@ -74,6 +75,7 @@ export class Listener {
       patienceMs: limits.handshakeMs,
       onRefusal: (from, reason) => options.onRefusal?.({ from, reason }),
     })
+    this.#challenges = new Challenges(limits.handshakeMs)
     this.#gate = createGate({
       tokens: options.tokens,
       challenges: this.#challenges,

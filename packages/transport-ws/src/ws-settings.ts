@@ -10,10 +10,10 @@ export interface SocketSettings {
   readonly skipUTF8Validation: boolean
 }
 
-/** The transport never cuts a frame into fragments, but some proxies do. */
-const FRAGMENTS_MAX = 4
-
-/** The smallest piece of a frame that TCP brings on any path (the default segment of IPv4, RFC 9293). */
+/**
+ * The smallest piece of a frame that TCP brings on any path (the default segment of IPv4, RFC 9293). A proxy may make a
+ * fragment of each piece (RFC 6455, 5.4).
+ */
 const SEGMENT_BYTES_MIN = 512
 
 /** How long the other side may take to confirm a close, in ms. */
@@ -24,11 +24,12 @@ const CLOSE_MS = 500
  * (CVE-2026-48779), and its client offers compression.
  */
 export function socketSettings(limits: TransportLimits): SocketSettings {
+  const piecesMax = Math.max(64, Math.ceil(limits.frameBytesMax / SEGMENT_BYTES_MIN))
   return {
     perMessageDeflate: false,
     maxPayload: limits.frameBytesMax,
-    maxFragments: FRAGMENTS_MAX,
-    maxBufferedChunks: Math.max(64, Math.ceil(limits.frameBytesMax / SEGMENT_BYTES_MIN)),
+    maxFragments: piecesMax,
+    maxBufferedChunks: piecesMax,
     closeTimeout: CLOSE_MS,
     skipUTF8Validation: false,
   }

@@ -134,7 +134,7 @@ class WebSocketTransport implements RenewableTransport {
 
   #track(webSocket: WebSocket): void {
     this.#webSockets.set(webSocket, () => webSocket.terminate())
-    // The library reports an error before the end that it causes. Only the end matters here.
+    // An error without a listener would end the process. A dial or a channel reports its own.
     webSocket.on('error', () => undefined)
     webSocket.once('close', () => this.#webSockets.delete(webSocket))
   }

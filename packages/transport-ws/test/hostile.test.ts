@@ -103,9 +103,9 @@ describe('a request to upgrade is refused', () => {
     expect(await raw.ended).not.toContain('101 Switching')
   })
 
-  it('with another path', async () => {
-    const request = upgradeRequest(address, tokens.peer).replace('GET / ', 'GET /admin ')
-    expect(await (await rawSocket(address, request)).ended).toMatch(/^HTTP\/1.1 404 /)
+  it('without a token, whatever its path', async () => {
+    const request = upgradeRequest(address, 'none').replace('GET / ', 'GET /admin ')
+    expect(await (await rawSocket(address, request)).ended).toMatch(/^HTTP\/1.1 401 /)
   })
 
   it('when it is no request to upgrade at all', async () => {
@@ -202,12 +202,24 @@ describe('a peer that got in is cut off', () => {
   it('when it sends one byte a fragment', async () => {
     const { raw, frames, end } = await opened()
     const fragments = [webSocketFrame(BINARY, new Uint8Array(1), false)]
-    for (let n = 0; n < 20; n += 1) {
+    for (let n = 0; n < 1_024; n += 1) {
       fragments.push(webSocketFrame(CONTINUATION, new Uint8Array(1), false))
     }
     raw.socket.write(Buffer.concat(fragments))
-    await end
+    expect(await end).toContain('Too many message fragments')
     expect(frames).toEqual([])
+  })
+
+  it('but not when a proxy cuts the longest frame into pieces of 512 bytes', async () => {
+    const { raw, frames, end } = await opened()
+    const count = TRANSPORT_LIMITS.frameBytesMax / 512
+    for (let n = 1; n <= count; n += 1) {
+      const opcode = n === 1 ? BINARY : CONTINUATION
+      raw.socket.write(webSocketFrame(opcode, new Uint8Array(512), n === count))
+    }
+    raw.socket.end()
+    await end
+    expect(frames).toEqual([TRANSPORT_LIMITS.frameBytesMax])
   })
 
   it('when it sends text', async () => {

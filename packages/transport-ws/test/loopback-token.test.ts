@@ -11,7 +11,7 @@ import {
 } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import {
   loopbackPort,
   publishLoopbackToken,
@@ -116,4 +116,14 @@ test('ports of addresses', () => {
   expect(loopbackPort('ws://[::1]:9')).toBe(9)
   expect(loopbackPort('ws://127.0.0.1')).toBe(80)
   expect(loopbackPort('ws://10.0.0.1:9')).toBeUndefined()
+})
+
+test('without user numbers, as on Windows, only the temporary folder of the user counts', async () => {
+  const geteuid = vi.spyOn(process, 'geteuid').mockReturnValue(undefined as never)
+  onTestFinished(() => geteuid.mockRestore())
+  expect(tokenFolders()).toEqual([join(folder, 'holdfast')])
+  withdraw = await publishLoopbackToken(PORT, 'the-token-of-all-clients')
+  // Windows shows these modes, whoever may read the file.
+  await chmod(join(folder, 'holdfast', `${PORT}.token`), 0o666)
+  expect(await readLoopbackToken(address)).toBe('the-token-of-all-clients')
 })

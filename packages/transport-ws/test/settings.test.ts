@@ -54,7 +54,7 @@ describe('the WebSocket transport', () => {
   it.each([
     ['unreachable', 'http://127.0.0.1:1'],
     ['unreachable', 'nonsense'],
-    ['unreachable', 'ws://127.0.0.1:1/path'],
+    ['unreachable', 'ws://127.0.0.1:1/#part'],
     ['unreachable', 'ws://user:word@127.0.0.1:1'],
     ['refused', 'ws://192.0.2.1:7400'],
   ])('answers %s to a dial of %s', async (code, address) => {

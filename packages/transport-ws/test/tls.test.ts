@@ -78,8 +78,20 @@ describe('over TLS', () => {
 
   it('a peer with the token but with the certificate of a stranger is refused', async () => {
     const peer = webSocketTransport({ identity: identity('n2'), tokens, tls: strange })
-    await expect(peer.dial({ address })).rejects.toMatchObject({ code: 'refused' })
+    await expect(peer.dial({ address })).rejects.toMatchObject({
+      code: 'refused',
+      message: expect.stringMatching(/the certificate of the peer is refused \(\w+\)/),
+    })
     await peer.close()
+  })
+
+  it('a peer whose certificate is for servers only hears what it lacks', async () => {
+    const cert = pem('server-only-cert')
+    const options = { tokens, listen, tls: { cert, key: strange.key, ca: cert } }
+    const one = webSocketTransport({ identity: identity('n3'), ...options })
+    const peer = webSocketTransport({ identity: identity('n2'), ...options })
+    await expect(peer.dial({ address: await one.listen() })).rejects.toThrow('allow clientAuth')
+    await Promise.all([one.close(), peer.close()])
   })
 
   it.each([

@@ -14,8 +14,9 @@ import type { Instant, Millis } from '@holdfast/primitives'
 const HostDate = structuredClone(new Date(0)).constructor as DateConstructor
 /** A spy of Vitest or Jest may have taken the place of `Date.now` already. */
 const readTimeOfDay = 'mock' in HostDate.now ? () => new HostDate().getTime() : HostDate.now
-/** Fakes cover this method, but do not replace it. */
-const readMonotonic: () => Instant = Object.getPrototypeOf(hostPerformance).now
+/** Fakes cover this method, but do not replace it. Bun has it on the object itself. */
+const readMonotonic: () => Instant =
+  Object.getPrototypeOf(hostPerformance).now ?? hostPerformance.now
 
 /** The fakes of Vitest and Jest have a clock, which keeps the function that each of them replaces. */
 function genuine<Run>(run: Run & { readonly clock?: Record<string, Run> }, name: string): Run {
@@ -49,7 +50,10 @@ export const performance: Pick<typeof hostPerformance, 'now'> = {
   now: () => readMonotonic.call(hostPerformance),
 }
 
-/** The monotonic clock of all threads of this process, ms. `performance.now` begins anew in each thread. */
+/**
+ * The monotonic clock of all threads of this process, ms. `performance.now` begins anew in each thread, and under
+ * Bun and Deno this clock does, too.
+ */
 export function sharedNow(): Instant {
   return Number(readShared()) / 1e6
 }

@@ -114,7 +114,7 @@ class ClientChannel implements Reader {
     })
     channel.receive({
       onFrame: (frame) => this.#onFrame(frame),
-      onClose: () => this.#onClose(),
+      onClose: (reason) => this.#onClose(reason),
     })
   }
 
@@ -213,10 +213,10 @@ class ClientChannel implements Reader {
   }
 
   /** The client closed the channel, so it has ended or has given up its session. */
-  #onClose(): void {
+  #onClose(reason: string): void {
     if (this.#ended) return
     this.#options.desk.gone(this.#session)
-    this.#watch.onEnd('gone')
+    this.#watch.onEnd('gone', reason)
     this.#ended = true
     this.#happens.onEnd()
   }

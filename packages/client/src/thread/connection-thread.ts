@@ -15,7 +15,7 @@ import {
   type StandInNews,
 } from '@holdfast/session'
 import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
-import { dialPatiently } from '../dial.ts'
+import { dialOnce } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
 import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-words.ts'
 
@@ -24,6 +24,12 @@ const PATIENT_PAUSES = 1.25
 
 /** The stand-ins of sessions that only have backups, each with the ticket of the session that has the locks. */
 const seconds = new Map<StandIn, string>()
+
+/**
+ * How far the program's clock is ahead of this thread's, at least. Bun and Deno begin the clock anew in each thread. A
+ * lead that is too short only shortens the program's trust.
+ */
+let leadMs = 0
 
 /** An operator has ended the session with that ticket. Its backups must not keep the locks of a program that hangs. */
 function dropBackups(ticket: string | undefined): void {
@@ -36,7 +42,7 @@ async function connect(order: DialOrder): Promise<void> {
   const givenUp = new AbortController()
   port.once('close', () => givenUp.abort())
   try {
-    const { port: node, at } = await dialPatiently(addresses, dialing, givenUp.signal)
+    const { port: node, at } = await dialOnce(addresses, dialing, givenUp.signal)
     tell({ kind: 'dialed', at, outliveMs: node.outliveMs ?? 0 })
     serve(node, order)
   } catch (error) {
@@ -47,7 +53,8 @@ async function connect(order: DialOrder): Promise<void> {
 
 function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void {
   const tell = (message: FromThread): void => port.postMessage(message)
-  const tellNews = (message: StandInNews): void => news.postMessage(message)
+  const tellNews = (message: StandInNews): void =>
+    news.postMessage(message.kind === 'ended' ? message : { ...message, at: message.at + leadMs })
   const standIn = new StandIn(limits, sharedNow())
   let timer: NodeJS.Timeout | undefined
   let events: SessionEvent[] = []
@@ -88,7 +95,8 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.once('close', end)
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
-    for (const call of message) send(call)
+    if (typeof message === 'number') leadMs = Math.max(leadMs, message - sharedNow())
+    else for (const call of message) send(call)
   })
   const hear = (event: SessionEvent): void => {
     const answer = standIn.answer(event)

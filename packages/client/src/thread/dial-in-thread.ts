@@ -7,6 +7,7 @@ import { defined } from '@holdfast/primitives'
 import type { StandInLimits } from '@holdfast/session'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
+import { checkRuntime } from './check-runtime.ts'
 import type { DialOrder, FirstWord } from './thread-words.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
@@ -14,6 +15,7 @@ import { ThreadedPort } from './threaded-port.ts'
 let thread: Worker | undefined
 
 function startThread(): Worker {
+  checkRuntime(process.versions)
   const file = threadFile(import.meta)
   if (file === undefined || !existsSync(file)) {
     throw new Error(
@@ -55,7 +57,7 @@ function threadFile({ url }: { readonly url?: string }): URL | undefined {
   return url === undefined ? undefined : new URL(`./connection-thread.${end}`, url)
 }
 
-/** Dials as `dialPatiently` does. */
+/** Dials as `dialOnce` does. */
 export function createThreadDial(limits: StandInLimits): Dial {
   return async (addresses, dialing, signal) => {
     const calls = new MessageChannel()
@@ -94,7 +96,7 @@ async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Pr
 
 /** Without what no other thread can have. */
 function cloneable(dialing: Dialing): Dialing {
-  const { cluster, token, tokens, isUrgent, tls, patienceMs, outliveMs = OUTLIVE_MS } = dialing
+  const { cluster, token, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
   // The thread could end, and the connection with it, while the program lives and trusts its locks.
-  return defined<Dialing>({ cluster, token, tokens, isUrgent, tls, patienceMs, outliveMs })
+  return defined<Dialing>({ cluster, token, tokens, tls, outliveMs })
 }

@@ -1,6 +1,6 @@
 /** What the program's thread and the thread of its connections say to each other. */
 import type { MessagePort } from 'node:worker_threads'
-import type { Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent, StandInLimits } from '@holdfast/session'
 import type { Dialing } from '../dial.ts'
 import type { ConnectAttempt } from '../errors.ts'
@@ -25,8 +25,8 @@ export type FirstWord =
   | { readonly kind: 'not-dialed'; readonly attempts: readonly ConnectAttempt[] }
   | { readonly kind: 'failed'; readonly error: unknown }
 
-/** The calls of one turn; `close` is the last message. */
-export type ToThread = readonly SessionCall[] | 'close'
+/** The calls of one turn, or the program's `sharedNow` before a ping; `close` is the last message. */
+export type ToThread = readonly SessionCall[] | Instant | 'close'
 
 export type FromThread =
   | { readonly kind: 'events'; readonly events: readonly SessionEvent[] }

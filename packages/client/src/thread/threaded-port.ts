@@ -26,6 +26,7 @@ export class ThreadedPort implements SessionPort {
   /** Calls of one turn travel in one message. */
   send(call: SessionCall): void {
     if (this.#isClosed) return
+    if (call.kind === 'ping') this.#tell(sharedNow())
     if (this.#calls.push(call) === 1) queueMicrotask(() => this.#flush())
   }
 

@@ -1,0 +1,41 @@
+/** Packs the packages. This folder is JavaScript, because an install from git runs it on the user's Node.js. */
+import { execFile } from 'node:child_process'
+import { mkdir, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+
+/** The command that runs pnpm on every machine. */
+export const PNPM = ['npx', '-y', 'pnpm@12']
+/** Makes pnpm choose the packages that are published. */
+export const PUBLISHED = ['--filter=./packages/*', '--filter=./apps/node', '--filter=./apps/cli']
+
+/** These settings of the user's install say where and what to install, so they are wrong for ours. */
+const OF_THE_USER =
+  /^(NODE_ENV|npm_package_resolved|npm_config_(global|location|prefix|omit|dry_run|workspaces?|allow_scripts))$/i
+
+/** @type {(cwd: string, words: readonly string[]) => Promise<void>} */
+export async function run(cwd, [command, ...args]) {
+  const kept = Object.entries(process.env).filter(([name]) => !OF_THE_USER.test(name))
+  // On Windows npm and npx are scripts, which only a shell starts.
+  const shell = process.platform === 'win32'
+  const words = shell ? args.map((word) => `"${word}"`) : args
+  await promisify(execFile)(command, words, { cwd, env: Object.fromEntries(kept), shell })
+}
+
+/**
+ * Builds a checkout and packs it into an empty folder. Gives for each package the address of its tarball.
+ * @type {(checkout: string, folder: string) => Promise<Record<string, string>>}
+ */
+export async function packPackages(checkout, folder) {
+  await mkdir(folder, { recursive: true })
+  const compiler = ['node', 'node_modules/typescript/bin/tsc']
+  await run(checkout, [...compiler, '-b', 'apps/cli', 'packages/simulator'])
+  await run(checkout, [...PNPM, '-r', ...PUBLISHED, 'pack', '--pack-destination', folder])
+  const files = await readdir(folder)
+  return Object.fromEntries(
+    files.map((file) => [
+      file.replace(/^holdfast-(.*)-\d+\.\d+\.\d+.*$/, '@holdfast/$1'),
+      `file:${join(folder, file)}`,
+    ]),
+  )
+}

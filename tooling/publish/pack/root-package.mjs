@@ -1,0 +1,69 @@
+/**
+ * Builds the content of the package `holdfast`. A git URL gives only the root of a repository, and the registry has
+ * none of our packages. So the root carries them in a `node_modules` of its own, as they are published.
+ */
+import { existsSync } from 'node:fs'
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { PNPM, PUBLISHED, packPackages, run } from './packages.mjs'
+
+export const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url))
+export const TARBALLS = join(CHECKOUT, 'tooling/publish/dist/tarballs')
+const CONTENT = join(CHECKOUT, 'tooling/publish/dist/holdfast')
+
+/** For each name in `exports` of the root, the entry that it leads to. */
+const ENTRIES = {
+  client: '@holdfast/client',
+  recipes: '@holdfast/client/recipes',
+  'web-locks': '@holdfast/client/web-locks',
+  node: '@holdfast/node',
+}
+
+/** @type {(path: string, text: string) => Promise<void>} */
+const write = (path, text) => writeFile(join(CONTENT, path), `${text}\n`)
+
+/** @type {() => Promise<void>} */
+export async function buildRootPackage() {
+  await installWorkspace()
+  for (const folder of [TARBALLS, CONTENT]) await rm(folder, { recursive: true, force: true })
+  await installPackages(await packPackages(CHECKOUT, TARBALLS))
+  await admitNode20()
+  for (const [name, entry] of Object.entries(ENTRIES)) {
+    await write(`${name}.js`, `export * from '${entry}'`)
+    await write(`${name}.d.ts`, `export * from '${entry}'`)
+    const check = "require('./node-version.cjs').checkNodeVersion(process.versions.node)"
+    await write(`${name}.cjs`, `${check}\nmodule.exports = require('./${name}.js')`)
+  }
+  const command = "import './node_modules/@holdfast/cli/dist/main.js'"
+  await writeFile(join(CONTENT, 'main.js'), `#!/usr/bin/env node\n${command}\n`, { mode: 0o755 })
+}
+
+/** In its clone npm has installed only the root, and pnpm cannot add to that. @type {() => Promise<void>} */
+async function installWorkspace() {
+  if (existsSync(join(CHECKOUT, 'node_modules/.modules.yaml'))) return
+  await rm(join(CHECKOUT, 'node_modules'), { recursive: true, force: true })
+  const only = ['--frozen-lockfile', '--ignore-scripts', '--filter=.', ...PUBLISHED]
+  await run(CHECKOUT, [...PNPM, 'install', ...only])
+}
+
+/** @type {(tarballs: Record<string, string>) => Promise<void>} */
+async function installPackages(tarballs) {
+  await mkdir(CONTENT)
+  const dependencies = { '@holdfast/cli': tarballs['@holdfast/cli'], 'core-js': '3.52.0' }
+  await write('package.json', JSON.stringify({ dependencies, overrides: tarballs }))
+  const plain = ['--ignore-scripts', '--no-bin-links', '--no-package-lock', '--no-audit']
+  await run(CONTENT, ['npm', 'install', '--prefer-offline', ...plain])
+  // Both files name folders of this machine.
+  await write('package.json', JSON.stringify({ type: 'module' }))
+  await rm(join(CONTENT, 'node_modules/.package-lock.json'), { force: true })
+}
+
+/** Each process and thread of Holdfast loads the module that this replaces. @type {() => Promise<void>} */
+async function admitNode20() {
+  await copyFile(new URL('node-version.cjs', import.meta.url), join(CONTENT, 'node-version.cjs'))
+  const replaced = 'node_modules/@holdfast/primitives/dist/node-version.js'
+  // The read fails when the module has moved.
+  await readFile(join(CONTENT, replaced))
+  await write(replaced, "export { checkNodeVersion } from '../../../../node-version.cjs'")
+}

@@ -3,6 +3,7 @@ packages:
   - apps/*
   - tooling/*
 
+# The root names its versions itself, because npm reads its package.json for an install from git.
 catalog:
   '@bomb.sh/tab': 0.0.23
   '@humanwhocodes/momoa': 3.3.15

@@ -1,12 +1,13 @@
 /** A project outside of the repository, which installs the packages as they are published. */
 import { execFile } from 'node:child_process'
-import { cp, lstat, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, lstat, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
+import { packPackages } from './pack/packages.mjs'
 
 const run = promisify(execFile)
-const repository = new URL('../..', import.meta.url).pathname
+const repository = join(import.meta.dirname, '../..')
 /** The programs and tests that such a project has. */
 const programs = new URL('consumers', import.meta.url).pathname
 
@@ -14,6 +15,8 @@ export interface Consumer {
   readonly folder: string
   /** Runs a command in the folder. Resolves with all that the command said, also when it failed. */
   run(command: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string>
+  /** Runs a line as a user with this Node.js types it, and rejects when it fails. `$CHECKOUT` is this repository. */
+  shell(line: string, node?: string): Promise<string>
   remove(): Promise<void>
 }
 
@@ -23,8 +26,9 @@ export async function createConsumer(
   others: Readonly<Record<string, string>> = {},
   sources: string = repository,
 ): Promise<Consumer> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-consumer-'))
-  const packed = await packAll(sources, join(folder, 'packed'))
+  const consumer = await createEmptyFolder()
+  const { folder } = consumer
+  const packed = await packPackages(sources, join(folder, 'packed'))
   await cp(programs, folder, { recursive: true })
   const dependencies = {
     ...Object.fromEntries(ours.map((name) => [name, packed[name]])),
@@ -34,6 +38,11 @@ export async function createConsumer(
   const manifest = { name: 'consumer', private: true, dependencies, overrides: packed }
   await writeFile(join(folder, 'package.json'), JSON.stringify(manifest))
   await run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline'], { cwd: folder })
+  return consumer
+}
+
+export async function createEmptyFolder(): Promise<Consumer> {
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-consumer-'))
   return {
     folder,
     async run(command, args, env) {
@@ -42,43 +51,40 @@ export async function createConsumer(
       const { stdout, stderr } = await run(command, args, options).catch((error) => error)
       return `${stdout}${stderr}`
     },
+    async shell(line, node = process.execPath) {
+      // A user has neither the tools of this checkout nor the variables of its scripts.
+      const own = Object.entries(process.env).filter(([name]) => !/^p?npm_|^NODE_PATH$/.test(name))
+      const folders = process.env['PATH']?.split(':').filter((one) => !one.includes('node_modules'))
+      const PATH = [dirname(node), ...(folders ?? [])].join(':')
+      const env = { ...Object.fromEntries(own), PATH, CHECKOUT: repository }
+      return (await run('sh', ['-ec', line], { cwd: folder, env })).stdout
+    },
     remove: () => rm(folder, { recursive: true }),
   }
 }
 
-/** This commit stands for the last release until `changeset publish` has tagged one. */
-const BEFORE_FIRST_RELEASE = 'f7011e08f686639bb169ee91498c2c42d254045e'
-
-/** A project with packages of the last release, which are packed from the history of this repository. */
-export async function createLastRelease(ours: readonly string[]): Promise<Consumer> {
+/** A project with the command of a release, which is packed from the history of this repository. */
+export async function createRelease(commit: string): Promise<Consumer> {
   const cwd = await mkdtemp(join(tmpdir(), 'holdfast-release-'))
   try {
     await run('git', ['clone', '--quiet', repository, cwd])
-    const tags = await run('git', ['tag', '--list', '--sort=-version:refname', '@holdfast/cli@*'], {
-      cwd,
-    })
-    await run('git', ['checkout', tags.stdout.split('\n')[0] || BEFORE_FIRST_RELEASE], { cwd })
-    await run('npx', ['-y', 'pnpm@12', 'install', '--frozen-lockfile'], { cwd })
-    return await createConsumer(ours, {}, cwd)
+    await run('git', ['checkout', commit], { cwd })
+    await run('npx', ['-y', 'pnpm@12', 'install', '--frozen-lockfile', '--ignore-scripts'], { cwd })
+    return await createConsumer(['@holdfast/cli'], {}, cwd)
   } finally {
     await rm(cwd, { recursive: true })
   }
 }
 
-/** Gives for each package the address of its tarball. */
-async function packAll(sources: string, folder: string): Promise<Readonly<Record<string, string>>> {
-  await mkdir(folder)
-  await run('tsc', ['-b', 'tooling/config'], { cwd: sources })
-  const filters = ['./packages/*', './apps/node', './apps/cli'].flatMap((one) => ['--filter', one])
-  const pack = ['-r', ...filters, 'pack', '--pack-destination', folder]
-  await run('npx', ['-y', 'pnpm@12', ...pack], { cwd: sources })
-  const files = await readdir(folder)
-  return Object.fromEntries(
-    files.map((file) => [
-      file.replace(/^holdfast-(.*)-\d+\.\d+\.\d+.*$/, '@holdfast/$1'),
-      `file:${join(folder, file)}`,
-    ]),
-  )
+/** Gives the project its programs, which then import the package `holdfast` in place of the others. */
+export async function addProgramsOfRoot({ folder }: Consumer): Promise<void> {
+  for (const file of await readdir(programs)) {
+    const text = (await readFile(join(programs, file), 'utf8'))
+      .replaceAll("'@holdfast/client", "'holdfast")
+      .replaceAll("'@holdfast/node", "'holdfast/node")
+      .replace('@holdfast/cli/dist/main.js', 'holdfast/tooling/publish/dist/holdfast/main.js')
+    await writeFile(join(folder, file), text)
+  }
 }
 
 /** Why other releases of Node.js cannot be installed, or `undefined`. */

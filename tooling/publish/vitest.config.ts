@@ -4,6 +4,8 @@ export default defineConfig({
   root: new URL('../..', import.meta.url).pathname,
   test: {
     include: ['tooling/publish/everywhere/*.test.ts'],
+    // The files build in one checkout, and their nodes need the processors.
+    fileParallelism: false,
     // The registry may be slow.
     testTimeout: 600_000,
     hookTimeout: 600_000,

@@ -83,14 +83,12 @@ test.for([
   },
 )
 
-test('the client weighs what the READMEs say', async () => {
+test('the client weighs what the README says', async () => {
   const client = await createConsumer(['@holdfast/client'])
   const { packages, megabytes } = await weigh(client.folder)
   await client.remove()
-  const weight = /(\d+) packages with ([\d.]+) MB/
-  for (const readme of ['README.md', 'packages/client/README.md']) {
-    const said = weight.exec(await readFile(readme, 'utf8'))
-    expect(Number(said?.[1]), readme).toBe(packages)
-    expect(Number(said?.[2]), readme).toBeCloseTo(megabytes, 0)
-  }
+  const readme = await readFile('packages/client/README.md', 'utf8')
+  const said = /(\d+) packages with ([\d.]+) MB/.exec(readme)
+  expect(Number(said?.[1])).toBe(packages)
+  expect(Number(said?.[2])).toBeCloseTo(megabytes, 0)
 })

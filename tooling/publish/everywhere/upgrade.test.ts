@@ -7,9 +7,10 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type * as Client from '@holdfast/client'
 import { afterAll, expect, test } from 'vitest'
-import { type Consumer, createConsumer, createLastRelease } from '../consumer.ts'
+import { type Consumer, createConsumer, createRelease } from '../consumer.ts'
 
-const last = await createLastRelease(['@holdfast/cli'])
+const LAST_RELEASE = '57f3d7ca'
+const last = await createRelease(LAST_RELEASE)
 const next = await createConsumer(['@holdfast/cli', '@holdfast/client'])
 // Clients are upgraded first: see `apps/docs/versions.md`.
 const { connect }: typeof Client = createRequire(`${next.folder}/`)('@holdfast/client')

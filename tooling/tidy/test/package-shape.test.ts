@@ -25,7 +25,7 @@ const sound: Manifest = {
   scripts: { build: 'tsc -b', 'check:package': 'publint' },
 }
 
-const soundReadme = '# @holdfast/sample\n\nnpm install @holdfast/sample\n\n## More\n'
+const soundReadme = '# @holdfast/sample\n\nnpm install sample.tgz\n\n## More\n'
 
 function faultsOf(change: Partial<Manifest>, readme = soundReadme): readonly string[] {
   return findShapeFaults({ folder: 'packages/sample', manifest: { ...sound, ...change }, readme })
@@ -91,7 +91,8 @@ describe('a seeded fault is seen', () => {
   })
 
   test('in a README that does not begin with how the package is installed', () => {
-    const late = '# @holdfast/sample\n\n## More\n\nnpm install @holdfast/sample\n'
+    const late = '# @holdfast/sample\n\n## More\n\nnpm install sample.tgz\n'
     expect(faultsOf({}, late)).toHaveLength(1)
+    expect(faultsOf({}, '# @holdfast/sample\n\nnpm install @holdfast/sample\n')).toHaveLength(1)
   })
 })

@@ -1,4 +1,5 @@
 # Three nodes, which other services reach as wss://n1:7400, wss://n2:7400 and wss://n3:7400.
+# The Dockerfile needs holdfast.tgz in this folder, and says how to pack it.
 # The folder tls has node.pem, node.key and ca.pem, for the names n1, n2 and n3. The user 1000 must be able to read them.
 # The file tokens.env has HOLDFAST_PEER_TOKEN and HOLDFAST_CLIENT_TOKEN.
 x-settings: &settings

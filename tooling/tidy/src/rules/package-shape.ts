@@ -34,7 +34,7 @@ export function findShapeFaults(reviewed: PackageUnderReview): readonly string[]
       `README.md must begin with the heading "# ${manifest.name}"`,
     ],
     [
-      readme === undefined || installs(readme, manifest.name),
+      readme === undefined || installs(readme),
       'must say above the first section of README.md how it is installed',
     ],
   ]
@@ -42,9 +42,10 @@ export function findShapeFaults(reviewed: PackageUnderReview): readonly string[]
   return [...faults, ...findExportFaults(manifest)].map((fault) => `${manifest.name} ${fault}`)
 }
 
-function installs(readme: string, name: string): boolean {
+/** The registry has none of the packages, so a line that asks it for one does not count. */
+function installs(readme: string): boolean {
   const [top = ''] = readme.split('\n## ')
-  return new RegExp(`^npm install (--global )?${name}( |$)`, 'm').test(top)
+  return /^npm install (--global )?(git\+\S+|\S+\.tgz)( |$)/m.test(top)
 }
 
 function findExportFaults(manifest: Manifest): readonly string[] {

@@ -424,6 +424,9 @@ importers:
       '@holdfast/node':
         specifier: workspace:*
         version: link:../../apps/node
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
 
   tooling/reference:
     devDependencies:

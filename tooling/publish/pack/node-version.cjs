@@ -1,13 +1,6 @@
 /** In the package `holdfast`, this file replaces `node-version.ts` of the primitives, and admits Node.js 20. */
 
-if (Number.parseInt(process.versions.node, 10) === 20) {
-  require('core-js/es/array/from-async')
-  require('core-js/es/iterator')
-  require('core-js/es/map/group-by')
-  require('core-js/es/object/group-by')
-  require('core-js/es/promise/with-resolvers')
-  require('core-js/es/set')
-}
+if (Number.parseInt(process.versions.node, 10) === 20) require('./polyfills.cjs')
 
 /** Each release that passes can require an ES module. @type {(version: string) => void} */
 exports.checkNodeVersion = (version) => {

@@ -3,7 +3,8 @@
  * none of our packages. So the root carries them in a `node_modules` of its own, as they are published.
  */
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PNPM, PUBLISHED, packPackages, run } from './packages.mjs'
@@ -61,9 +62,22 @@ async function installPackages(tarballs) {
 
 /** Each process and thread of Holdfast loads the module that this replaces. @type {() => Promise<void>} */
 async function admitNode20() {
-  await copyFile(new URL('node-version.cjs', import.meta.url), join(CONTENT, 'node-version.cjs'))
+  for (const file of ['node-version.cjs', 'polyfills.cjs']) {
+    await copyFile(new URL(file, import.meta.url), join(CONTENT, file))
+  }
+  await pruneCoreJs()
   const replaced = 'node_modules/@holdfast/primitives/dist/node-version.js'
   // The read fails when the module has moved.
   await readFile(join(CONTENT, replaced))
   await write(replaced, "export { checkNodeVersion } from '../../../../node-version.cjs'")
+}
+
+/** Thousands of files that nobody loads would slow each install. @type {() => Promise<void>} */
+async function pruneCoreJs() {
+  const require = createRequire(join(CONTENT, 'package.json'))
+  require('./polyfills.cjs')
+  const folder = join(CONTENT, 'node_modules/core-js')
+  const paths = (await readdir(folder, { recursive: true })).map((path) => join(folder, path))
+  const unused = paths.filter((path) => /\.(js|md)$/.test(path) && !(path in require.cache))
+  await Promise.all(unused.map((path) => rm(path)))
 }

@@ -1,8 +1,8 @@
 # The image has the release of your checkout. Pack it into this folder first:
 #   npx -y pnpm@12 --dir /path/to/holdfast tarballs "$PWD"
 FROM node:24-slim
-COPY holdfast.tgz /tmp/
-RUN npm install --global --offline /tmp/holdfast.tgz
+COPY holdfast.tgz /opt/
+RUN npm install --global --offline /opt/holdfast.tgz
 RUN install --directory --owner node --group node /var/lib/holdfast
 ENV HOLDFAST_DATA_DIR=/var/lib/holdfast HOLDFAST_LOG=json
 USER node

@@ -16,7 +16,7 @@
  *       it leaves neither an orphan nor a value that is not valid.
  */
 import { isSameSecret, type NodeId } from '@holdfast/primitives'
-import { canHaveBackup, lastSettledAsk } from '../holder/backups.ts'
+import { canHaveBackup, lastSettledAttempt } from '../holder/backups.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
@@ -141,7 +141,7 @@ export class FormerSessions {
 
   /** A request needs no cancel, because the master answers the request itself. */
   #makeSure(lock: HeldLock): void {
-    if (isWaiting(lock) && lock.asked) this.onAnswered(lock)
+    if (isWaiting(lock) && lock.wasSent) this.onAnswered(lock)
     else this.#holders.confirm(lock)
   }
 
@@ -182,7 +182,7 @@ export class FormerSessions {
       ...(owner === undefined ? {} : { owner }),
       ...(parent === undefined ? {} : { parent }),
       ...(partner === undefined ? {} : { partner }),
-      ...(has(more, flag.backup) ? { ask: lastSettledAsk(lock) } : {}),
+      ...(has(more, flag.backup) ? { ask: lastSettledAttempt(lock) } : {}),
     })
   }
 

@@ -40,7 +40,7 @@ export class Answer {
   #calls: QueuedCall[] = []
   #callsTold = 0
   #busy: number[] = []
-  #isCut = false
+  #isIncomplete = false
   /** Crowds that were sent already, by their list of locks. */
   readonly #crowds = new Map<readonly Blocker[], Blocker>()
 
@@ -67,7 +67,7 @@ export class Answer {
     this.#turnPage(true)
   }
 
-  *#tellWait({ wait, blockers, crowd, isCut }: WaitFound): Generator<undefined, void> {
+  *#tellWait({ wait, blockers, crowd, isIncomplete }: WaitFound): Generator<undefined, void> {
     const near: Blocker[] = []
     for (const blocker of blockers) {
       yield undefined
@@ -77,7 +77,7 @@ export class Answer {
     const told = all.length < blockersPerWaitMax ? [...all] : [yield* this.#tellCrowd(all)]
     if (all === near) told.push(yield* this.#tellCrowd(crowd))
     this.#add(withinBounds(wait), told.map(asTold))
-    if (isCut()) this.#isCut = true
+    if (isIncomplete()) this.#isIncomplete = true
   }
 
   /** Sends a crowd as calls of a party that does not exist. Each of these calls waits for some of the locks. */
@@ -100,7 +100,7 @@ export class Answer {
       yield undefined
       if (call === undefined) continue
       if (this.#callsTold === callsPerAskMax) {
-        this.#isCut = true
+        this.#isIncomplete = true
         return
       }
       if (this.#page.waits.length > 0) this.#turnPage(false)
@@ -120,7 +120,14 @@ export class Answer {
     const { waits, blockers } = this.#page
     const found = { waits, blockers, calls: this.#calls, busy: this.#busy }
     const { ask } = this.#ask
-    this.#send({ kind: 'deadlock-told', ask, ...found, now: this.#now, last, cut: this.#isCut })
+    this.#send({
+      kind: 'deadlock-told',
+      ask,
+      ...found,
+      now: this.#now,
+      last,
+      cut: this.#isIncomplete,
+    })
     this.#page = new Page()
     this.#calls = []
     this.#busy = []

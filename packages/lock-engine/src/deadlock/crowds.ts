@@ -16,14 +16,14 @@ import { walk } from './walk.ts'
 export class Crowd {
   /** One lock of each party. The others of the party are not needed. */
   readonly #holders = new Map<Party, MasterCopy>()
-  readonly told: Blocker[] = []
-  isCut = false
+  readonly blockers: Blocker[] = []
+  isIncomplete = false
 
   add(holder: MasterCopy): void {
     const party = partyOf(holder)
     if (this.#holders.has(party)) return
     this.#holders.set(party, holder)
-    this.told.push(blockerOf(holder, true))
+    this.blockers.push(blockerOf(holder, true))
   }
 
   hasOwnerOf(waiter: MasterCopy): boolean {
@@ -36,7 +36,7 @@ export class Crowd {
     if (own === undefined) return undefined
     if (own.placed && isBlocking(own, waiter)) return own
     // The lock has gone since the crowd was read. Perhaps another lock of the session blocks the call now.
-    this.isCut = true
+    this.isIncomplete = true
     return undefined
   }
 }
@@ -46,26 +46,26 @@ export class Crowds {
 
   *blockersOf(waiter: WantingCopy): Generator<undefined, Crowd> {
     // The call may be granted before all holders are read, but other calls still need the crowd.
-    const alike = { ...waiter }
+    const waiterSnapshot = { ...waiter }
     const want = nameOfWant(waiter)
-    if (want === undefined) return yield* this.#read(waiter, alike)
+    if (want === undefined) return yield* this.#read(waiter, waiterSnapshot)
     const shared =
-      this.#shared.get(want) ?? (yield* this.#read(waiter, { ...alike, owner: undefined }))
+      this.#shared.get(want) ?? (yield* this.#read(waiter, { ...waiterSnapshot, owner: undefined }))
     this.#shared.set(want, shared)
     // The locks of an owner do not block that owner's calls.
-    return shared.hasOwnerOf(waiter) ? yield* this.#read(waiter, alike) : shared
+    return shared.hasOwnerOf(waiter) ? yield* this.#read(waiter, waiterSnapshot) : shared
   }
 
-  *#read(waiter: WantingCopy, alike: WantingCopy): Generator<undefined, Crowd> {
+  *#read(waiter: WantingCopy, waiterSnapshot: WantingCopy): Generator<undefined, Crowd> {
     const crowd = new Crowd()
     const { resource } = waiter
     const visit = (holder: MasterCopy): void => {
-      if (holder !== waiter && isCounted(holder, alike)) crowd.add(holder)
+      if (holder !== waiter && isCounted(holder, waiterSnapshot)) crowd.add(holder)
     }
     const isAll =
       (yield* walk(resource.granted, visit)) && (yield* walk(resource.converting, visit))
-    if (!isAll) crowd.isCut = true
-    for (const holder of blockingParts(alike)) {
+    if (!isAll) crowd.isIncomplete = true
+    for (const holder of blockingParts(waiterSnapshot)) {
       visit(holder)
       yield undefined
     }

@@ -33,7 +33,7 @@ export interface WaitFound {
    * Call this after reading. Returns true when the tables have changed meanwhile, so that some locks may be
    * missing.
    */
-  readonly isCut: () => boolean
+  readonly isIncomplete: () => boolean
 }
 
 /** The graph, as far as the tables of one node know it. Only `waits` and `deny` change the tables. */

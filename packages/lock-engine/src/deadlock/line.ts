@@ -33,12 +33,12 @@ export class Line {
   readonly #places: Place[] = []
   readonly #firstAlone = new Map<LockMode, MasterCopy>()
   /** True when the queue changed during the reading, so some calls may be missing. */
-  isCut = false;
+  isIncomplete = false;
 
   *read({ converting, waiting }: Resource): Generator<undefined, void> {
     const note = (copy: MasterCopy): void => this.#note(copy)
     const isAll = (yield* walk(converting, note)) && (yield* walk(waiting, note))
-    if (!isAll) this.isCut = true
+    if (!isAll) this.isIncomplete = true
   }
 
   #note(copy: MasterCopy): void {
@@ -75,7 +75,7 @@ export class Line {
       yield told((this.#places[end - distance] as Place).copy, waiter)
     }
     for (const copy of this.#firstAlone.values()) {
-      if (!copy.placed) this.isCut = true
+      if (!copy.placed) this.isIncomplete = true
       yield told(copy, waiter)
     }
   }

@@ -131,8 +131,13 @@ export class TablesGraph implements WaitGraph {
       if (!isWaitSeen(copy)) continue
       if (own !== undefined) this.#masters.denyDeadlock(copy, wordsOfOwnLock(copy, own))
       else {
-        const isCut = (): boolean => line.isCut || crowd.isCut
-        yield { wait: this.#waitOf(copy), blockers: line.before(copy), crowd: crowd.told, isCut }
+        const isIncomplete = (): boolean => line.isIncomplete || crowd.isIncomplete
+        yield {
+          wait: this.#waitOf(copy),
+          blockers: line.before(copy),
+          crowd: crowd.blockers,
+          isIncomplete,
+        }
       }
     }
   }

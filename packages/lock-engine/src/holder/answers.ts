@@ -35,11 +35,11 @@ export function isAnswerToLast(lock: HeldLock, answer: Answer): boolean {
     case 'queued':
     case 'denied':
     case 'not-master':
-      return lock.pending?.ask === answer.ask
+      return lock.pending?.attempt === answer.ask
     case 'unlocked':
-      return lock.unlock?.sent === true && lock.unlock.ask === answer.ask
+      return lock.unlock?.sent === true && lock.unlock.attempt === answer.ask
     case 'cancel-done':
-      return lock.cancel?.sent === true && lock.cancel.ask === answer.ask
+      return lock.cancel?.sent === true && lock.cancel.attempt === answer.ask
     case 'blocking':
       return true
   }

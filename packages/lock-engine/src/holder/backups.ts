@@ -17,6 +17,6 @@ export function canHaveBackup(lock: HeldLock): boolean {
 }
 
 /** The last attempt before the pending call, if there is one. A backup gets the mode that the lock has after that attempt. */
-export function lastSettledAsk({ asks, pending }: HeldLock): number {
-  return pending?.firstAsk === undefined ? asks : pending.firstAsk - 1
+export function lastSettledAttempt({ attemptCount, pending }: HeldLock): number {
+  return pending?.firstAttempt === undefined ? attemptCount : pending.firstAttempt - 1
 }

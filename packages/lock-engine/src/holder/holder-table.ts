@@ -124,7 +124,7 @@ export class HolderTable {
       return
     }
     const isGivenUp = lock.cancel !== undefined || lock.unlock !== undefined
-    if (isGivenUp && !lock.asked) {
+    if (isGivenUp && !lock.wasSent) {
       tree.unsent.delete(lock)
       endUnsent(this.#engine, lock) // H4
       this.removeIfOver(lock)
@@ -266,7 +266,7 @@ export class HolderTable {
     this.#sayTook(lock)
     if (this.registry.sessions.get(lock.session)?.isContinued !== true) return
     // The next heir gets the lock only after the former holder has let go (C2). The earlier cancel did not show that.
-    lock.asks += 1
+    lock.attemptCount += 1
     this.confirm(lock)
   }
 
@@ -284,13 +284,13 @@ export class HolderTable {
 
   /** Confirms the adoption, so that the former holder can let go of its lock. A used backup adopts its partner. */
   #sayTook(lock: HeldLock): void {
-    const { sentTo, number, sentFor: takenOver, asks: ask } = lock
+    const { sentTo, number, sentFor: takenOver, attemptCount: attempt } = lock
     if (lock.partner !== undefined) noteAdopted(lock, lock.partner)
     lock.partner = undefined
     // The master forgets that an adopter is an orphan.
     if (lock.survival?.orphan === 'sent') lock.survival.orphan = 'unsent'
     if (sentTo === undefined) return
-    this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask })
+    this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask: attempt })
   }
 
   /** Frees a lock that has an adopter, and leaves the value valid. A former master may send this message, too. */
@@ -324,7 +324,7 @@ export class HolderTable {
 
   /** Sends a cancel, also for a lock without a pending call. The master's answer makes the lock's state certain. */
   confirm(lock: HeldLock): void {
-    lock.cancel ??= { outcome: 'cancelled', ask: lock.asks, sent: false }
+    lock.cancel ??= { outcome: 'cancelled', attempt: lock.attemptCount, sent: false }
     this.advance(lock)
   }
 
@@ -375,7 +375,7 @@ export class HolderTable {
 
   #timeOut(lock: HeldLock): void {
     if (lock.cancel !== undefined || lock.unlock !== undefined) return
-    lock.cancel = { outcome: 'timed-out', ask: lock.asks, sent: false }
+    lock.cancel = { outcome: 'timed-out', attempt: lock.attemptCount, sent: false }
     this.advance(lock)
   }
 

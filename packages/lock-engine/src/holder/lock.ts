@@ -16,8 +16,8 @@ export interface Pending extends Terms {
   /** Absent when the session was told already that the call is lost. */
   call: number | undefined
   /** The numbers of the last attempt and of the first. */
-  ask: number
-  firstAsk?: number
+  attempt: number
+  firstAttempt?: number
   /** The call's place, once the master has queued it. */
   order?: number
   /** Since when this node knows that the call is queued. */
@@ -38,7 +38,7 @@ export interface WaitClock {
 /** A cancel or an unlock follows the pending call of its lock. */
 interface FollowUp {
   /** The number of the attempt that it follows. */
-  ask: number
+  attempt: number
   sent: boolean
 }
 
@@ -151,9 +151,9 @@ interface Sent {
    * Some node was asked for the lock. From then on only a master can end the lock. The reason: after a change
    * of view this node cannot know which nodes have heard of the lock.
    */
-  asked: boolean
+  wasSent: boolean
   /** How many attempts were made to get something for the lock. */
-  asks: number
+  attemptCount: number
 }
 
 /** A lock of one of this node's sessions. An ordinary one is one flat object, like the copy at its master. */
@@ -204,9 +204,12 @@ export function forgetLostHolders(lock: HeldLock, isLost: (node: NodeId) => bool
 }
 
 /** An unlock that is not sent yet. */
-export function newUnlock({ asks: ask }: HeldLock, given: Partial<Unlock> = {}): Unlock {
+export function newUnlock(
+  { attemptCount: attempt }: HeldLock,
+  given: Partial<Unlock> = {},
+): Unlock {
   const { call, groups = [], value, invalidate = false, ended = false } = given
-  return { call, joined: [], groups, value, invalidate, ended, ask, sent: false }
+  return { call, joined: [], groups, value, invalidate, ended, attempt, sent: false }
 }
 
 /** Marks `cancel`, `orphan` and `unlock` as not sent, so that the holder sends them again. */

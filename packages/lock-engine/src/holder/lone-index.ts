@@ -8,7 +8,7 @@ import {
   isNotified,
   type LoneLock,
   modeOf,
-  onlyAsk,
+  onlyAttempt,
   tokenOfLone,
 } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -116,8 +116,8 @@ export class LoneIndex {
     tree.mastery = { master: self, takenOver: common.takenOver }
     held.sentTo = self
     held.sentFor = common.takenOver
-    held.asked = true
-    held.asks = onlyAsk
+    held.wasSent = true
+    held.attemptCount = onlyAttempt
     held.pending = undefined
     held.granted = call.mode
     held.grantedAt = lone.since
@@ -131,8 +131,8 @@ export class LoneIndex {
 const loneTraits = flag.notify | flag.alone
 
 function isLikeLone(held: HeldLock): boolean {
-  const { session, granted, traits, priority, asked, demoted, value } = held
-  const isAtRest = granted !== undefined && asked && !value.isUnconfirmed && !demoted
+  const { session, granted, traits, priority, wasSent, demoted, value } = held
+  const isAtRest = granted !== undefined && wasSent && !value.isUnconfirmed && !demoted
   const isPlain = (traits & ~loneTraits) === 0 && priority === priorityDefault
   return isAtRest && isPlain && session !== internalSession && !hasMore(held)
 }

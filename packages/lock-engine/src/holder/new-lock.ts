@@ -43,10 +43,10 @@ export function newLock(given: NewLock): HeldLock {
     token: undefined,
     sentTo: undefined,
     sentFor: 0,
-    asked: false,
-    pending: pendingOf(call, { ask: 0, flags, range, priority }, attributes),
+    wasSent: false,
+    pending: pendingOf(call, { attempt: 0, flags, range, priority }, attributes),
     demoted: false,
-    asks: 0,
+    attemptCount: 0,
     cancel: undefined,
     unlock: undefined,
     survival: undefined,
@@ -61,7 +61,7 @@ export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAt
   const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | kept
   const { priority = lock.priority } = call
   const range = call.range === undefined ? lock.range : rangeOf(call)
-  return pendingOf(call, { ask: lock.asks, flags, range, priority }, attributes)
+  return pendingOf(call, { attempt: lock.attemptCount, flags, range, priority }, attributes)
 }
 
 function rangeOf({ range }: Pick<Convert, 'range'>): LockRange | undefined {
@@ -80,7 +80,7 @@ function flagsOfNew(call: NewLockCall, { mastering }: SpaceAttributes): number {
   return named | hashed | (call.kind === 'adopt' ? flag.adopt : 0)
 }
 
-interface Wish extends Pick<Pending, 'ask' | 'flags'> {
+interface Wish extends Pick<Pending, 'attempt' | 'flags'> {
   readonly range: LockRange | undefined
   readonly priority: number
 }
@@ -91,9 +91,9 @@ function pendingOf(
   wish: Wish,
   { deadlockMs }: SpaceAttributes,
 ): Pending {
-  const { ask, flags, range, priority } = wish
+  const { attempt, flags, range, priority } = wish
   const kind = call.kind === 'convert' ? 'convert' : 'request'
-  const pending: Draft<Pending> = { kind, call: call.call, ask, mode: call.mode, flags }
+  const pending: Draft<Pending> = { kind, call: call.call, attempt, mode: call.mode, flags }
   if (range !== undefined) pending.range = range
   if (priority !== priorityDefault) pending.priority = priority
   if (deadlockMs !== deadlockMsDefault) pending.deadlockMs = deadlockMs

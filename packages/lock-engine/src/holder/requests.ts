@@ -20,13 +20,13 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   pending: Pending,
 ): { readonly kind: Kind } & RequestFields {
   const { number, session, sessionLock, key, owner, parent, tree } = lock
-  const { ask, mode, flags } = pending
+  const { attempt, mode, flags } = pending
   const takenOver = tree.mastery?.takenOver ?? 0
   const fields: Draft<{ readonly kind: Kind } & RequestFields> = {
     kind,
     lock: number,
     takenOver,
-    ask,
+    ask: attempt,
     session,
     sessionLock,
     key,
@@ -41,12 +41,12 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
 }
 
 function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): HolderMessage {
-  const { ask, mode, flags } = pending
+  const { attempt, mode, flags } = pending
   const fields: Draft<Extract<HolderMessage, { readonly kind: 'convert' }>> = {
     kind: 'convert',
     lock: lock.number,
     takenOver,
-    ask,
+    ask: attempt,
     mode,
     flags,
   }
@@ -64,7 +64,7 @@ export function lookUp(engine: Services & ClusterView, tree: KnownTree): void {
   const directory = engine.directoryOf(tree.key)
   lead.sentTo = directory
   countAttempt(lead)
-  lead.asked = true
+  lead.wasSent = true
   engine.send(directory, requestFrom('lookup', lead, lead.pending))
 }
 
@@ -77,7 +77,7 @@ export function sendPending(engine: Services, lock: HeldLock): void {
   lock.sentTo = master
   countAttempt(lock)
   lock.sentFor = takenOver
-  lock.asked = true
+  lock.wasSent = true
   if (pending?.kind === 'request') engine.send(master, requestFrom('request', lock, pending))
   else if (pending !== undefined) engine.send(master, conversionFrom(lock, pending, takenOver))
   sendFollowUps(engine, lock)
@@ -87,9 +87,9 @@ function countAttempt(lock: HeldLock): void {
   if (lock.pending === undefined) return
   // Each attempt of a request may make a new copy, so the cancel or the unlock has to follow it again (H4).
   if (lock.pending.kind === 'request') forgetSending(lock)
-  lock.asks += 1
-  lock.pending.ask = lock.asks
-  lock.pending.firstAsk ??= lock.asks
+  lock.attemptCount += 1
+  lock.pending.attempt = lock.attemptCount
+  lock.pending.firstAttempt ??= lock.attemptCount
 }
 
 /**
@@ -97,27 +97,36 @@ function countAttempt(lock: HeldLock): void {
  * node that got the call, and name the takeover of that call. This node may believe in another master by now.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
-  const { sentTo, sentFor: takenOver, cancel, survival, unlock, number, asks: ask, tree } = lock
+  const {
+    sentTo,
+    sentFor: takenOver,
+    cancel,
+    survival,
+    unlock,
+    number,
+    attemptCount: attempt,
+    tree,
+  } = lock
   if (sentTo === undefined || tree.lookup === lock) return
   const send = (message: HolderMessage): void => engine.send(sentTo, message)
   if (cancel !== undefined && !cancel.sent) {
     cancel.sent = true
-    cancel.ask = ask
-    send({ kind: 'cancel', lock: number, takenOver, ask })
+    cancel.attempt = attempt
+    send({ kind: 'cancel', lock: number, takenOver, ask: attempt })
   }
   if (survival?.orphan === 'unsent') {
     survival.orphan = 'sent'
-    send({ kind: 'orphan', lock: number, takenOver, ask })
+    send({ kind: 'orphan', lock: number, takenOver, ask: attempt })
   }
   if (unlock !== undefined && !unlock.sent) {
     unlock.sent = true
-    unlock.ask = ask
+    unlock.attempt = attempt
     const { invalidate, value, ended } = unlock
     const message: Draft<HolderMessage> = {
       kind: 'unlock',
       lock: number,
       takenOver,
-      ask,
+      ask: attempt,
       invalidate,
     }
     if (value !== undefined) message.value = value

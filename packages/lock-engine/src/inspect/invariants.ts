@@ -113,10 +113,12 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
 function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions): boolean {
   const isBackup = has(backup.traits, flag.backup) || adoptions.lacksAdopter(backup)
   if (!isBackup || partnerOf(backup)?.placed === true) return false
-  const { sessionLock, token, done } = lock
+  const { sessionLock, token, grantedAttempt } = lock
   return (
     sessionLock === backup.sessionLock &&
-    (token === undefined ? done === 0 || adoptions.isAdopted(lock) : token === backup.token)
+    (token === undefined
+      ? grantedAttempt === 0 || adoptions.isAdopted(lock)
+      : token === backup.token)
   )
 }
 

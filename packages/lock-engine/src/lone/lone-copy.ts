@@ -1,7 +1,7 @@
 /** A lone lock as the master table would keep it. `holder/lone-index.ts` has the same for the holder's table. */
 import { newCopy } from '../master/new-copy.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { onlyAsk as ask, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
+import { onlyAttempt as ask, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import { emptyValue } from '../model/value-block.ts'
 import type { ClusterView } from '../services/services.ts'
 

@@ -23,9 +23,9 @@ interface Identity extends LockId {
   traits: number
   priority: number
   /** The number of the holder's last attempt. */
-  ask: number
+  attempt: number
   /** The number of the last attempt that was granted. A denied or cancelled one does not count. */
-  done: number
+  grantedAttempt: number
 }
 
 /** A lock that is not `Holding` has none of these. */

@@ -34,7 +34,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   const move = valueMove(copy.granted, mode)
   if (move === 'write') writeOnce(copy, wanted)
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
-  copy.done = copy.ask
+  copy.grantedAttempt = copy.attempt
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)
@@ -131,13 +131,13 @@ export function keepGranted(master: MasterServices, copy: MasterCopy): void {
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
 
 export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: boolean): Granted {
-  const { lock, ask, granted: mode = 'NL', range, token, pending, survival, resource } = copy
+  const { lock, attempt, granted: mode = 'NL', range, token, pending, survival, resource } = copy
   const { bytes, valid, sequence } = resource.value
   const { takenOver } = resource.tree
   const message: Draft<Granted> = {
     kind: 'granted',
     lock,
-    ask,
+    ask: attempt,
     mode,
     valid,
     sequence,
@@ -164,13 +164,13 @@ export interface Denial {
 
 /** Denies the call of a copy that is in no queue. A conversion keeps its granted mode; a request is gone. */
 export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): void {
-  const { holder, lock, ask, resource } = copy
+  const { holder, lock, attempt, resource } = copy
   keepGranted(master, copy)
   const { takenOver } = resource.tree
   const wasQueued = copy.granted === undefined && copy.pending !== undefined
   if (wasQueued) master.awaitHeard(copy)
   const told = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
-  master.send(holder, { kind: 'denied', lock, ask, ...told, takenOver })
+  master.send(holder, { kind: 'denied', lock, ask: attempt, ...told, takenOver })
   forgetPending(copy)
 }
 

@@ -105,8 +105,8 @@ export function repeatAnswer(
   copy: MasterCopy,
   fields: RequestFields,
 ): void {
-  if (fields.ask <= copy.ask) return
-  copy.ask = fields.ask
+  if (fields.ask <= copy.attempt) return
+  copy.attempt = fields.ask
   if (copy.granted === undefined) {
     sendQueued(master, copy)
     return
@@ -123,7 +123,7 @@ export function convert(master: MasterServices, copy: MasterCopy, message: Conve
   const { resource, granted } = copy
   if (granted === undefined || copy.queue !== 'granted') return
   const wanted: Terms = message
-  copy.ask = message.ask
+  copy.attempt = message.ask
   if (isSilent({ mode: granted, range: copy.range, owner: copy.owner }, wanted)) {
     convertDown(master, copy, wanted)
     return
@@ -253,10 +253,17 @@ function demoteQueued(master: MasterServices, copy: MasterCopy): Freed {
 }
 
 export function sendQueued(master: MasterServices, copy: MasterCopy): void {
-  const { holder, lock, ask, resource } = copy
+  const { holder, lock, attempt, resource } = copy
   const { takenOver } = resource.tree
   const order = orderOf(copy)
-  master.send(holder, { kind: 'queued', lock, ask, order, takenOver, ...correctionsOf(copy) })
+  master.send(holder, {
+    kind: 'queued',
+    lock,
+    ask: attempt,
+    order,
+    takenOver,
+    ...correctionsOf(copy),
+  })
 }
 
 /** Frees a lock, in whatever queue it is. */

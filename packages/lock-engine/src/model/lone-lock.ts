@@ -35,7 +35,7 @@ export interface Common {
 }
 
 /** The number of the attempt at which the request of a lone lock counts as granted. */
-export const onlyAsk = 1
+export const onlyAttempt = 1
 
 const rankBits = 7
 

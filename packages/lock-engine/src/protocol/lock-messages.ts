@@ -84,7 +84,7 @@ export type DirectoryMessage =
  * two takeovers. Then a message for the first one counts for nothing, because its sender reports everything
  * again.
  *
- * `ask` numbers the attempts of a holder, and comes back with every answer. When a view changes, the holder may
+ * `ask` numbers the attempts of a holder (the tables say `attempt`), and comes back with every answer. When a view changes, the holder may
  * give an attempt up and make a new one. So it never takes the answer to the old attempt for one to the new one.
  */
 export type HolderMessage =

@@ -95,7 +95,7 @@ function complete(master: MasterServices, inFlight: InFlight): void {
   if (canWriteValue(copy.granted)) lock.value = undefined
   copy.granted = mode
   copy.range = range
-  copy.done = conversion.ask
+  copy.grantedAttempt = conversion.ask
   if (conversion.demote) noteDemoted(copy)
   resource.insert(copy)
   master.watch(copy)

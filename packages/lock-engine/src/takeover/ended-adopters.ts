@@ -31,7 +31,10 @@ export class EndedAdopters {
     this.#byFormer.delete(lockKey({ holder, lock }))
   }
 
-  /** Final writes that write nothing. Each goes to the master that the tree gets if it moves, and to the former holder. */
+  /**
+   * Reports each adopter's unlock, without a value, so that the former holder cannot revive the lock. Each report goes to
+   * that holder, and to the master that the tree gets if it moves.
+   */
   *transfers({ view, lost, newMaster }: ViewChange): Generator<Transfer, void> {
     for (const [former, { key, number: lock, adopted }] of this.#byFormer) {
       if (lost.has(adopted.holder)) {

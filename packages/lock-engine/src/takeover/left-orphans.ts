@@ -111,10 +111,10 @@ export class LeftOrphans {
       token,
       sentTo: view.self,
       sentFor: takenOver,
-      asked: true,
+      wasSent: true,
       pending: undefined,
       demoted: false,
-      asks: 1,
+      attemptCount: 1,
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
@@ -151,11 +151,11 @@ export class LeftOrphans {
   }
 
   /** The lock of the node that has left was an adopter. The new holder confirms the adoption, and then reports the orphan. */
-  #finishAdoption({ holder: from, lock, ask, resource }: MasterCopy): void {
+  #finishAdoption({ holder: from, lock, attempt, resource }: MasterCopy): void {
     const { released, passes } = this.#tables.masters
     const { takenOver } = resource.tree
     for (const kind of ['took', 'orphan'] as const) {
-      released.push({ from, message: { kind, lock, takenOver, ask } })
+      released.push({ from, message: { kind, lock, takenOver, ask: attempt } })
     }
     passes.add(resource, [])
   }

@@ -85,7 +85,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     key,
     takenOver: tree.mastery?.takenOver ?? 0,
     lock: number,
-    ask: lock.asks,
+    ask: lock.attemptCount,
     session,
     sessionLock,
     flags: lock.traits,
@@ -113,7 +113,7 @@ export function conversionInFlight(lock: HeldLock): ConversionInFlight | undefin
   const { granted, range, pending } = lock
   if (granted === undefined || pending?.kind !== 'convert') return undefined
   const demote = has(pending.flags, flag.demote)
-  const { range: to, firstAsk: ask = lock.asks + 1 } = pending
+  const { range: to, firstAttempt: ask = lock.attemptCount + 1 } = pending
   const mode = leastMode(pending)
   const changes = demote || givesUp({ mode: granted, range }, { mode, range: to })
   if (!changes && !isOneOfSeveralWriters(lock, pending)) return undefined

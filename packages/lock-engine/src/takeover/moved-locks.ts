@@ -56,8 +56,8 @@ function mustAskAgain({ granted, tree, sentTo, sentFor }: HeldLock, change: View
 function noteNewMaster(lock: HeldLock, { master, takenOver }: Mastery): void {
   lock.sentTo = master
   lock.sentFor = takenOver
-  lock.asks += 1
-  if (lock.pending !== undefined) lock.pending.ask = lock.asks
+  lock.attemptCount += 1
+  if (lock.pending !== undefined) lock.pending.attempt = lock.attemptCount
   forgetSending(lock)
 }
 

@@ -65,7 +65,7 @@ export function valueRecordsOf(
   const all: WriterRecord[] = []
   const formers: WriterRecord[] = []
   for (const copy of resource.copies()) {
-    const { holder, lock, granted, done, pending } = copy
+    const { holder, lock, granted, grantedAttempt: done, pending } = copy
     const partner = partnerOf(copy)
     if (!canWriteValue(granted)) continue
     const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }

@@ -143,7 +143,7 @@ describe('a message fits into a frame', () => {
           isDue: true,
           words,
         }
-        yield { wait, blockers: others(100), crowd, isCut: () => false }
+        yield { wait, blockers: others(100), crowd, isIncomplete: () => false }
       }
     },
     isUnchanged: () => false,

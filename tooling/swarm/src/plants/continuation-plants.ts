@@ -94,7 +94,7 @@ export const continuationPlants: readonly Bug[] = [
   {
     name: 'backup-of-an-old-mode',
     file: 'packages/lock-engine/src/master/master-table.ts',
-    find: ' && former.ask <= held.ask',
+    find: ' && former.ask <= held.attempt',
     replace: '',
     note: 'a backup gets the mode that its lock had before a down-conversion',
     schedule: 'late-conversions',

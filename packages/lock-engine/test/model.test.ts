@@ -1,8 +1,12 @@
-import { describe, test } from 'vitest'
+import { test } from 'vitest'
+import { partOf } from './harness/sweep.ts'
 import { expectAgreement } from './model/agreement.ts'
 
-describe('one engine does what the naive lock table does', () => {
-  test.each(['a', 'b'])('in 100,000 calls, seeds %s', (name) => {
-    expectAgreement(1, 100_000, `one-${name}`)
-  })
+test.each([
+  [1, 'one-a'],
+  [1, 'one-b'],
+  [2, 'nodes-2'],
+  [3, 'nodes-3'],
+])('%i engines do what the naive lock table does (seeds %s)', (nodes, name) => {
+  expectAgreement(nodes, partOf(100_000), name)
 })

@@ -1,12 +1,14 @@
 /** Opens, leaves, locks, deaths and views in any order. */
+
 import { createRandom, type Random } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import type { EngineEvent } from '../src/model/messages.ts'
 import { modes } from './harness/specification.ts'
+import { partOf } from './harness/sweep.ts'
 import { type Session, World } from './harness/world.ts'
 import { type Answered, internalLocks, leave, open } from './spaces/calls.ts'
 
-const seeds = 400
+const seeds = partOf(400)
 const steps = 80
 
 /** Five nodes with one session each. */

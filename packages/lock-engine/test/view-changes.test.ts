@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { kinds } from './fuzz/calls.ts'
 import type { LifeOptions } from './fuzz/life.ts'
 import { live, shortest } from './fuzz/live.ts'
+import { floorOf, isSweep, partOf } from './harness/sweep.ts'
 
 interface Shape extends Omit<LifeOptions, 'seed'> {
   readonly name: string
@@ -166,7 +167,7 @@ const floors: Readonly<Record<string, number>> = {
 test('locks keep their promises whatever happens to views and nodes', () => {
   const marks = new Map<string, number>()
   for (const { name, lives, ...shape } of shapes) {
-    for (let run = 0; run < lives; run += 1) {
+    for (let run = 0; run < partOf(lives); run += 1) {
       const seed = `life-${name}-${run}`
       const life = live({ ...shape, seed })
       for (const [mark, count] of life.marks) marks.set(mark, (marks.get(mark) ?? 0) + count)
@@ -175,8 +176,12 @@ test('locks keep their promises whatever happens to views and nodes', () => {
       expect.fail([`seed ${seed}: ${short.fault ?? life.fault}`, ...short.trace].join('\n'))
     }
   }
-  const tooRare = Object.entries(floors).filter(([name, floor]) => (marks.get(name) ?? 0) < floor)
-  expect(tooRare.map(([name, floor]) => `${name}: ${marks.get(name) ?? 0} of ${floor}`)).toEqual([])
+  // The rarest things need the whole sweep.
+  const due = Object.entries(floors).filter(([, floor]) => isSweep || floor > 10)
+  const tooRare = due.filter(([name, floor]) => (marks.get(name) ?? 0) < floorOf(floor))
+  expect(
+    tooRare.map(([name, floor]) => `${name}: ${marks.get(name) ?? 0} of ${floorOf(floor)}`),
+  ).toEqual([])
 })
 
 test('the same seed gives the same life', () => {

@@ -10,6 +10,9 @@
  * A lock is held from its grant until its owner gives it up by a call, or its process has stopped. An
  * owner that asked for something that it can only get by giving up what it has relies, until it hears,
  * on what both have in common.
+ *
+ * The swarm judges the same promises, on views that the real membership agrees on. Here the test makes the views. So it can
+ * skip or supersede one at any step of a takeover, which the swarm's timing seldom does.
  */
 
 import type { LockCall } from '../../src/index.ts'

@@ -1,5 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { expect } from 'vitest'
+import { floorOf } from '../harness/sweep.ts'
 import { Census } from './census.ts'
 import { playRandom } from './duel.ts'
 import { expectedOf } from './expected.ts'
@@ -9,7 +10,7 @@ import { drawShape } from './workload.ts'
 /** Steps of one world: it stays small, and what it forgets when all is closed is seen often. */
 const stepsPerWorld = 250
 /** How often everything expected must happen in a run. */
-const timesMin = 8
+const timesMin = floorOf(8)
 
 /**
  * Plays worlds of so many nodes until so many calls were made. The first fault is told with its seed

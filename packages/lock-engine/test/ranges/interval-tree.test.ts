@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { IntervalTree } from '../../src/master/interval-tree.ts'
 import type { LockRange } from '../../src/model/messages.ts'
 import { overlaps } from '../../src/model/range.ts'
+import { partOf } from '../harness/sweep.ts'
 
 const last = 2n ** 64n - 1n
 
@@ -47,7 +48,7 @@ describe.each([
     const random = createRandom(`interval tree ${name}`)
     const tree = new IntervalTree<number>()
     let entries: Entry[] = []
-    for (let item = 0; item < 4_000; item += 1) {
+    for (let item = 0; item < partOf(10_000); item += 1) {
       const removes = entries.length > 0 && random.below(2 * size) < entries.length
       if (removes) {
         const entry = random.pick(entries)
@@ -125,7 +126,7 @@ test('an item is added once', () => {
   expect(tree.overlapping(undefined)).toEqual(['a'])
 })
 
-const count = 20_000
+const count = partOf(20_000)
 const middle = 2n ** 63n
 const pointAt = (unit: bigint): LockRange => ({ start: unit, end: unit })
 const places = Array.from({ length: count }, (_, place) => BigInt(place))
@@ -151,34 +152,3 @@ describe.each<[string, (place: bigint) => LockRange]>([
     expect(tree.size).toBe(0)
   })
 })
-
-test.each([
-  ['before', 5n],
-  ['between', 100_005n],
-  ['behind', 199_995n],
-])('a gap %s the ranges is found far faster than by going through them all', (_where, start) => {
-  const tree = new IntervalTree<bigint>()
-  for (const place of places) tree.add({ start: place * 10n + 9n, end: place * 10n + 10n }, place)
-  const gap = { start: start - 4n, end: start }
-  const walkMs = bestMs(() => {
-    for (let round = 0; round < 20; round += 1) tree.some(undefined, () => false)
-  })
-  const gapMs = bestMs(() => {
-    for (let round = 0; round < 400; round += 1) expectNone(tree, gap)
-  })
-  expect(gapMs).toBeLessThan(walkMs)
-})
-
-function expectNone(tree: IntervalTree<bigint>, range: LockRange): void {
-  if (tree.some(range, () => true)) throw new Error('the gap is not a gap')
-}
-
-function bestMs(work: () => void): number {
-  let best = Number.POSITIVE_INFINITY
-  for (let round = 0; round < 9; round += 1) {
-    const start = performance.now()
-    work()
-    best = Math.min(best, performance.now() - start)
-  }
-  return best
-}

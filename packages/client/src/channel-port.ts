@@ -45,6 +45,7 @@ export function createChannelPort(
           given.onEvents(read.items)
         },
         onWritable: () => calls.resume(),
+        onDrain: () => calls.resume(),
         onClose(reason) {
           if (closed) return
           closed = true

@@ -86,6 +86,7 @@ export class Peer {
     channel.receive({
       onFrame: (frame) => this.#onFrame(channel, frame),
       onWritable: () => this.#onWritable(channel),
+      onDrain: () => this.#onWritable(channel),
       onClose: (reason) => this.#onClose(channel, reason),
     })
     onUp(channel.remote)
@@ -112,8 +113,8 @@ export class Peer {
     this.#bytesRead += bytes
     if (this.#bytesRead < BYTES_IN_A_TURN) return
     this.#bytesRead = 0
-    channel.pause()
-    this.#options.clock.soon(() => channel.resume())
+    channel.pause?.()
+    this.#options.clock.soon(() => channel.resume?.())
   }
 
   #onWritable(channel: Channel): void {

@@ -6,6 +6,7 @@
  * {@link Observer} judges the run. The simulator does not measure speed. It has no threads, so the actions of
  * two machines at one instant have an order.
  */
+export type { DiskCounts, NetworkCounts } from './deprecated.ts'
 export type { Latency } from './latency.ts'
 export { drawExponential, drawLatency, drawWithin } from './latency.ts'
 export type { Observer } from './observer.ts'

@@ -1,10 +1,11 @@
 import { type Instant, invariant, type Millis } from '@holdfast/primitives'
+import type { DeprecatedClock } from './deprecated.ts'
 
 /**
  * The monotonic clock of one machine: `offset + rate * virtual time`. Two machines differ in both values. So a
  * machine that uses an instant of another one is easy to notice.
  */
-export interface SimClock {
+export interface SimClock extends DeprecatedClock {
   /** What this clock shows at that virtual time. */
   local(virtual: Instant): Instant
   /** The virtual time at which this clock shows `local`. */
@@ -19,6 +20,7 @@ export function createSimClock(options: { rate: number; offsetMs: Millis }): Sim
   const { rate } = options
   let offset = options.offsetMs
   return {
+    rate,
     local: (virtual) => offset + rate * virtual,
     virtual: (local) => (local - offset) / rate,
     stoodStill(length) {

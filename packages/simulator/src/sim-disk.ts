@@ -1,4 +1,5 @@
 import type { Instant, Millis, Random } from '@holdfast/primitives'
+import type { DeprecatedDisk } from './deprecated.ts'
 import { drawLatency, type Latency } from './latency.ts'
 
 /** The speed and the faults of a disk. */
@@ -13,7 +14,7 @@ export interface DiskBehaviour {
  * The record of one node. A write replaces the whole record at once. (A torn record has a wrong checksum and
  * counts as missing.) When the process dies, each unfinished write is kept or lost.
  */
-export interface SimDisk {
+export interface SimDisk extends DeprecatedDisk {
   /**
    * The record that the next start of the process reads. `undefined` on an empty, lost or torn disk. A test may
    * replace it.
@@ -44,6 +45,7 @@ export const defaultDisk: DiskBehaviour = {
 }
 
 export function createDisk(random: Random): DiskPort {
+  const counts = { writes: 0, failures: 0, lostAtCrash: 0 }
   let underWay: DiskWrite[] = []
   let behaviour = defaultDisk
   let record: unknown
@@ -56,6 +58,10 @@ export function createDisk(random: Random): DiskPort {
     set record(next: unknown) {
       record = next
     },
+    counts,
+    lose() {
+      record = undefined
+    },
     setBehaviour(next) {
       behaviour = next
     },
@@ -64,6 +70,7 @@ export function createDisk(random: Random): DiskPort {
       const ok = !random.chance(behaviour.failurePerMille, 1_000)
       // A disk writes one record after the other, as a journal does.
       busyUntil = Math.max(busyUntil, now) + length
+      counts.writes += 1
       underWay.push(write)
       return { at: busyUntil, ok }
     },
@@ -71,10 +78,14 @@ export function createDisk(random: Random): DiskPort {
       if (!underWay.includes(write)) return false
       underWay = underWay.filter((other) => other !== write)
       if (ok) record = write.record
+      else counts.failures += 1
       return true
     },
     cut() {
-      for (const write of underWay) if (random.chance(1, 2)) record = write.record
+      for (const write of underWay) {
+        if (random.chance(1, 2)) record = write.record
+        else counts.lostAtCrash += 1
+      }
       underWay = []
       busyUntil = 0
     },

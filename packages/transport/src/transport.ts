@@ -15,9 +15,11 @@
  * 5. Queues are limited by `queuedBytesMax`: the one of frames to send, and the one of frames that wait for
  *    `receive`.
  * 6. A paused channel makes the other side wait. On a path that loses nothing, the queues on the way fill up.
- *    Then `send` of the other side returns `full`.
+ *    Then `send` of the other side returns `full`. An adapter has `pause`, `resume` and `queuedBytes`, or none
+ *    of the three. All adapters of Holdfast have them.
  */
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
+import type { DeprecatedChannelEvents, Unchecked } from './deprecated.ts'
 
 /**
  * The role of a process. A *peer* takes part in the cluster. A *client* only uses it: it dials and never
@@ -111,14 +113,14 @@ export interface Channel {
    */
   receive(events: ChannelEvents): void
   /** How many bytes `send` has taken that are still in this process. */
-  readonly queuedBytes: number
+  readonly queuedBytes?: Unchecked<number>
   /**
    * Stops reading, so no `onFrame` comes before `resume`. Frames wait, or are lost on a path that may lose
    * them. `onWritable` still comes. The end of the channel may come only after `resume`. Idempotent.
    */
-  pause(): void
+  pause?: Unchecked<() => void>
   /** Goes on reading. `close` does that, too. Idempotent. */
-  resume(): void
+  resume?: Unchecked<() => void>
   /**
    * Ends the channel now. Frames in flight may be lost. `onClose` follows exactly once on both sides, if the
    * other side lives. Idempotent.
@@ -127,7 +129,7 @@ export interface Channel {
 }
 
 /** What a channel tells its owner. */
-export interface ChannelEvents {
+export interface ChannelEvents extends DeprecatedChannelEvents {
   /**
    * A frame has arrived. It is a plain `Uint8Array`, not a `Buffer`, and its bytes belong to the receiver.
    * Never called after `onClose`.

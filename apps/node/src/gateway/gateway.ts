@@ -4,6 +4,7 @@ import { createCallReader, createEventWriter } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 import type { FrontDesk } from './front-desk.ts'
+import { type Pausable, pausable } from './pausable.ts'
 import { type SessionNews, SessionWatch } from './session-news.ts'
 import { type Reader, UnreadAnswers, type UnreadLimits } from './unread.ts'
 
@@ -73,7 +74,8 @@ interface ClientEvents {
 
 class ClientChannel implements Reader {
   sentBytes = 0
-  readonly #channel: Channel
+  readonly #channel: Pausable
+  readonly #client: string
   readonly #options: GatewayOptions
   readonly #session: number
   readonly #writer: ReturnType<typeof createEventWriter>
@@ -97,7 +99,8 @@ class ClientChannel implements Reader {
 
   constructor(channel: Channel, options: GatewayOptions, happens: ClientEvents) {
     const { desk, frameBytesMax } = options
-    this.#channel = channel
+    this.#channel = pausable(channel, () => this.turnAway('the client sends calls too fast'))
+    this.#client = channel.remote.node
     this.#options = options
     this.#happens = happens
     this.#watch = new SessionWatch(channel, options.onSession)
@@ -112,7 +115,7 @@ class ClientChannel implements Reader {
       pause: () => this.#wait('calls', true),
       resume: () => this.#wait('calls', false),
     })
-    channel.receive({
+    this.#channel.receive({
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason) => this.#onClose(reason),
     })
@@ -208,7 +211,7 @@ class ClientChannel implements Reader {
   turnAway(reason: string): void {
     if (this.#ended) return
     this.#watch.onEnd(reason)
-    this.#options.onTurnedAway(this.#channel.remote.node, reason)
+    this.#options.onTurnedAway(this.#client, reason)
     this.#end(reason)
   }
 

@@ -1,11 +1,12 @@
 import { invariant } from '@holdfast/primitives'
+import type { DeprecatedMailbox } from '../deprecated.ts'
 import type { ChannelEvents } from '../transport.ts'
 
 /**
  * The receiving end of a channel, for adapters. It keeps events until `receive` is called, and delivers them in
  * order. `onClose` comes exactly once, and no event follows it.
  */
-export interface Mailbox {
+export interface Mailbox extends DeprecatedMailbox {
   /** Implements `Channel.receive`. */
   receive(events: ChannelEvents): void
   /**
@@ -44,9 +45,10 @@ export function createMailbox(keptBytesMax: number): Mailbox {
   let flushing = false
   let closed = false
 
+  const tellWritable = (): void => (receiver?.onWritable ?? receiver?.onDrain)?.call(receiver)
   const deliver = (event: Kept): void => {
     if (event.kind === 'frame') receiver?.onFrame(event.frame)
-    else if (event.kind === 'writable') receiver?.onWritable?.()
+    else if (event.kind === 'writable') tellWritable()
     else receiver?.onClose(event.reason)
   }
   const isLive = (): boolean => receiver !== undefined && !paused && !flushing
@@ -63,6 +65,11 @@ export function createMailbox(keptBytesMax: number): Mailbox {
     kept = kept.slice(delivered)
     flushing = false
   }
+  const writable = (): void => {
+    if (closed) return
+    if (paused && receiver !== undefined) tellWritable()
+    else post({ kind: 'writable' })
+  }
 
   return {
     receive(events) {
@@ -78,11 +85,8 @@ export function createMailbox(keptBytesMax: number): Mailbox {
       else kept.push({ kind: 'frame', frame })
       return true
     },
-    writable() {
-      if (closed) return
-      if (paused && receiver !== undefined) receiver.onWritable?.()
-      else post({ kind: 'writable' })
-    },
+    writable,
+    drain: writable,
     close(reason) {
       if (closed) return
       closed = true

@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest'
+import { expect, it, type TestContext } from 'vitest'
 import { setImmediate } from '../timers.ts'
-import { deliver, numberOf, testFrame } from './probe.ts'
+import { deliver, numberOf, type Probe, testFrame } from './probe.ts'
 import { roundTrip } from './settle.ts'
 import type { World } from './world.ts'
 
@@ -13,9 +13,10 @@ export function describePausing(world: () => World): void {
 }
 
 function describeFramesOfPaused(world: () => World): void {
-  it('delivers no frame while it is paused, and goes on where it stopped', async () => {
+  it('delivers no frame while it is paused, and goes on where it stopped', async (test) => {
     const [a, b] = [await world().site('a'), await world().site('b')]
     const { dialer, acceptor } = await world().join(a, b)
+    skipWithoutPause(test, acceptor)
     const { reliable, ordered } = world().fixture.capabilities
     await deliver(dialer, acceptor, testFrame(BURST, 10), reliable)
     acceptor.pause()
@@ -36,9 +37,10 @@ function describeFramesOfPaused(world: () => World): void {
     if (ordered) expect(got).toEqual([...Array(BURST).keys()])
   })
 
-  it('can pause from inside an event, and nothing more of the same burst comes', async () => {
+  it('can pause from inside an event, and nothing more of the same burst comes', async (test) => {
     const [a, b] = [await world().site('a'), await world().site('b')]
     const { dialer, acceptor } = await world().join(a, b)
+    skipWithoutPause(test, acceptor)
     const { reliable } = world().fixture.capabilities
     const pausing = acceptor.until('the first frame', () => {
       if (acceptor.frames.length === 0) return false
@@ -57,11 +59,12 @@ function describeFramesOfPaused(world: () => World): void {
 }
 
 function describeOthersOfPaused(world: () => World): void {
-  it('makes the sender wait when nobody reads', async () => {
+  it('makes the sender wait when nobody reads', async (test) => {
     if (!world().fixture.capabilities.reliable) return
     const limits = { frameBytesMax: 8_192, queuedBytesMax: 64 * 1_024 }
     const [a, b] = [await world().site('a', { limits }), await world().site('b', { limits })]
     const { dialer, acceptor } = await world().join(a, b)
+    skipWithoutPause(test, acceptor)
     acceptor.pause()
     let sent = 0
     // The system has queues of its own. Only frames beyond them wait in the channel.
@@ -78,13 +81,20 @@ function describeOthersOfPaused(world: () => World): void {
     expect(dialer.channel.queuedBytes).toBe(0)
   })
 
-  it('tells of the end of a paused channel when it is closed here', async () => {
+  it('tells of the end of a paused channel when it is closed here', async (test) => {
     const [a, b] = [await world().site('a'), await world().site('b')]
     const { dialer, acceptor } = await world().join(a, b)
+    skipWithoutPause(test, acceptor)
     acceptor.pause()
     acceptor.close()
     await acceptor.until('the end here', () => acceptor.closes.length > 0)
     await dialer.until('the end there', () => dialer.closes.length > 0)
     expect(acceptor.wasReentered).toBe(false)
   })
+}
+
+/** An adapter may have none of the three members. One that has any must pass. */
+function skipWithoutPause(test: TestContext, { channel }: Probe): void {
+  const members = [channel.pause, channel.resume, channel.queuedBytes]
+  if (members.every((member) => member === undefined)) test.skip('the adapter cannot pause')
 }

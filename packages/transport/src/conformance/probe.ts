@@ -36,15 +36,17 @@ export function probe(channel: Channel): Probe {
     wasReentered ||= inside
     for (const watcher of watchers) watcher()
   }
+  const onWritable = (): void => {
+    timesWritable += 1
+    note()
+  }
   channel.receive({
     onFrame(frame) {
       frames.push(frame)
       note()
     },
-    onWritable() {
-      timesWritable += 1
-      note()
-    },
+    onWritable,
+    onDrain: onWritable,
     onClose(reason) {
       closes.push(reason)
       note()

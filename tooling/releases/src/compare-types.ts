@@ -1,0 +1,70 @@
+/** Finds what today's exports break of the exports of a release. */
+import { join } from 'node:path'
+import ts from 'typescript'
+import { type Entry, HERE } from './checkout.ts'
+import { compile, isValue, moduleOf, targetOf } from './compiler.ts'
+import { type Exemptions, TypeWalk } from './type-walk.ts'
+
+/** The compiler reads a record as if it stood here, where the libraries that it names are found. */
+const RECORD = join(HERE, 'apps/cli/release.d.ts')
+
+/** One sentence for each break. */
+export function findTypeBreaks(
+  record: string,
+  entries: readonly Pick<Entry, 'specifier' | 'types'>[],
+  exemptions: Exemptions,
+): readonly string[] {
+  const files = entries.map(({ types }) => types)
+  const program = compile(files, { [RECORD]: record })
+  const checker = program.getTypeChecker()
+  const walk = new TypeWalk(checker, exemptions)
+  const breaks = checker.getAmbientModules().flatMap((released) => {
+    const [, specifier] = /^"release:(.+)"$/.exec(released.name) ?? []
+    if (specifier === undefined) return []
+    const entry = entries.find((one) => one.specifier === specifier)
+    if (entry === undefined) return [`${specifier} is gone`]
+    const today = checker.getExportsOfModule(moduleOf(program, entry.types))
+    return checker.getExportsOfModule(released).flatMap((old) => {
+      const now = today.find(({ name }) => name === old.name)
+      if (now !== undefined && (isValue(checker, now) || !isValue(checker, old))) {
+        return compareExport(walk, checker, old, now)
+      }
+      return [`${old.name} of ${specifier} is gone`]
+    })
+  })
+  return [...new Set([...faultsOfRecord(program), ...breaks])]
+}
+
+function compareExport(
+  walk: TypeWalk,
+  checker: ts.TypeChecker,
+  old: ts.Symbol,
+  now: ts.Symbol,
+): readonly string[] {
+  const [was, is] = [targetOf(checker, old), targetOf(checker, now)]
+  const breaks: string[] = []
+  if (was.flags & ts.SymbolFlags.Value) {
+    const pair = [checker.getTypeOfSymbol(was), checker.getTypeOfSymbol(is)] as const
+    breaks.push(...walk.compare(...pair, { name: old.name, use: 'reads' }))
+  }
+  if (was.flags & ts.SymbolFlags.Type) {
+    const pair = [
+      checker.getDeclaredTypeOfSymbol(was),
+      checker.getDeclaredTypeOfSymbol(is),
+    ] as const
+    breaks.push(...walk.compare(...pair, { name: old.name, use: 'names' }))
+  }
+  return breaks
+}
+
+/** A name that the compiler cannot find stands for every type, and would hide a break. */
+function faultsOfRecord(program: ts.Program): readonly string[] {
+  const source = program.getSourceFile(RECORD)
+  return [
+    ...program.getSyntacticDiagnostics(source),
+    ...program.getSemanticDiagnostics(source),
+  ].map(
+    ({ messageText }) =>
+      `the record is faulty: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
+  )
+}

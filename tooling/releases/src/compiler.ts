@@ -1,0 +1,43 @@
+/** What the writer and the reader of a record need from the TypeScript compiler. */
+import { join } from 'node:path'
+import ts from 'typescript'
+import { HERE } from './checkout.ts'
+
+/** Loads declaration files. `texts` has those that are not on the disk, by their paths. */
+export function compile(files: readonly string[], texts: Record<string, string> = {}): ts.Program {
+  const options: ts.CompilerOptions = {
+    strict: true,
+    module: ts.ModuleKind.NodeNext,
+    lib: ['lib.es2024.d.ts', 'lib.esnext.disposable.d.ts'],
+    types: ['node'],
+    typeRoots: [join(HERE, 'node_modules/@types')],
+  }
+  const host = ts.createCompilerHost(options)
+  host.readFile = (file) => texts[file] ?? ts.sys.readFile(file)
+  return ts.createProgram([...files, ...Object.keys(texts)], options, host)
+}
+
+export function moduleOf(program: ts.Program, file: string): ts.Symbol {
+  const source = program.getSourceFile(file)
+  const found = source && program.getTypeChecker().getSymbolAtLocation(source)
+  if (found === undefined) throw new Error(`${file} is no module`)
+  return found
+}
+
+export function targetOf(checker: ts.TypeChecker, symbol: ts.Symbol): ts.Symbol {
+  return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
+}
+
+/** True for an export that exists at run time. */
+export function isValue(checker: ts.TypeChecker, symbol: ts.Symbol): boolean {
+  if (!(symbol.flags & ts.SymbolFlags.Alias)) return (symbol.flags & ts.SymbolFlags.Value) !== 0
+  if (symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration)) return false
+  const next = checker.getImmediateAliasedSymbol(symbol)
+  return next !== undefined && isValue(checker, next)
+}
+
+/** True for what the language, Node.js or a library declares. */
+export function isForeign(symbol: ts.Symbol | undefined): boolean {
+  const [first] = symbol?.declarations ?? []
+  return first?.getSourceFile().fileName.includes('/node_modules/') ?? false
+}

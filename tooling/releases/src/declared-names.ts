@@ -1,0 +1,74 @@
+/** Reads the commands, flags, settings and variables of a built checkout. */
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { importFrom } from './checkout.ts'
+import { type Names, NEEDED } from './names.ts'
+
+/** What this file reads of a command of commander. */
+interface Command {
+  name(): string
+  aliases(): readonly string[]
+  createHelp(): { visibleCommands(command: Command): readonly Command[] }
+  readonly registeredArguments: readonly { readonly required: boolean }[]
+  readonly options: readonly {
+    readonly long?: string
+    readonly short?: string
+    readonly required: boolean
+    readonly mandatory: boolean
+    readonly argChoices?: readonly string[]
+  }[]
+}
+
+interface Settings {
+  readonly settingFlags: readonly { readonly key: string; readonly flag: string }[]
+  readConfiguration(sources: object): { readonly faults?: readonly string[] }
+}
+
+export async function declaredNames(root: string): Promise<Names> {
+  const cli = await importFrom<{ createProgram(options: object): Promise<Command> }>(root, 'cli')
+  const program = await cli.createProgram({ command: '', onExitCode: () => undefined })
+  const { settingFlags, readConfiguration } = await importFrom<Settings>(root, 'node/settings')
+  const faultsOf = (environment: object): readonly string[] =>
+    readConfiguration({ flags: {}, environment }).faults ?? []
+  const ofSettings = settingFlags
+    .map(({ flag }) => `HOLDFAST_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`)
+    .filter((name) => !faultsOf({ [name]: '1' }).some((fault) => fault.includes('unknown')))
+  return {
+    ...namesOf(program, 'holdfast'),
+    settings: settingFlags.map(({ key }) => key),
+    [`${NEEDED}the settings`]: faultsOf({}).map((fault) => fault.replace(/\W.*/s, '')),
+    variables: [...ofSettings, ...wordsIn(root, /\bHOLDFAST_[A-Z_]*[A-Z]/g)],
+  }
+}
+
+/** `--flag=` takes a value, and `--flag=word` takes that word. `#1` is the first argument. */
+function namesOf(command: Command, path: string): Names {
+  const flags = command.options.flatMap(({ long, short, required, argChoices = [] }) =>
+    [long, short]
+      .filter((name) => name !== undefined)
+      .flatMap((name) => (required ? ['', ...argChoices].map((word) => `${name}=${word}`) : [name])),
+  )
+  const places = command.registeredArguments.map(({ required }, at) => ({ required, at }))
+  const below = command.createHelp().visibleCommands(command)
+  const own = {
+    [`words of ${path}`]: [
+      ...below.flatMap((one) => [one.name(), ...one.aliases()]),
+      ...flags,
+      ...places.map(({ at }) => `#${at + 1}`),
+    ],
+    [NEEDED + path]: [
+      ...command.options.filter(({ mandatory }) => mandatory).map(({ long }) => `${long}`),
+      ...places.filter(({ required }) => required).map(({ at }) => `#${at + 1}`),
+    ],
+  }
+  return Object.assign(own, ...below.map((one) => namesOf(one, `${path} ${one.name()}`)))
+}
+
+/** What the built code has of this pattern, outside its comments. */
+export function wordsIn(root: string, pattern: RegExp): readonly string[] {
+  const words = globSync('{packages,apps}/*/dist/**/*.js', { cwd: root }).flatMap((file) => {
+    const code = readFileSync(join(root, file), 'utf8').replaceAll(/^\s*(\/?\*|\/\/).*$/gm, '')
+    return code.match(pattern) ?? []
+  })
+  return [...new Set(words)]
+}

@@ -1,0 +1,30 @@
+import type { Exemptions } from './type-walk.ts'
+
+export const exemptions: Exemptions = {
+  // Messages between nodes. `apps/docs/versions.md` has their rules.
+  skipped: [
+    'EngineMessage',
+    'LockMessage',
+    'MembershipMessage',
+    'RecoveryMessage',
+    'TransferRecord',
+    'decodeRecoveryMessage()',
+    'parseMessage()',
+    // Its result had the type of any event, and always was a refusal.
+    'refusalOf()',
+  ],
+  handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace'],
+}
+
+/** Breaks that stay, by release. The other release relies on the opposite, so no type can serve both. */
+export const accepted: Readonly<Record<string, readonly string[]>> = {
+  '320cae5': [
+    // The type of the engine's outputs had events that only a node makes.
+    'SessionEvent has lost the kind opened',
+    'SessionEvent has lost the kind pong',
+    'SessionEvent[report].status is gone',
+    'SessionEvent has lost the kind closed',
+    // A node without this setting takes the timing of its cluster.
+    'NodeSettings.timing may now be undefined',
+  ],
+}

@@ -1,0 +1,24 @@
+/**
+ * `main.ts RELEASE [CHECKOUT]` writes the record of a release from a built checkout. Default: this one.
+ * Without arguments it prints today's names.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { entriesOf, HERE, RECORDS } from './checkout.ts'
+import { declaredNames } from './declared-names.ts'
+import { writeNames } from './names.ts'
+import { servedNames } from './served-names.ts'
+
+const [release, checkout = HERE] = process.argv.slice(2)
+const root = resolve(checkout)
+const declared = await declaredNames(root)
+const names = writeNames({ ...declared, ...(await servedNames(root, declared)) })
+if (release === undefined) process.stdout.write(names)
+else {
+  const { writeTypes } = await import('./write-types.ts')
+  const folder = join(RECORDS, release)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'names.txt'), names)
+  writeFileSync(join(folder, 'types.txt'), writeTypes(entriesOf(root)))
+  process.stdout.write(`wrote ${folder}\n`)
+}

@@ -1,0 +1,238 @@
+/** Walks through a type of a release and today's type side by side. The compiler judges the leaves. */
+import ts from 'typescript'
+import { isForeign } from './compiler.ts'
+
+/** What a program does with a type at one place: it reads a value, supplies one, or only names the type. */
+type Use = 'reads' | 'supplies' | 'names'
+
+interface Place {
+  readonly name: string
+  readonly use: Use
+}
+
+/** Types to which the rules do not apply in full, by their names in the record. */
+export interface Exemptions {
+  /** The walk does not look into these. */
+  readonly skipped: readonly string[]
+  /** Programs pass these on as they got them from Holdfast, so a new member costs them nothing. */
+  readonly handedOut: readonly string[]
+}
+
+const OPPOSITE: Readonly<Record<Use, Use>> = {
+  reads: 'supplies',
+  supplies: 'reads',
+  names: 'names',
+}
+const OPEN = ts.TypeFlags.Any | ts.TypeFlags.Instantiable
+const ABSENT = ts.TypeFlags.Undefined | ts.TypeFlags.Null
+
+export class TypeWalk {
+  readonly #checker: ts.TypeChecker
+  readonly #exemptions: Exemptions
+  readonly #seen = new Map<ts.Type, Map<ts.Type, Partial<Record<Use, readonly string[]>>>>()
+
+  constructor(checker: ts.TypeChecker, exemptions: Exemptions) {
+    this.#checker = checker
+    this.#exemptions = exemptions
+  }
+
+  /** One sentence for each break. */
+  compare(old: ts.Type, now: ts.Type, outer: Place): readonly string[] {
+    const name = ownNameOf(old)
+    if (old === now || (old.flags | now.flags) & OPEN) return []
+    if (this.#exemptions.skipped.some((one) => one === name || one === outer.name)) return []
+    const isHandedOut = name !== undefined && this.#exemptions.handedOut.includes(name)
+    const use = isHandedOut && outer.use === 'supplies' ? 'reads' : outer.use
+    const place = { name: name ?? outer.name, use }
+
+    const ofOld = this.#seen.get(old) ?? new Map()
+    const known = ofOld.get(now) ?? {}
+    if (known[use] !== undefined) return known[use]
+    // A type that holds itself meets this empty result.
+    known[use] = []
+    const isOurs = name !== undefined || isObject(old)
+    if (isOurs) this.#seen.set(old, ofOld.set(now, known))
+    known[use] = [...new Set(this.#compareChoices(old, now, place))]
+    return known[use]
+  }
+
+  /** Takes each type as a union, of one choice or more. */
+  #compareChoices(old: ts.Type, now: ts.Type, place: Place): readonly string[] {
+    const [olds, nows] = [this.#choicesOf(old), this.#choicesOf(now)]
+    const breaks = olds.flatMap((was) => {
+      if (was.flags & OPEN) return []
+      const heirs = nows.filter((is) => this.#isHeir(was, is, place.use))
+      if (heirs.length > 0) return fewest(heirs.map((is) => this.#compareChoice(was, is, place)))
+      if (was.flags & ABSENT && place.use !== 'supplies') return []
+      if (was.flags & ts.TypeFlags.Undefined) return [`${place.name} must now be supplied`]
+      return [`${place.name} has lost ${this.#describe(was)}`]
+    })
+    if (place.use !== 'reads' || old.flags & (ts.TypeFlags.Void | ts.TypeFlags.Unknown))
+      return breaks
+    // A new word or a new kind of object is no break. A new sort of value, such as `undefined`, is.
+    const sorts = olds.map((was) => this.#sortOf(was))
+    const strange = nows.filter((is) => !sorts.includes(this.#sortOf(is)))
+    return [...breaks, ...strange.map((is) => `${place.name} may now be ${this.#describe(is)}`)]
+  }
+
+  #compareChoice(old: ts.Type, now: ts.Type, outer: Place): readonly string[] {
+    if (old === now || !isObject(old) || !isObject(now)) return []
+    const name = ownNameOf(old)
+    if (name !== undefined && name !== outer.name) return this.compare(old, now, outer)
+    if (isForeign(old.symbol) && !isLiteralObject(old)) return this.#compareForeign(old, now, outer)
+    if (this.#checker.isTupleType(old)) return this.#compareForeign(old, now, outer)
+    const place = { ...outer, name: outer.name + this.#tagOf(old) }
+    return [
+      ...this.#compareMembers(old, now, place),
+      ...this.#compareCalls(old.getCallSignatures(), now.getCallSignatures(), place),
+      ...this.#compareCalls(old.getConstructSignatures(), now.getConstructSignatures(), place),
+    ]
+  }
+
+  /** A list, a promise or a map of our types is compared by what it holds. */
+  #compareForeign(old: ts.Type, whole: ts.Type, place: Place): readonly string[] {
+    const checker = this.#checker
+    const parts = whole.isIntersection() ? whole.types : []
+    const now = parts.find(({ symbol }) => symbol === old.symbol) ?? whole
+    const areLists = checker.isArrayType(old) && checker.isArrayType(now)
+    if (!areLists && old.symbol !== now.symbol) {
+      return this.#fits(old, now, place.use)
+        ? []
+        : [`${place.name} has lost ${this.#describe(old)}`]
+    }
+    const nows = checker.getTypeArguments(now as ts.TypeReference)
+    return checker.getTypeArguments(old as ts.TypeReference).flatMap((was, at) => {
+      const is = nows[at]
+      return is === undefined ? [`${place.name}[${at}] is gone`] : this.compare(was, is, place)
+    })
+  }
+
+  #compareMembers(old: ts.Type, now: ts.Type, { name, use }: Place): readonly string[] {
+    const [olds, nows] = [membersOf(old), membersOf(now)]
+    const breaks = [...olds].flatMap(([key, was]) => {
+      const is = nows.get(key)
+      if (is === undefined) return [`${name}.${key} is gone`]
+      const pair = [this.#checker.getTypeOfSymbol(was), this.#checker.getTypeOfSymbol(is)] as const
+      return this.compare(...pair, { name: `${name}.${key}`, use })
+    })
+    const [wasItem, isItem] = [old.getStringIndexType(), now.getStringIndexType()]
+    if (wasItem && isItem) breaks.push(...this.compare(wasItem, isItem, { name, use }))
+    if (use !== 'supplies') return breaks
+    const added = [...nows].filter(([key, is]) => !olds.has(key) && !isOptional(is))
+    return [...breaks, ...added.map(([key]) => `${name}.${key} must now be supplied`)]
+  }
+
+  /** Each overload of the release needs one of today. */
+  #compareCalls(
+    olds: readonly ts.Signature[],
+    nows: readonly ts.Signature[],
+    place: Place,
+  ): readonly string[] {
+    if (olds.length > 0 && nows.length === 0) return [`${place.name} cannot be called any more`]
+    return olds.flatMap((was) => fewest(nows.map((is) => this.#compareCall(was, is, place))))
+  }
+
+  #compareCall(old: ts.Signature, now: ts.Signature, { name, use }: Place): readonly string[] {
+    const breaks = old.parameters.flatMap((parameter, at) => {
+      const place = { name: `${name}(${parameter.name})`, use: OPPOSITE[use] }
+      if (at >= now.parameters.length) return [`${place.name} is gone`]
+      return this.compare(
+        old.getTypeParameterAtPosition(at),
+        now.getTypeParameterAtPosition(at),
+        place,
+      )
+    })
+    const added = use === 'reads' ? now.parameters.slice(old.parameters.length) : []
+    for (const { name: parameter, valueDeclaration } of added) {
+      const { questionToken, dotDotDotToken } = valueDeclaration as ts.ParameterDeclaration
+      if (!(questionToken ?? dotDotDotToken))
+        breaks.push(`${name}(${parameter}) must now be supplied`)
+    }
+    const result = old.getReturnType()
+    if (result.flags & ts.TypeFlags.Void && use !== 'supplies') return breaks
+    return [...breaks, ...this.compare(result, now.getReturnType(), { name: `${name}()`, use })]
+  }
+
+  /** True when today's choice can stand for the choice of the release. */
+  #isHeir(old: ts.Type, now: ts.Type, use: Use): boolean {
+    if ((old.flags | now.flags) & OPEN) return (now.flags & OPEN) !== 0
+    if (isObject(old) && isObject(now)) {
+      const wordsOfOld = this.#wordsOf(old)
+      return wordsOfOld.length === 0 || wordsOfOld.some((word) => this.#wordsOf(now).includes(word))
+    }
+    return this.#fits(old, now, use) || this.#checker.isTypeAssignableTo(old, now)
+  }
+
+  #fits(old: ts.Type, now: ts.Type, use: Use): boolean {
+    const isRead = use !== 'supplies' && this.#checker.isTypeAssignableTo(now, old)
+    return isRead || (use !== 'reads' && this.#checker.isTypeAssignableTo(old, now))
+  }
+
+  /** The choices of a union. A branded number or text counts as a plain one. */
+  #choicesOf(type: ts.Type): readonly ts.Type[] {
+    return (type.isUnion() ? type.types : [type]).map((choice) =>
+      choice.isIntersection() ? (choice.types.find((part) => !isObject(part)) ?? choice) : choice,
+    )
+  }
+
+  #sortOf(type: ts.Type): string {
+    if (isObject(type) || type.flags & OPEN) return 'object'
+    if (type.flags & ts.TypeFlags.StringLike) return 'string'
+    if (type.flags & ts.TypeFlags.ESSymbolLike) return 'symbol'
+    return this.#checker.typeToString(this.#checker.getBaseTypeOfLiteralType(type))
+  }
+
+  /** The values of the member `kind`, which tells the objects of a union apart. */
+  #wordsOf(type: ts.Type): readonly string[] {
+    const kind = type.getProperty('kind')
+    const choices = kind === undefined ? [] : this.#choicesOf(this.#checker.getTypeOfSymbol(kind))
+    return choices.flatMap((choice) => (choice.isStringLiteral() ? [choice.value] : []))
+  }
+
+  #tagOf(type: ts.Type): string {
+    const words = this.#wordsOf(type)
+    return words.length === 1 && ownNameOf(type) === undefined ? `[${words}]` : ''
+  }
+
+  #describe(type: ts.Type): string {
+    const words = this.#wordsOf(type)
+    return words.length > 0 ? `the kind ${words.join(', ')}` : this.#checker.typeToString(type)
+  }
+}
+
+/** The name that Holdfast has given to a type, without the number that the record may have added. */
+function ownNameOf(type: ts.Type): string | undefined {
+  const symbol = type.aliasSymbol ?? type.getSymbol()
+  if (symbol === undefined || isForeign(symbol) || !(symbol.flags & ts.SymbolFlags.Type))
+    return undefined
+  return symbol.name.startsWith('__') ? undefined : symbol.name.replace(/_\d+$/, '')
+}
+
+function membersOf(type: ts.Type): ReadonlyMap<string, ts.Symbol> {
+  const isPublic = ({ name, valueDeclaration }: ts.Symbol): boolean =>
+    !name.startsWith('#') &&
+    !(valueDeclaration && ts.getCombinedModifierFlags(valueDeclaration) & ts.ModifierFlags.Private)
+  // The compiler calls a member with a symbol as its key `__@name@number`.
+  const members = type.getProperties().filter(isPublic)
+  return new Map(members.map((member) => [member.name.replace(/^__(@\w+)@\d+$/, '$1'), member]))
+}
+
+function isObject(type: ts.Type): boolean {
+  if (type.isIntersection()) return type.types.every(isObject)
+  return (type.flags & ts.TypeFlags.Object) !== 0
+}
+
+/** True for a type such as `Partial<Options>`, which the language declares and which has our members. */
+function isLiteralObject(type: ts.Type): boolean {
+  return (
+    ((type as ts.ObjectType).objectFlags & (ts.ObjectFlags.Mapped | ts.ObjectFlags.Anonymous)) !== 0
+  )
+}
+
+function isOptional(member: ts.Symbol): boolean {
+  return (member.flags & ts.SymbolFlags.Optional) !== 0
+}
+
+function fewest(results: readonly (readonly string[])[]): readonly string[] {
+  return results.reduce((best, result) => (result.length < best.length ? result : best))
+}

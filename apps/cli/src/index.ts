@@ -2,5 +2,6 @@
  * The `holdfast` command, for use inside another command. The README describes it. `@holdfast/client` and
  * `@holdfast/node` do the work.
  */
+
+export { createProgram } from './deprecated.ts'
 export type { ProgramOptions } from './program.ts'
-export { createProgram } from './program.ts'

@@ -19,17 +19,27 @@ export interface ProgramOptions {
   readonly onExitCode: (code: number) => void
   /** The name of the command that will run, such as `status`. With it, most commands start sooner. Default: not known. */
   readonly chosen?: string | undefined
+  /** @deprecated The command sees `--json` by itself. With this option, `createProgram` returns no promise, and `true` hides the parser's errors. */
+  readonly json?: boolean
 }
 
 /** The commands that need the flags of `holdfast node`. Those flags come with their schemas, which take long to load. */
 const NEED_SETTINGS = ['node', 'help', 'complete']
 
 /** The `holdfast` command. Each part is loaded when it is needed, because most commands need little. */
-export async function createProgram({
-  command,
-  onExitCode,
-  chosen,
-}: ProgramOptions): Promise<Command> {
+export async function createProgram(options: ProgramOptions): Promise<Command> {
+  const { program, node } = buildProgram(options)
+  if (options.chosen === undefined || NEED_SETTINGS.includes(options.chosen)) {
+    addFlags(node, await import('@holdfast/node/settings'))
+  }
+  return program
+}
+
+/** All commands. `node` still lacks its flags. */
+export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
+  program: Command
+  node: Command
+} {
   const program = new Command('holdfast')
     .description('Locks shared by many processes on many machines')
     .version(readVersion(), '-V, --version', 'show the version')
@@ -39,7 +49,7 @@ export async function createProgram({
   // `main.ts` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (!wantsJson(program)) write(withoutValue(text))
+      if (json !== true && !wantsJson(program)) write(withoutValue(text))
     },
   })
   addRun(program, onExitCode)
@@ -49,11 +59,10 @@ export async function createProgram({
   addShell(program, onExitCode)
   addUp(program, command, onExitCode)
   const node = addNode(program, onExitCode)
-  if (chosen === undefined || NEED_SETTINGS.includes(chosen)) await addSettings(node)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)
   addCompletion(program)
-  return program
+  return { program, node }
 }
 
 /** The value of a mistyped flag may be a secret. */
@@ -159,8 +168,10 @@ function addNode(program: Command, onExitCode: OnExitCode): Command {
     })
 }
 
-async function addSettings(command: Command): Promise<void> {
-  const { settingFlags } = await import('@holdfast/node/settings')
+export function addFlags(
+  command: Command,
+  { settingFlags }: typeof import('@holdfast/node/settings'),
+): void {
   for (const { key, flag, about, isSwitch } of settingFlags) {
     command.addOption(new Option(isSwitch ? flag : `${flag} <${key}>`, about))
   }

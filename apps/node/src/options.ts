@@ -112,7 +112,8 @@ export interface NodeOptions extends NodeEntryOptions, NodeCredentials {
   readonly fence?: (
     node: NodeName,
     incarnation: Incarnation,
-  ) => Promise<'node' | 'node-and-clients'>
+    // biome-ignore lint/suspicious/noConfusingVoidType: a fence that returns nothing has stopped the node
+  ) => Promise<'node' | 'node-and-clients' | void>
   /** Serves `/livez`, `/readyz` and `/metrics` over HTTP, for monitoring. Default: no port is opened. */
   readonly http?: HttpOptions
   /** Called for each event. Exceptions are not caught. */

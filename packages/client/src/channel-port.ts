@@ -3,6 +3,7 @@ import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/sess
 import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask } from '@holdfast/transport/timers'
+import { tellEvents } from './deprecated.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
 const CALLS_AT_ONCE = 1_024
@@ -42,7 +43,7 @@ export function createChannelPort(
           if (closed) return
           const read = reader.decode(frame)
           if (!read.ok) return fail(read.reason)
-          given.onEvents(read.items)
+          tellEvents(given, read.items)
         },
         onWritable: () => calls.resume(),
         onDrain: () => calls.resume(),

@@ -12,6 +12,7 @@ import {
   webSocketTransport,
 } from '@holdfast/transport-ws'
 import { createChannelPort } from './channel-port.ts'
+import type { DeprecatedDialOptions, OpenedPort } from './deprecated.ts'
 import { type ConnectAttempt, ConnectError } from './errors.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { Turns } from './turns.ts'
@@ -55,13 +56,13 @@ export const OUTLIVE_MS = 10_000
  */
 export function createPortOpener(
   addresses: readonly string[],
-  options: DialOptions = {},
+  options: DialOptions & DeprecatedDialOptions = {},
   dial: Dial = dialOnce,
 ): (
   signal: AbortSignal | undefined,
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
-) => Promise<SessionPort> {
+) => Promise<OpenedPort> {
   const dialing = {
     ...options,
     cluster: options.cluster ?? 'holdfast',
@@ -77,7 +78,7 @@ export function createPortOpener(
     const { port, at } = await patiently(() => dial(turn, { ...dialing, tokens }, signal), patience)
     hasConnected = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
-    return port
+    return port as OpenedPort
   }
 }
 

@@ -341,14 +341,17 @@ export class ConnectError extends Error {
   readonly code = 'connect-failed'
   readonly attempts: readonly ConnectAttempt[]
 
-  constructor(attempts: readonly ConnectAttempt[], options?: ErrorOptions) {
+  constructor(
+    attempts: readonly (ConnectAttempt | Omit<ConnectAttempt, 'mayPass'>)[],
+    options?: ErrorOptions,
+  ) {
     const list = attempts.map(({ detail }) => detail).join('; ')
     const isRefused = attempts.some(({ code }) => code === 'refused')
     super(
       `${isRefused ? 'no node let this program in' : 'no node could be reached'}: ${list}`,
       options,
     )
-    this.attempts = attempts
+    this.attempts = attempts.map((attempt) => ({ mayPass: false, ...attempt }))
   }
 
   /** True for a `ConnectError`, even when two copies of this package are loaded. */

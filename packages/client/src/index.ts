@@ -39,6 +39,7 @@ export { createCluster } from './cluster.ts'
 export type { ClusterOptions, LeavingNode } from './cluster-options.ts'
 export { connect } from './connect.ts'
 export type { ConnectOptions } from './connect-options.ts'
+export type { ValueCopy } from './deprecated.ts'
 export { createPortOpener } from './dial.ts'
 export type { ConnectAttempt, LockSubject } from './errors.ts'
 export {

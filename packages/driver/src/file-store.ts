@@ -58,7 +58,7 @@ export interface FileStoreOptions {
   /** The folder of the record, for one process at a time. The store creates it when it does not exist. */
   readonly directory: string
   /** Turns values into bytes and back. Default: MessagePack with limits that fit a view of 1,000 members. */
-  readonly codec?: Codec
+  readonly codec?: Codec | Pick<Codec, 'encode' | 'decode'>
   /**
    * Gives a reason to refuse the stored value, such as a format of a newer release. The store then rejects with
    * `read-failed`, and leaves the folder untouched.
@@ -134,7 +134,11 @@ interface Found {
   readonly content?: Uint8Array
 }
 
-function judge(slots: readonly SlotRead[], marked: boolean, codec: Codec): Found {
+function judge(
+  slots: readonly SlotRead[],
+  marked: boolean,
+  codec: Pick<Codec, 'encode' | 'decode'>,
+): Found {
   const whole = slots.filter((slot) => slot.kind === 'whole')
   const newest = whole.toSorted((one, other) => other.write - one.write)[0]
   const notice = noticeOf(slots)
@@ -169,7 +173,7 @@ function noticeOf(slots: readonly SlotRead[]): string {
 
 interface StoreParts {
   readonly directory: string
-  readonly codec: Codec
+  readonly codec: Pick<Codec, 'encode' | 'decode'>
   readonly lock: FolderLock
   /** Ends the wait of a write that cannot open its file. */
   readonly closing: AbortController

@@ -5,6 +5,7 @@
 export type { Cancel, Clock, ClockReadings } from './clock.ts'
 export type { ClockGuard } from './clock-guard.ts'
 export { createClockGuard, UNNOTICED_MS_MAX } from './clock-guard.ts'
+export { CLOCK_JUMP_MS } from './deprecated.ts'
 export type { DriveOptions, Driver, Tick } from './drive.ts'
 export { drive } from './drive.ts'
 export type { FileStore, FileStoreOptions, LoadedValue } from './file-store.ts'

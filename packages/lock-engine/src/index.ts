@@ -1,6 +1,7 @@
 /** The lock tables of one node, as a pure machine. */
 
 export type { SearchLimits } from './deadlock/search-limits.ts'
+export type { PlainCall } from './deprecated.ts'
 export type { LockEngineOptions } from './engine/engine.ts'
 export { createLockEngine } from './engine/engine.ts'
 export type {
@@ -28,7 +29,7 @@ export type { EngineCall, LockCall } from './model/messages.ts'
 export { isKey, keyLengthMax, showKey } from './model/resource-key.ts'
 export type { ValueMove } from './model/value-block.ts'
 export { valueMove } from './model/value-block.ts'
-export type { EngineMember, EngineView } from './model/view.ts'
+export type { EngineMember, GivenView as EngineView } from './model/view.ts'
 export type { LockMessage } from './protocol/lock-messages.ts'
 export { isLockMessage } from './protocol/lock-messages.ts'
 export type { Transfer, TransferRecord } from './protocol/transfer.ts'

@@ -83,8 +83,11 @@ function activate(state: State, view: View): void {
   noteActive(state, view.epoch)
 }
 
-export function onFenced(state: State, input: ProcessId & { readonly withClients: boolean }): void {
-  noteFenced(state, input, input.withClients)
+export function onFenced(
+  state: State,
+  input: ProcessId & { readonly withClients?: boolean },
+): void {
+  noteFenced(state, input, input.withClients === true)
   tryActivate(state)
 }
 

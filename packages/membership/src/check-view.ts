@@ -145,7 +145,7 @@ function hasItsNotes({ epoch, lastActive, notes }: View): boolean {
 }
 
 export const isView: Check<View> = keeping(
-  hasShape<View>(
+  hasShape<Omit<View, 'settled'>>(
     {
       clusterId: isId,
       epoch: isCount(ROUND_MAX),

@@ -44,7 +44,7 @@ export type MembershipInput =
       readonly kind: 'fenced'
       readonly node: NodeName
       readonly incarnation: Incarnation
-      readonly withClients: boolean
+      readonly withClients?: boolean
     }
   /** The external fence could not confirm it. The machine asks again after a pause. */
   | {

@@ -1,8 +1,10 @@
 /** Installs a decided view in this process. The process ends when the view has evicted it. */
+
 import { noteActive, tellActivated } from './active-epoch.ts'
 import { formerTimingOverAt, longestPromiseMs, waitOutMs } from './agreed-timing.ts'
 import { countEvictions } from './back-off.ts'
 import { givesWay } from './cluster-order.ts'
+import { withSettled } from './deprecated.ts'
 import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
 import { reviewNotes } from './notes.ts'
 import { answerOrders } from './orders/own-orders.ts'
@@ -119,7 +121,7 @@ function takeSeat(state: State, view: View): void {
   if (isListed) state.life.joined = seat.joined
   if (!isSelfMember(state) && !isWitness(state)) return
   state.life.joining = undefined
-  state.out.emit({ kind: 'installed', view })
+  state.out.emit({ kind: 'installed', view: withSettled(view) })
   if (state.activeEpoch === view.epoch) tellActivated(state)
 }
 

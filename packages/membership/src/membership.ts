@@ -8,6 +8,7 @@
  *   `installation.ts`                          each process installs the view
  *   `activation.ts`                            the leader waits until the ghosts have stopped, and activates the view
  */
+
 import {
   createRandom,
   type Epoch,
@@ -20,6 +21,7 @@ import { onFenced, tryActivate } from './activation.ts'
 import { askToJoin, dropStaleJoins, onReached } from './admission.ts'
 import { compareGivenTiming } from './agreed-timing.ts'
 import { askToLeave, onHandedOver, onLeave } from './departure.ts'
+import { type DeprecatedMembership, withSettled } from './deprecated.ts'
 import { watchDisk } from './disk-watch.ts'
 import { askFenceAgain, onFenceFailed } from './fencing.ts'
 import { sendHeartbeats } from './heartbeat.ts'
@@ -37,7 +39,7 @@ import { checkQuorum, onBatch, review } from './review.ts'
 import { judgePeers, noteLateness, onClockJumped, tellLease } from './self-watch.ts'
 import { startState } from './start.ts'
 import { epochOf, halt, isSelfMember, isWitness, type State, type TimerName } from './state.ts'
-import { type MembershipStatus, statusOf } from './status.ts'
+import { describeStatus, type MembershipStatus, statusOf } from './status.ts'
 import { handOnLead } from './succession.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from './timing.ts'
 import type { View } from './view.ts'
@@ -46,7 +48,9 @@ import type { View } from './view.ts'
  * The membership machine of one process: tells which nodes are in the cluster, and whether this one may
  * act.
  */
-export interface Membership extends Machine<MembershipInput, MembershipOutput> {
+export interface Membership
+  extends Machine<MembershipInput, MembershipOutput>,
+    DeprecatedMembership {
   /** The installed view; `undefined` while this process has no place in one. */
   readonly view: View | undefined
   /** The newest epoch known to be active. */
@@ -107,7 +111,8 @@ class MembershipMachine implements Membership {
   get view(): View | undefined {
     const started = this.#state
     if (started === undefined) return undefined
-    return isSelfMember(started) || isWitness(started) ? started.memory.view : undefined
+    const { view } = started.memory
+    return view && (isSelfMember(started) || isWitness(started)) ? withSettled(view) : undefined
   }
 
   get activeEpoch(): Epoch {
@@ -144,6 +149,10 @@ class MembershipMachine implements Membership {
 
   status(now: Instant): MembershipStatus {
     return statusOf(this.#state ?? unborn(this.#options), now)
+  }
+
+  describe(now: Instant): string {
+    return describeStatus(this.status(now), this.leaseRemaining(now))
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import { unheard } from './admission.ts'
+import type { DeprecatedStatus } from './deprecated.ts'
 import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
 import { isSameProcess } from './view.ts'
@@ -24,7 +25,7 @@ export interface MemberStatus {
 }
 
 /** The members as this process sees them, for command lines and status pages. */
-export interface MembershipStatus {
+export interface MembershipStatus extends DeprecatedStatus {
   readonly self: Place
   readonly seat: Seat
   readonly clusterId: string | undefined
@@ -64,6 +65,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     leader: state.leader?.node,
     role: state.role.current.kind,
     lateness: state.condition.lateness,
+    health: state.condition.lateness,
     isDiskHung: state.condition.isDiskHung,
     members: (view?.members ?? []).map((member) => ({
       node: member.node,
@@ -91,4 +93,18 @@ function seatOf(state: State): Seat {
   if (state.life.ended) return 'ended'
   if (isSelfMember(state)) return state.life.leaving === undefined ? 'member' : 'leaving'
   return state.life.joining === undefined ? 'outside' : 'joining'
+}
+
+/** One line on this process, and one on each member. */
+export function describeStatus(status: MembershipStatus, leaseMs: Millis): string {
+  const { self, seat, role, epoch, activeEpoch, leader = '-' } = status
+  const head =
+    `${self.node}/${self.incarnation} ${seat} ${role} epoch ${epoch} ` +
+    `active ${activeEpoch} leader ${leader} lease ${Math.round(leaseMs)} ms`
+  const members = status.members.map(({ node, joined, votes, isSelf, isSuspect, isLeaving }) => {
+    const marks = [isSelf && 'self', isSuspect && 'suspect', isLeaving && 'leaving']
+    return [`  ${node}#${joined} votes ${votes}`, ...marks.filter(Boolean)].join(' ')
+  })
+  const ghosts = status.ghosts.map(({ node, incarnation }) => `  ghost ${node}/${incarnation}`)
+  return [head, ...members, ...ghosts].join('\n')
 }

@@ -104,7 +104,10 @@ export function leaseMs(timing: MembershipTiming): Millis {
  * W(r): how long another clock must wait, from the receipt of the message, until a remaining promise `r` is
  * over.
  */
-export function waitMs({ rho }: Pick<MembershipTiming, 'rho'>, remaining: Millis): Millis {
+export function waitMs(
+  { rho }: MembershipTiming | Pick<MembershipTiming, 'rho'>,
+  remaining: Millis,
+): Millis {
   return remaining * rateRatio(rho)
 }
 

@@ -1,5 +1,7 @@
 /** The agreed view: its members, voters, ghosts and notes. */
+
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
+import type { DeprecatedView } from './deprecated.ts'
 import type { MembershipTiming } from './timing.ts'
 
 /** A node in an agreed view. */
@@ -65,7 +67,7 @@ export interface FormerTiming {
  * An agreed state of the cluster. At most one view is decided for each epoch, and a decided view never
  * changes. All lists are sorted by node name.
  */
-export interface View {
+export interface View extends DeprecatedView {
   readonly clusterId: string
   readonly epoch: Epoch
   /**

@@ -21,6 +21,7 @@ export {
 } from './check.ts'
 export type { Draft } from './defined.ts'
 export { defined } from './defined.ts'
+export type { Unchecked } from './deprecated.ts'
 export { Fifo } from './fifo.ts'
 export type { InboxLimits, LaneRules } from './inbox.ts'
 export { Inbox } from './inbox.ts'

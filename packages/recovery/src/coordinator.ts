@@ -35,8 +35,10 @@
  * The order of steps 2 to 4 is that of the Linux dlm (`ls_recover`: masters, locks, waiters). R1 replaces
  * its barriers between all nodes, so a node waits only for what it needs.
  */
+
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import { invariant, unreachable } from '@holdfast/primitives'
+import { inSteps, type Tables } from './deprecated.ts'
 import type { RecoveryMessage } from './messages.ts'
 import { decodeRecoveryMessage, transferRecordsMax } from './messages.ts'
 import type { LockTables, RecoveryView, TableTransfer } from './tables.ts'
@@ -85,7 +87,7 @@ interface Round {
 
 /** The parts that every step uses. */
 interface Context {
-  readonly tables: LockTables
+  readonly tables: Tables
   readonly emit: (output: RecoveryOutput) => void
   /** The instant of the present input. */
   now: Instant
@@ -99,7 +101,11 @@ export function createRecovery(tables: LockTables): Recovery {
   let round: Round | undefined
   let script: Script | undefined
   let outputs: RecoveryOutput[] = []
-  const context: Context = { tables, emit: (output) => void outputs.push(output), now: 0 }
+  const context: Context = {
+    tables: inSteps(tables),
+    emit: (output) => void outputs.push(output),
+    now: 0,
+  }
 
   return {
     handle(input: RecoveryInput, now: Instant): void {

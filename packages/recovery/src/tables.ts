@@ -1,4 +1,4 @@
-import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId, NodeName, Unchecked } from '@holdfast/primitives'
 
 /**
  * The part of a view that recovery needs.
@@ -8,8 +8,10 @@ export interface RecoveryView {
   readonly epoch: Epoch
   /** Higher in a cluster that was founded later. Only the tables use it. */
   readonly founded?: number
-  /** The newest epoch that was known to be active when this view was proposed. */
-  readonly lastActive: Epoch
+  /** The newest epoch that was known to be active when this view was proposed. Always give it. */
+  readonly lastActive?: Unchecked<Epoch>
+  /** @deprecated Use `lastActive`. Recovery takes either name, and gives the tables both. */
+  readonly settled?: Unchecked<Epoch>
   readonly self: NodeId
   readonly members: readonly RecoveryMember[]
   /** Texts of the layers above that were agreed with the view. Only the tables use them. */
@@ -58,22 +60,22 @@ export type Rest = Iterable<void, void, Instant> | undefined
  */
 export interface LockTables {
   /** Installs the view: stops the resources that the change touches, and no others. Sends nothing. */
-  install(view: RecoveryView, now: Instant): Rest
+  install(view: RecoveryView, now: Instant): Unchecked<Rest>
   /**
    * The records that other nodes, or this one, need in the installed view. The caller asks for a portion in
    * each turn until `isOver`, so tables can send millions of names. The records about calls and locks
    * that `resume` may send again come first: see `hasMoreLocks`.
    */
-  transfers(): Portion
+  transfers(): Unchecked<Portion>
   /** Sends pending calls again, each to the node that answers for it now. */
-  resume(): Rest
+  resume(): Unchecked<Rest>
   /** Takes one record, once. The record may be from an older view (R5). */
   accept(from: NodeId, record: unknown): void
   /** The view is active: frees the locks of lost members on resources that did not move. */
-  activate(now: Instant): Rest
+  activate(now: Instant): Unchecked<Rest>
   /**
    * The view is active and every member has sent its transfers: opens the resources that this node took
    * over.
    */
-  open(now: Instant): Rest
+  open(now: Instant): Unchecked<Rest>
 }

@@ -76,6 +76,8 @@ const isStatus = isShape<NodeStatus>(
       member: true,
       frozen: true,
       witness: true,
+      left: true,
+      evicted: true,
       leaving: true,
     }),
     epoch: isUint(),

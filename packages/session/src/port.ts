@@ -1,4 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { DeprecatedPortEvents } from './deprecated.ts'
 import type { StandInNews } from './machine/session-words.ts'
 import type { SessionCall, SessionEvent } from './messages.ts'
 
@@ -60,7 +61,7 @@ export interface SessionPort {
 }
 
 /** What a port tells its session. */
-export interface SessionPortEvents {
+export interface SessionPortEvents extends DeprecatedPortEvents<SessionEvent> {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
   /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */

@@ -1,10 +1,11 @@
+import type { DeprecatedLimits } from './deprecated.ts'
 import { openFilesMax } from './open-files.ts'
 
 /**
  * How many connections may be open at a time. Connections of other nodes do not count, so they always find a
  * place.
  */
-export interface AdmissionLimits {
+export interface AdmissionLimits extends DeprecatedLimits {
   /**
    * Connections that have not shown a token yet. When there is one more, the listener picks the address with
    * the most of them, and ends the connection that has waited longest. Default 1,024.

@@ -3,6 +3,7 @@
  * right token, and never a browser.
  */
 export { type AdmissionLimits, admissionLimits } from './admission.ts'
+export { ADMISSION_LIMITS } from './deprecated.ts'
 export { isLoopback } from './loopback.ts'
 export {
   loopbackMarkAgeMs,

@@ -5,6 +5,7 @@ import { networkOf } from './network.ts'
 
 export interface StrangersOptions {
   readonly strangersMax: number
+  readonly perNetworkMax?: number | undefined
   readonly patienceMs: Millis
   readonly onRefusal: (from: string, reason: string) => void
 }
@@ -49,9 +50,13 @@ export class Strangers {
   }
 
   admit(socket: Socket): void {
-    const { strangersMax, patienceMs } = this.#options
+    const { strangersMax, perNetworkMax = Number.POSITIVE_INFINITY, patienceMs } = this.#options
     const key = keyOf(socket)
     const network = networkOf(addressOf(socket))
+    if ((this.#crowds.get(network)?.size ?? 0) >= perNetworkMax) {
+      this.#cut(socket, 'too many connections without a handshake from this address')
+      return
+    }
     const stopWaiting = waitByTimer(patienceMs, () =>
       this.#cut(socket, `no handshake within ${patienceMs} ms`),
     )

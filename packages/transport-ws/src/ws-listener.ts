@@ -65,6 +65,8 @@ export class Listener {
     this.#listening = listening
     this.#local = options.identity
     this.#server = createHttpServer(options)
+    if (admission.connectionsMax !== undefined)
+      this.#server.maxConnections = admission.connectionsMax
     this.#upgrader = new (wsLibrary().WebSocketServer)({
       ...socketSettings(limits),
       noServer: true,
@@ -72,6 +74,7 @@ export class Listener {
     })
     this.#strangers = new Strangers({
       strangersMax: admission.strangersMax,
+      perNetworkMax: admission.strangersPerAddressMax,
       patienceMs: limits.handshakeMs,
       onRefusal: (from, reason) => options.onRefusal?.({ from, reason }),
     })

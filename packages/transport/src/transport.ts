@@ -18,8 +18,8 @@
  *    Then `send` of the other side returns `full`. An adapter has `pause`, `resume` and `queuedBytes`, or none
  *    of the three. All adapters of Holdfast have them.
  */
-import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
-import type { DeprecatedChannelEvents, Unchecked } from './deprecated.ts'
+import type { Incarnation, Millis, NodeName, Unchecked } from '@holdfast/primitives'
+import type { DeprecatedChannelEvents } from './deprecated.ts'
 
 /**
  * The role of a process. A *peer* takes part in the cluster. A *client* only uses it: it dials and never

@@ -6,6 +6,7 @@ import { createNode, type Node } from '../create-node.ts'
 import { NodeError } from '../errors.ts'
 import type { NodeOptions } from '../options.ts'
 import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
+import { type GivenSettings, withDefaults } from './deprecated.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { rehearse } from './rehearsal.ts'
@@ -13,7 +14,7 @@ import { readSettingFile } from './setting-file.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
 export interface DaemonOptions {
-  readonly settings: NodeSettings
+  readonly settings: GivenSettings
   /** Stops the node when standard input ends, so that a parent leaves no process behind. */
   readonly endWithStdin: boolean
 }
@@ -23,7 +24,8 @@ export interface DaemonOptions {
  * `leaveMs` unless many locks are still moving. A second one stops it at once.
  * Resolves with the exit code.
  */
-export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Promise<number> {
+export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions): Promise<number> {
+  const settings = withDefaults(given)
   const log = createLog({
     format: settings.log,
     level: settings.logLevel,

@@ -1,5 +1,10 @@
 /** Gives `pause`, `resume` and `queuedBytes` to the channel of an adapter that has none. */
-import { type Channel, type ChannelEvents, createMailbox, type SendResult } from '@holdfast/transport'
+import {
+  type Channel,
+  type ChannelEvents,
+  createMailbox,
+  type SendResult,
+} from '@holdfast/transport'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
 /** How many bytes of frames the node keeps for one paused client. */

@@ -51,7 +51,7 @@ export type NodeInput =
       readonly kind: 'fenced'
       readonly node: NodeName
       readonly incarnation: Incarnation
-      readonly withClients: boolean
+      readonly withClients?: boolean
     }
   | { readonly kind: 'fence-failed'; readonly node: NodeName; readonly incarnation: Incarnation }
   | {

@@ -47,6 +47,7 @@
  * Only `takeover/` writes to the locks of another table. All folders share the services of `services.ts`. Through them
  * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.
  */
+
 import { type Epoch, earliestOf, type Instant, invariant, type NodeId } from '@holdfast/primitives'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
@@ -65,11 +66,12 @@ import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import { rootOf } from '../model/resource-key.ts'
-import type { EngineView } from '../model/view.ts'
+import type { GivenView } from '../model/view.ts'
 import { isContinuationMessage } from '../protocol/continuation-messages.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
 import { isQueryMessage } from '../protocol/query-messages.ts'
+import type { Transfer } from '../protocol/transfer.ts'
 import type { MasteryTuning } from '../remastering/activity.ts'
 import { interestIn } from '../remastering/interest.ts'
 import type { LockTimes } from '../services/lock-times.ts'
@@ -80,7 +82,7 @@ import { saveSessions } from './saved/save.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
-import { TakeoverSteps } from './takeover-steps.ts'
+import { WholeSteps } from './whole-steps.ts'
 
 /** The settings of one engine. */
 export interface LockEngineOptions {
@@ -104,12 +106,12 @@ export function createLockEngine(options: LockEngineOptions = {}): LockEngine {
 class Engine implements LockEngine {
   readonly #tables: Tables
   readonly #sessions: SessionInputs
-  readonly #steps: TakeoverSteps
+  readonly #steps: WholeSteps
 
   constructor(tables: Tables) {
     this.#tables = tables
     this.#sessions = new SessionInputs(tables)
-    this.#steps = new TakeoverSteps(tables)
+    this.#steps = new WholeSteps(tables)
   }
 
   // --- the machine --------------------------------------------------------------------------------
@@ -215,11 +217,11 @@ class Engine implements LockEngine {
 
   // --- the tables, as recovery drives them ----------------------------------------------------------
 
-  install(view: EngineView, now: Instant): Rest {
+  install(view: GivenView, now: Instant): Rest {
     return this.#steps.begin(this.#steps.install(view), now)
   }
 
-  transfers(): Portion {
+  transfers(): Portion & readonly Transfer[] {
     return this.#steps.transfers()
   }
 

@@ -5,7 +5,7 @@ import type { SearchFact } from '../deadlock/deadlock-search.ts'
 import type { Census } from '../inspect/census.ts'
 import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall } from '../model/messages.ts'
-import type { EngineView } from '../model/view.ts'
+import type { GivenView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { LockTimes } from '../services/lock-times.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
@@ -112,9 +112,9 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    * Installs a view. Trees that change their master stop granting. `install`, `resume`, `activate` and `open` return a
    * `Rest` when one portion is not enough. Run the `Rest` to its end before the next input.
    */
-  install(view: EngineView, now: Instant): Rest
-  /** The next records that other nodes need in this view. Ask again until `isOver`. */
-  transfers(): Portion
+  install(view: GivenView, now: Instant): Rest
+  /** The next records that other nodes need in this view. Ask again until `isOver`. It is a list only after a view with `settled` alone. */
+  transfers(): Portion & readonly Transfer[]
   /** Sends pending calls again, each to the node that answers for it now. */
   resume(): Rest
   /** Takes a transfer, from another node or from this one. Give each transfer once. */

@@ -230,6 +230,8 @@ export type EngineCall =
   | {
       readonly kind: 'query'
       readonly call: number
+      /** @deprecated The engine ignores it, and always reports locks. */
+      readonly what?: 'status' | 'locks' | 'sessions'
       /**
        * `node`: the locks that this node masters. `cluster`: all locks. The locks that keep lockspaces open are
        * left out. Default `node`.

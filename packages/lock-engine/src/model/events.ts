@@ -1,6 +1,6 @@
 /** The events that answer the calls of a session, and the reports that come with them. */
 import type { Epoch, Millis, NodeName } from '@holdfast/primitives'
-import type { LockCall, LockRange, ResourceName } from './calls.ts'
+import type { EngineCall, LockRange, ResourceName } from './calls.ts'
 import type { LockMode } from './lock-mode.ts'
 import type { SpaceAttributes } from './space-attributes.ts'
 
@@ -46,7 +46,7 @@ type Refusal = Extract<EngineEvent, { readonly kind: 'completion' | 'refused' }>
 
 /** The answer to a call that cannot be carried out. `reason` is a sentence for people. */
 export function refusalOf(
-  call: LockCall | { readonly call: number },
+  call: EngineCall | { readonly call: number },
   reason: string,
   code?: RefusalCode,
 ): Refusal {

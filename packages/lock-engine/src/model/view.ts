@@ -1,4 +1,4 @@
-import type { Epoch, NodeId, NodeName } from '@holdfast/primitives'
+import type { Epoch, NodeId, NodeName, Unchecked } from '@holdfast/primitives'
 
 /** An agreed view, as far as the lock tables need it. */
 export interface EngineView {
@@ -22,6 +22,14 @@ export interface EngineView {
    * were handing over need this: all other missing members count as lost anyway.
    */
   readonly evicted?: readonly NodeId[]
+}
+
+/** An agreed view, as far as the lock tables need it. */
+export interface GivenView extends Omit<EngineView, 'lastActive'> {
+  /** `epoch - 1` when that view was known to be active, otherwise the `lastActive` of that view. Always give it. */
+  readonly lastActive?: Unchecked<Epoch>
+  /** @deprecated Use `lastActive`. With only this name, each step of recovery is done at once, and `transfers` returns a list. */
+  readonly settled?: Unchecked<Epoch>
 }
 
 /** A node of the view, as the lock engine needs it. */

@@ -44,6 +44,7 @@ class TcpTransport implements Transport {
   readonly #sockets = new Set<Socket>()
   readonly #server = createServer((socket) => this.#greet(socket))
   #accept: (channel: Channel) => void = (channel) => channel.close()
+  #isClosed = false
   #closed: Promise<void> | undefined
 
   constructor({ identity, port = 0, limits }: TcpOptions) {
@@ -58,7 +59,7 @@ class TcpTransport implements Transport {
 
   async listen({ signal }: { readonly signal?: AbortSignal } = {}): Promise<string> {
     signal?.throwIfAborted()
-    if (this.#closed) throw new TransportError('closed', 'tcp:', 'the transport is closed')
+    if (this.#isClosed) throw new TransportError('closed', 'tcp:', 'the transport is closed')
     if (this.local.role === 'client') throw new TransportError('listen-failed', 'tcp:', 'a client')
     await once(this.#server.listen(this.#port, '127.0.0.1'), 'listening').catch((cause) => {
       throw new TransportError('listen-failed', 'tcp:', cause.message, { cause })
@@ -66,11 +67,14 @@ class TcpTransport implements Transport {
     return `tcp://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  async dial(target: DialTarget, options: { readonly signal?: AbortSignal } = {}): Promise<Channel> {
+  async dial(
+    target: DialTarget,
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<Channel> {
     const { address } = target
     const { signal } = options
     signal?.throwIfAborted()
-    if (this.#closed) throw new TransportError('closed', address, 'the transport is closed')
+    if (this.#isClosed) throw new TransportError('closed', address, 'the transport is closed')
     const [, port] = /^tcp:\/\/127\.0\.0\.1:(\d+)$/.exec(address) ?? []
     if (port === undefined) throw new TransportError('unreachable', address, 'no address of TCP')
     const socket = connect(Number(port), '127.0.0.1')
@@ -83,13 +87,16 @@ class TcpTransport implements Transport {
       else if (!opening.open(channelOf(wire, read.remote, true, this.limits))) abandon()
     })
     socket.on('close', () => {
-      opening.fail(new TransportError(this.#closed ? 'closed' : 'unreachable', address, 'no answer'))
+      opening.fail(
+        new TransportError(this.#isClosed ? 'closed' : 'unreachable', address, 'no answer'),
+      )
     })
     write(socket, helloFrame(this.local, target.node))
     return opening.promise
   }
 
   close(): Promise<void> {
+    this.#isClosed = true
     this.#closed ??= (async () => {
       const ends = [...this.#sockets].map(
         (socket) => new Promise((resolve) => socket.destroy().once('close', resolve)),

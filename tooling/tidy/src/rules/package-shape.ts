@@ -8,8 +8,8 @@ export interface PackageUnderReview {
 }
 
 const conditions = ['@holdfast/source', 'types', 'default']
-/** `require` may lead to a small CommonJS file, which tells an older Node.js that it is too old. */
-const orders = [conditions.join(), conditions.toSpliced(-1, 0, 'require').join()]
+/** `require` may lead to a small CommonJS file, which tells an older Node.js that it is too old. A newer one takes `module-sync`. */
+const orders = [conditions.join(), conditions.toSpliced(-1, 0, 'module-sync', 'require').join()]
 
 /** Faults of one published package's shape, one sentence each. */
 export function findShapeFaults(reviewed: PackageUnderReview): readonly string[] {
@@ -64,8 +64,9 @@ function findExportFaults(manifest: Manifest): readonly string[] {
     }
     const stem = target['@holdfast/source']?.replace(/^\.\/src\//, '').replace(/\.ts$/, '')
     const { types, require: required = `./dist/${stem}.cjs`, default: imported } = target
-    const built = ['d.ts', 'cjs', 'js'].map((ending) => `./dist/${stem}.${ending}`)
-    if ([types, required, imported].join() !== built.join()) {
+    const synced = target['module-sync'] ?? imported
+    const built = ['d.ts', 'cjs', 'js', 'js'].map((ending) => `./dist/${stem}.${ending}`)
+    if ([types, required, synced, imported].join() !== built.join()) {
       faults.push(`export ${subpath} must name the same module in src and in dist`)
     }
   }

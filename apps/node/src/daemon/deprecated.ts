@@ -1,0 +1,13 @@
+/** What this package keeps for programs that were written against an earlier release. */
+import type { NodeSettings } from './node-settings.ts'
+import { settings } from './setting.ts'
+
+/** The settings of a node. A program may be older than a setting, which then has its default. */
+export type GivenSettings = Pick<NodeSettings, 'name'> & Partial<NodeSettings>
+
+export function withDefaults(given: GivenSettings): NodeSettings {
+  const defaults = settings
+    .map(({ key, schema }) => [key, schema.safeParse(undefined).data])
+    .filter(([, value]) => value !== undefined)
+  return { ...Object.fromEntries(defaults), ...given }
+}

@@ -1,0 +1,5 @@
+/**
+ * @deprecated Use `@holdfast/transport-ws`.
+ * @module
+ */
+export { loopbackPort, publishLoopbackToken, readLoopbackToken } from '@holdfast/transport-ws'

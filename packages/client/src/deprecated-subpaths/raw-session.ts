@@ -1,0 +1,29 @@
+/**
+ * @deprecated Use `@holdfast/client`, and `@holdfast/session` for the types of calls and events.
+ * @module
+ */
+export type {
+  GrantTerms,
+  LockFilter,
+  LockMode,
+  LockName,
+  LockRange,
+  LockReport,
+  NodeStatus,
+  Outcome,
+  ResourceName,
+  SessionCall,
+  SessionEnd,
+  SessionEvent,
+  SpaceAttributes,
+} from '@holdfast/session'
+export type { ValueCopy } from '../deprecated.ts'
+export { createPortOpener } from '../dial.ts'
+export type {
+  NumberlessCall,
+  RawCall,
+  RawEvent,
+  RawSession,
+  RawSessionOptions,
+} from '../raw-session.ts'
+export { openRawSession } from '../raw-session.ts'

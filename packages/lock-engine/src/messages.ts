@@ -1,0 +1,32 @@
+/** The calls and events of the engine, without the engine. */
+export type {
+  LossReason,
+  MemberReport,
+  NodeStatus,
+  PlainCall,
+  SessionCall,
+  SessionEvent,
+  ValueCopy,
+} from './deprecated.ts'
+export type {
+  EngineCall,
+  GrantTerms,
+  LockCall,
+  LockFilter,
+  LockRange,
+  ResourceName,
+} from './model/calls.ts'
+export type {
+  EngineEvent,
+  LockCounts,
+  LockDetails,
+  LockName,
+  LockReport,
+  Outcome,
+  RefusalCode,
+  ValueBlock,
+} from './model/events.ts'
+export { refusalOf } from './model/events.ts'
+export { type LockMode, lockModes } from './model/lock-mode.ts'
+export { nameOfBytes, nameOfText, textOfName } from './model/names.ts'
+export type { SpaceAttributes } from './model/space-attributes.ts'

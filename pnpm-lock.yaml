@@ -437,6 +437,12 @@ importers:
         specifier: ^6.0.3
         version: 6.0.3
 
+  tooling/releases:
+    devDependencies:
+      typescript:
+        specifier: ^6.0.3
+        version: 6.0.3
+
   tooling/swarm:
     dependencies:
       '@holdfast/client':

@@ -269,9 +269,10 @@ describe('disks', () => {
     node.start()
     expect(node.machine?.record).toBe('kept')
     node.crash()
-    node.disk.record = undefined
+    node.disk.lose()
     node.start()
     expect(node.machine?.record).toBeUndefined()
+    expect(node.disk.counts.writes).toBe(1)
   })
 
   test('a write under way at a crash is kept on some seeds and lost on others', () => {

@@ -186,7 +186,9 @@ function addFoundAnew(program: Command, onExitCode: OnExitCode): void {
     .option('--json', 'for programs: JSON on both streams')
     .action(async ({ dataDir, yes = false, json = false }: FoundAnewFlags) => {
       const { foundAnew } = await import('./commands/found-anew.ts')
-      onExitCode(await foundAnew({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }))
+      onExitCode(
+        await foundAnew({ dataDir: readPath(dataDir), yes, terminal: terminalFor({ json }) }),
+      )
     })
 }
 

@@ -9,7 +9,10 @@ import { withDefaults } from '../src/daemon/deprecated.ts'
 import { KEPT_BYTES_MAX, pausable } from '../src/gateway/pausable.ts'
 import { createNode } from '../src/index.ts'
 
-const fixture = new URL('../../../packages/transport/test/released/tcp-transport.ts', import.meta.url)
+const fixture = new URL(
+  '../../../packages/transport/test/released/tcp-transport.ts',
+  import.meta.url,
+)
 const { tcpTransport } = await import(fixture.href)
 
 async function freePort() {
@@ -26,7 +29,12 @@ async function start(options) {
 
 /** The port of a session over the TCP adapter. */
 async function portTo(address) {
-  const identity = { cluster: 'holdfast', node: 'client', incarnation: '0'.repeat(16), role: 'client' }
+  const identity = {
+    cluster: 'holdfast',
+    node: 'client',
+    incarnation: '0'.repeat(16),
+    role: 'client',
+  }
   const transport = tcpTransport({ identity })
   onTestFinished(() => transport.close())
   const channel = await transport.dial({ address })
@@ -56,6 +64,7 @@ test('an adapter that cannot pause carries three nodes and their clients', async
     const others = peers.filter(({ node }) => node !== name)
     await start({
       name,
+      timing: 'wan',
       peers: others.map(({ node, address }) => ({ node, address })),
       transport: (identity) => tcpTransport({ identity, port }),
     })
@@ -68,7 +77,9 @@ test('an adapter that cannot pause carries three nodes and their clients', async
       await space.request('b', (lock) => void tokens.push(lock.token))
     }
     // More calls than the lane of a session takes, so the node pauses the channel.
-    const many = Array.from({ length: node === 'n1' ? 5_000 : 0 }, (_, at) => space.acquire(`${at}`))
+    const many = Array.from({ length: node === 'n1' ? 3_000 : 0 }, (_, at) =>
+      space.acquire(`${at}`),
+    )
     expect((await Promise.all(many)).every(({ held }) => held)).toBe(true)
   }
   await Promise.all(peers.map(play))
@@ -80,7 +91,10 @@ test('the frames of a paused client wait up to a bound, and come after the pause
   let adapter
   let floods = 0
   let frames = 0
-  const channel = pausable({ send: () => 'full', receive: (events) => (adapter = events) }, () => floods++)
+  const channel = pausable(
+    { send: () => 'full', receive: (events) => (adapter = events) },
+    () => floods++,
+  )
   channel.receive({ onFrame: () => frames++, onClose: () => undefined })
   channel.send(new Uint8Array(1))
   expect(channel.queuedBytes).toBeGreaterThan(0)

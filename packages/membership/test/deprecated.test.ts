@@ -17,5 +17,7 @@ it('a machine has `describe`, `health`, and views with a `settled` that is not s
   }
   expect([settled, machine.view.settled, machine.status(now).health]).toEqual([[0], 0, 0])
   expect(JSON.stringify(machine.view)).not.toContain('settled')
-  expect(machine.describe(now)).toMatch(/^a\/0+aa member leader epoch 1 .* ms\n {2}a#1 votes 1 self$/)
+  expect(machine.describe(now)).toMatch(
+    /^a\/0+aa member leader epoch 1 .* ms\n {2}a#1 votes 1 self$/,
+  )
 })

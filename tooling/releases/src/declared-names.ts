@@ -46,7 +46,9 @@ function namesOf(command: Command, path: string): Names {
   const flags = command.options.flatMap(({ long, short, required, argChoices = [] }) =>
     [long, short]
       .filter((name) => name !== undefined)
-      .flatMap((name) => (required ? ['', ...argChoices].map((word) => `${name}=${word}`) : [name])),
+      .flatMap((name) =>
+        required ? ['', ...argChoices].map((word) => `${name}=${word}`) : [name],
+      ),
   )
   const places = command.registeredArguments.map(({ required }, at) => ({ required, at }))
   const below = command.createHelp().visibleCommands(command)

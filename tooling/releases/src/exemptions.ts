@@ -12,6 +12,8 @@ export const exemptions: Exemptions = {
     'parseMessage()',
     // Its result had the type of any event, and always was a refusal.
     'refusalOf()',
+    // The third argument of `createPortOpener` is for the client's own thread. No release has exported its type.
+    'Dial',
   ],
   handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace'],
 }

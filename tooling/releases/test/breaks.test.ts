@@ -21,7 +21,11 @@ const changes = [
   ['function g(x?: 1): void', 'function g(x: 1): void', 'g(x) must now be supplied'],
   ['function h(x: 1): void', 'function h(): void', 'h(x) is gone'],
   ['function i(o: {}): void', 'function i(o: { x: 1 }): void', 'i(o).x must now be supplied'],
-  ['function j(o: { x?: 1 }): void', 'function j(o: { x: 1 }): void', 'j(o).x must now be supplied'],
+  [
+    'function j(o: { x?: 1 }): void',
+    'function j(o: { x: 1 }): void',
+    'j(o).x must now be supplied',
+  ],
   [
     'function k(make: () => Promise<{ a(): void }>): void',
     'function k(make: () => Promise<{ a(): void; b(): void }>): void',

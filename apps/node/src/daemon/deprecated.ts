@@ -6,8 +6,6 @@ import { settings } from './setting.ts'
 export type GivenSettings = Pick<NodeSettings, 'name'> & Partial<NodeSettings>
 
 export function withDefaults(given: GivenSettings): NodeSettings {
-  const defaults = settings
-    .map(({ key, schema }) => [key, schema.safeParse(undefined).data])
-    .filter(([, value]) => value !== undefined)
+  const defaults = settings.flatMap(({ key, usual }) => (usual === undefined ? [] : [[key, usual]]))
   return { ...Object.fromEntries(defaults), ...given }
 }

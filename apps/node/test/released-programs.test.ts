@@ -88,7 +88,7 @@ test('an adapter that cannot pause carries three nodes and their clients', async
 })
 
 test('the frames of a paused client wait up to a bound, and come after the pause', async () => {
-  let adapter
+  let adapter = {}
   let floods = 0
   let frames = 0
   const channel = pausable(
@@ -129,7 +129,7 @@ test('a clock with jumped, and a receiver with onEvent', async () => {
   jumps.push(true)
   expect(lock.held).toBe(false)
 
-  const raw = await openRawSession({ openPort, onEvent() {}, onEnd() {} })
+  const raw = await openRawSession({ openPort, onEvent: () => undefined, onEnd: () => undefined })
   expect(raw.opened.node).toBe('n1')
   raw.close()
 })

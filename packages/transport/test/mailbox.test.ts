@@ -21,7 +21,7 @@ describe('a mailbox', () => {
     const onDrain = () => log.push('drain')
     for (const more of [{}, { onWritable: () => log.push('writable') }]) {
       const mailbox = createMailbox(100)
-      mailbox.receive({ onFrame() {}, onClose() {}, onDrain, ...more })
+      mailbox.receive({ onFrame: () => undefined, onClose: () => undefined, onDrain, ...more })
       mailbox.drain()
     }
     expect(log).toEqual(['drain', 'writable'])

@@ -11,7 +11,7 @@ import { findNameBreaks } from '../src/names.ts'
 const entries = entriesOf(HERE)
 // Processes of their own load the built packages. This one would load the sources.
 const node = (...words) => promisify(execFile)(process.execPath, words, { env: {} })
-let today
+let today: Promise<{ stdout: string }> | undefined
 
 describe.for(readdirSync(RECORDS))('a program of release %s', (release) => {
   const record = (file) => readFileSync(join(RECORDS, release, file), 'utf8')

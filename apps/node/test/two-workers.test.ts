@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import getPort from 'get-port'
 import { expect, test } from 'vitest'
@@ -12,7 +13,7 @@ test('workers of node:cluster share no port and no folder', async () => {
     { http: { port: await getPort() } },
     { dataDir: join(folder, 'x'.repeat(100)) },
   ]
-  const script = join(import.meta.dirname, 'two-workers.ts')
+  const script = fileURLToPath(new URL('./two-workers.ts', import.meta.url))
   const words = ['--conditions=@holdfast/source', script, JSON.stringify(shared)]
   const { stdout } = await promisify(execFile)(process.execPath, words)
   expect(stdout.trim().split('\n')).toEqual([

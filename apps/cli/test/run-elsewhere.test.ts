@@ -23,8 +23,8 @@ async function writeScript(file: string, text: string): Promise<void> {
   await writeFile(file, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
 }
 
-test('without /proc and ps, a lost lock ends the command', async () => {
-  const job = ['/bin/sh', '-c', 'echo $$; exec /bin/sleep 600']
+test('without /proc and ps, a lost lock ends the command and its child', async () => {
+  const job = ['/bin/sh', '-c', '/bin/sleep 600 & echo $!; wait']
   const running = cluster.holdfast(['run', 'blind', ...job], on('linux', { PATH: '/none' }))
   const pid = await pidSaid(running)
   await takeAway('blind')

@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { pathWarning } from '../src/commands/run-file.ts'
+import { readRunFlags } from '../src/commands/run-options.ts'
 import { readGivenName, shortName } from '../src/given-name.ts'
 import { createProgram } from '../src/program.ts'
 import { folderOfTest } from './folder.ts'
@@ -34,6 +35,16 @@ test.runIf(process.platform === 'linux').each([
   if (hasFlock) expect(await play('flock', line)).toBe(expected)
 })
 
+const BLIND = 'setpriv --bounding-set -sys_ptrace'
+const OTHER = 'setpriv --reuid 65534'
+
+test.runIf(spawnSync('sh', ['-c', `${BLIND} ${OTHER} true`]).status === 0)(
+  'a real-time signal to a process of another user (needs root and setpriv)',
+  async () => {
+    expect(await play(holdfast, `${BLIND} $L f ${OTHER} sh -c 'kill -40 $$'`)).toBe('168')
+  },
+)
+
 /** The flags that the command reads from a line, or its error. Nothing runs. */
 async function read(line: string) {
   const program = await createProgram({ command, chosen: 'run', onExitCode: () => undefined })
@@ -63,6 +74,15 @@ describe('spellings', () => {
   ])('%s is taken', async (flags, options) => {
     expect(await read(`${flags} f true`)).toMatchObject(options)
     if (hasFlock) expect(await codeOfFlock(flags)).toBe(0)
+  })
+
+  test.each([
+    ['.007', 7],
+    ['5.', 5_000],
+    ['+5e-1', 500],
+  ])('-w %s is a number of seconds', async (wait, waitMs) => {
+    expect(readRunFlags('f', { space: 'default', grace: '2s', wait })).toMatchObject({ waitMs })
+    if (hasFlock) expect(await codeOfFlock(`-w ${wait}`)).toBe(0)
   })
 
   test.each([

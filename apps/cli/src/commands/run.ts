@@ -141,7 +141,7 @@ function leftBehind(name: string, processes: readonly number[], { held }: Lock):
   const which = processes.length === 0 ? 'a process of it' : `process ${processes.join(', ')}`
   const lock = held
     ? `${name} stays locked until then (-o gives it back at once)`
-    : 'the lock is lost, so holdfast kills it after the time of --grace'
+    : 'the lock is lost, so holdfast tries to kill it after the time of --grace'
   return `the command has ended, but ${which} still runs: ${lock}`
 }
 

@@ -4,14 +4,15 @@
  * Node.js reports the exit code 0 for a process that a real-time signal has ended. Linux shows the signal, but only
  * until Node.js has collected the process. So a thread starts the root, and stands still until this file has looked.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { on, once } from 'node:events'
 import { openSync, readlinkSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { constants } from 'node:os'
+import { isatty } from 'node:tty'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { EXIT } from '../exit-code.ts'
-import { endOf, hasProc, openFileOf } from './process-list.ts'
+import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
 
 /**
  * The number of the pipe in each process. Scripts use low numbers for their own files, and Node.js closes the
@@ -26,6 +27,8 @@ export interface Launch {
 
 export interface Root {
   readonly pid: number
+  /** The number that reaches the process group of the root, if it has one of its own. */
+  readonly group?: number
   /** The system's name for the pipe that the root has inherited. */
   readonly pipe: string | undefined
   /** Resolves with the exit code, or with 128 plus the number of the signal that ended the root. */
@@ -35,8 +38,12 @@ export interface Root {
 }
 
 /** Starts the command with the input and output of this process. Rejects when it cannot be started. */
-export function startRoot(launch: Launch): Promise<Root> {
-  return hasProc() ? startInThread(launch) : startHere(launch)
+export async function startRoot(launch: Launch): Promise<Root> {
+  if (hasProc()) return await startInThread(launch)
+  // Without a list, only a process group reaches the other processes. But that group would lose the terminal.
+  const detached = process.platform !== 'win32' && !isatty(0) && listProcesses().length === 0
+  const root = await startHere(launch, { detached })
+  return detached ? { ...root, group: -root.pid } : root
 }
 
 async function startInThread(launch: Launch): Promise<Root> {
@@ -73,7 +80,7 @@ function leaveRemovedFolder(): string | undefined {
 }
 
 async function runThread(): Promise<void> {
-  const { pid, pipe, code, pipeEnd } = await startHere(workerData.launch, workerData.cwd)
+  const { pid, pipe, code, pipeEnd } = await startHere(workerData.launch, { cwd: workerData.cwd })
   parentPort?.ref()
   parentPort?.postMessage({ pid, pipe })
   Atomics.wait(workerData.gate, 0, 0)
@@ -95,7 +102,7 @@ function signalThatEnds(pid: number): Promise<number> {
   })
 }
 
-async function startHere({ command, environment }: Launch, cwd?: string): Promise<Root> {
+async function startHere({ command, environment }: Launch, more: SpawnOptions): Promise<Root> {
   const [file = '', ...rest] = command
   // Windows starts a script such as `npm.cmd` only through cmd.exe, which has its own rules for quotes.
   const start = process.platform === 'win32' ? (await import('cross-spawn')).default : spawn
@@ -103,7 +110,7 @@ async function startHere({ command, environment }: Launch, cwd?: string): Promis
   const child = start(file, rest, {
     stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe'],
     env: environment,
-    cwd,
+    ...more,
   })
   const { pid } = child
   if (pid === undefined) throw (await once(child, 'error'))[0]

@@ -51,9 +51,9 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
   // The guard comes first, so that no moment is without it. It knows the mark, and learns the other signs later.
   const guard = startGuard(mark)
   const root = await startRoot({ command, environment: { ...environment, [VARIABLE]: marks } })
-  const { pipe = 'none', pipeEnd } = root
+  const { pipe = 'none', pipeEnd, group } = root
   const signs: Signs = { mark, pipe, root: [root.pid], seen: new Map() }
-  guard.stdin.write(`${pipe} ${root.pid}\n`)
+  guard.stdin.write(`${pipe} ${group ?? root.pid}\n`)
   let isPipeOpen = true
   void pipeEnd.then(() => {
     isPipeOpen = false
@@ -63,13 +63,13 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
     code: root.code.finally(() => {
       // Another process may get the number of the root.
       signs.root = []
-      guard.stdin.write(`${pipe}\n`)
+      guard.stdin.write(`${pipe} ${group ?? ''}\n`)
     }),
     running,
     signalRoot: (signal) => signalEach(signs.root, signal),
     signalAll(...signals) {
       if (process.platform === 'win32') signs.root.forEach(killTree)
-      const processes = running()
+      const processes = group === undefined ? running() : [group]
       for (const signal of signals) signalEach(processes, signal)
     },
     leave: () => void guard.kill('SIGKILL'),

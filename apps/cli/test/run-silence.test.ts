@@ -1,0 +1,16 @@
+import { expect, test, vi } from 'vitest'
+import { run } from '../src/commands/run.ts'
+
+vi.mock('../src/open-cluster.ts', () => {
+  const never = () => new Promise(() => undefined)
+  const acquire = (_, { signal }) =>
+    new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
+  const lockspace = () => ({ acquire, whoHas: never })
+  return { openCluster: async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() }) }
+})
+
+test('a node that falls silent is no busy lock, which `-E 0` would report as done', async () => {
+  const flags = { space: 'default', grace: '2s', wait: '0', nonblock: true, conflictExitCode: '0' }
+  const request = { name: 'job', command: ['true'], flags, access: {}, terminal: { tell: vi.fn() } }
+  await expect(run(request)).rejects.toMatchObject({ exitCode: 69 })
+})

@@ -50,7 +50,11 @@ export async function startWork({ command, environment }: Launch): Promise<Work>
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
   // The guard comes first, so that no moment is without it. It knows the mark, and learns the other signs later.
   const guard = startGuard(mark)
-  const root = await startRoot({ command, environment: { ...environment, [VARIABLE]: marks } })
+  const launch = { command, environment: { ...environment, [VARIABLE]: marks } }
+  const root = await startRoot(launch).catch((error: unknown) => {
+    guard.kill('SIGKILL')
+    throw error
+  })
   const { pipe = 'none', pipeEnd, group } = root
   const signs: Signs = { mark, pipe, root: [root.pid], seen: new Map() }
   guard.stdin.write(`${pipe} ${group ?? root.pid}\n`)

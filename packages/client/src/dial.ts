@@ -108,6 +108,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     /self.signed|unable to (verify|get)/,
     'name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`',
   ],
+  [/wrong version number/, 'if the other side uses no TLS, write ws://'],
   [/alert protocol version/, 'the other side must allow TLS 1.3'],
   [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
 ]

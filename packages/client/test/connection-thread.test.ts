@@ -1,9 +1,8 @@
 /** The thread of the connections, with a fake clock and a node that only listens. */
 import { EventEmitter } from 'node:events'
-import { parentPort } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import type { SessionCall, SessionPortEvents } from '@holdfast/session'
 import { afterEach, expect, test, vi } from 'vitest'
-import { checkRuntime } from '../src/thread/check-runtime.ts'
 import '../src/thread/connection-thread.ts'
 
 const node = vi.hoisted(() => ({
@@ -13,7 +12,7 @@ const node = vi.hoisted(() => ({
 
 vi.mock('../src/dial.ts', () => ({ dialOnce: async () => ({ port: node, at: 0 }) }))
 vi.mock('node:worker_threads', async () => ({
-  parentPort: new (await import('node:events')).EventEmitter(),
+  workerData: new (await import('node:events')).EventEmitter(),
 }))
 vi.mock('@holdfast/transport/timers', async (original) => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'Date'] })
@@ -31,8 +30,9 @@ async function open(): Promise<{
   events: SessionPortEvents | undefined
 }> {
   const port = Object.assign(new EventEmitter(), { postMessage: vi.fn() })
-  parentPort?.emit('message', { port, news: port, limits: { pingMsMax: 400, mayBlockMs: 9_000 } })
+  workerData.emit('message', { port, news: port, limits: { pingMsMax: 400, mayBlockMs: 9_000 } })
   await vi.advanceTimersByTimeAsync(0)
+  port.emit('message', [])
   const events = node.receive.mock.lastCall?.[0]
   events?.onEvents([{ kind: 'opened', session: 'n1/1', leaseMs: 10_000, node: 'n1' }])
   return { port, events }
@@ -68,12 +68,6 @@ test('the news have the time of the program, also where each thread has its own 
   port.emit('message', [{ kind: 'ping', call: 1, sent: 0 }])
   events?.onEvents([{ kind: 'pong', call: 1, sent: 0, authorityMs: 800 }])
   expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
-})
-
-test('a runtime that is too old for the thread is named', () => {
-  expect(() => checkRuntime({ bun: '1.3.11' })).toThrow('needs Bun 1.5 or later')
-  expect(() => checkRuntime({ deno: '2.8.0' })).toThrow('needs Deno 2.9 or later')
-  for (const versions of [{}, { bun: '1.5.0' }, { deno: '2.10.0' }]) checkRuntime(versions)
 })
 
 const backUp = { kind: 'continue', call: 2, session: 'n1/1', ticket: 'mine', locks: [1] }

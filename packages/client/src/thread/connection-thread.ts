@@ -5,12 +5,13 @@
  *                      ◄─ events ──  and the      ◄─ frames ──
  *                      ◄─ news ────  stand-in
  */
-import { parentPort } from 'node:worker_threads'
+import { type MessagePort, workerData } from 'node:worker_threads'
 import {
   isForStandIn,
   type SessionCall,
   type SessionEvent,
   type SessionPort,
+  type SessionPortEvents,
   StandIn,
   type StandInNews,
 } from '@holdfast/session'
@@ -107,7 +108,7 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     if (event.kind === 'closed' && event.reason === 'revoked') dropBackups(ticket)
     if (events.push(event) === 1) queueMicrotask(flush)
   }
-  node.receive({
+  const receiver: SessionPortEvents = {
     onEvents(heard) {
       for (const event of heard) hear(event)
     },
@@ -117,7 +118,10 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
       tellNews({ kind: 'ended', end: { reason: 'connection-lost', detail: reason } })
       tell({ kind: 'closed', reason })
     },
-  })
+  }
+  // The program listens by the time of its first call. Deno would drop an event that came before.
+  port.once('message', () => node.receive(receiver))
 }
 
-parentPort?.on('message', (order: DialOrder) => void connect(order))
+const orders: MessagePort = workerData
+orders.on('message', (order: DialOrder) => void connect(order))

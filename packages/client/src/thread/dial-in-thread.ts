@@ -7,15 +7,14 @@ import { defined } from '@holdfast/primitives'
 import type { StandInLimits } from '@holdfast/session'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
-import { checkRuntime } from './check-runtime.ts'
 import type { DialOrder, FirstWord } from './thread-words.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
 /** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */
-let thread: Worker | undefined
+let thread: MessagePort | undefined
 
-function startThread(): Worker {
-  checkRuntime(process.versions)
+/** Returns the port for the thread's orders. Bun and Deno may lose a message to the `Worker` itself while that loads. */
+function startThread(): MessagePort {
   const file = threadFile(import.meta)
   if (file === undefined || !existsSync(file)) {
     throw new Error(
@@ -24,8 +23,11 @@ function startThread(): Worker {
   }
   // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
   const start = `import(${JSON.stringify(file.href)})`
+  const { port1: orders, port2: theirs } = new MessageChannel()
   const started = new Worker(start, {
     eval: true,
+    workerData: theirs,
+    transferList: [theirs],
     name: 'holdfast connections',
     ...withoutDebugger(),
   })
@@ -35,7 +37,7 @@ function startThread(): Worker {
   })
   // Open connections keep the process alive, as sockets do; the thread alone does not.
   started.unref()
-  return started
+  return orders
 }
 
 /** With `--inspect-brk` or `--inspect-wait`, the thread would wait for a debugger of its own. */
@@ -87,7 +89,6 @@ async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Pr
   port.once('close', () => ended.abort(new Error('the thread of the connection has ended')))
   const over = AbortSignal.any(signal === undefined ? [ended.signal] : [ended.signal, signal])
   over.throwIfAborted()
-  // The port keeps what comes later for `receive`.
   const [first] = await once(port, 'message', { signal: over }).catch(() => {
     throw over.reason
   })

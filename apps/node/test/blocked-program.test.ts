@@ -145,3 +145,15 @@ test.concurrent.for([
     program.kill()
   },
 )
+
+test('the thread does not run the preloads of the program', async ({ expect }) => {
+  const text = `import { connect } from '@holdfast/client'
+    await (await connect('${node.address}', { token: '${token}', mayBlockMs: 1 })).close()`
+  const preload = fileURLToPath(new URL('./preload.cjs', import.meta.url))
+  const words = ['--conditions=@holdfast/source', '-r', preload, '--input-type=module', '-e', text]
+  const { stdout } = await promisify(execFile)(process.execPath, words, {
+    cwd: import.meta.dirname,
+    env: { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(preload)}` },
+  })
+  expect(stdout).toBe('preloaded\n')
+})

@@ -2,11 +2,12 @@
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { MessageChannel, type MessagePort, Worker, type WorkerOptions } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives'
 import type { StandInLimits } from '@holdfast/session'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { ConnectError } from '../errors.ts'
+import { threadFlags } from './thread-flags.ts'
 import type { DialOrder, FirstWord } from './thread-words.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
@@ -29,7 +30,7 @@ function startThread(): MessagePort {
     workerData: theirs,
     transferList: [theirs],
     name: 'holdfast connections',
-    ...withoutDebugger(),
+    ...threadFlags(process),
   })
   started.on('error', (error) => process.emitWarning(error, 'HoldfastThreadWarning'))
   started.once('exit', () => {
@@ -38,18 +39,6 @@ function startThread(): MessagePort {
   // Open connections keep the process alive, as sockets do; the thread alone does not.
   started.unref()
   return orders
-}
-
-/** With `--inspect-brk` or `--inspect-wait`, the thread would wait for a debugger of its own. */
-function withoutDebugger(): WorkerOptions {
-  const { execArgv, env } = process
-  const waiting = /--inspect-(brk|wait)\S*/g
-  const options = env['NODE_OPTIONS'] ?? ''
-  if (!waiting.test([...execArgv, options].join(' '))) return {}
-  return {
-    execArgv: execArgv.filter((flag) => flag.startsWith('--conditions=')),
-    env: { ...env, NODE_OPTIONS: options.replaceAll(waiting, '') },
-  }
 }
 
 /** `url` is absent in a CommonJS bundle. */

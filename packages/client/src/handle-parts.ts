@@ -24,7 +24,8 @@ export interface Rare {
   value?: ValueBlock | undefined
   completion?: Promise<Completion>
   onCompletion?: ((completion: Completion) => unknown) | undefined
-  onBlocking?: Set<(wanted: LockMode) => unknown>
+  /** Each callback, and the same one in the context of the call that gave it. */
+  onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
   /** The mode that another session waits for because of this lock. */
   blocked?: LockMode | undefined
   /** Absent before the first conversion. */

@@ -11,7 +11,7 @@ import { endOverdue } from './overdue.ts'
 import { isWaitOptions, type WaitOptions } from './recipes/deadline.ts'
 import type { Session } from './session/session.ts'
 import type { SessionKeeper } from './session-keeper.ts'
-import { tellCallback } from './tell-callback.ts'
+import { inContext, tellCallback } from './tell-callback.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
@@ -135,7 +135,7 @@ class SpaceKeeper implements ReopenableSpace {
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
     this.keeper = keeper
     this.space = space
-    this.#onRecovery = onRecovery
+    this.#onRecovery = onRecovery && inContext(onRecovery)
   }
 
   get attributes(): SpaceAttributes {

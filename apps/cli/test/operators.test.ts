@@ -291,3 +291,18 @@ test('watch goes on while no node answers', async () => {
   child.kill()
   await ended
 })
+
+test('`why` tells a program that waits from one that holds', async () => {
+  await using reader = await cluster.connect()
+  await using writer = await cluster.connect()
+  await reader.lockspace('default').acquire('pages', { mode: 'PR' })
+  writer.lockspace('default').enqueue({ name: 'pages', mode: 'EX' })
+  await writer.lockspace('default').whoHas('pages')
+  reader.lockspace('default').enqueue({ name: 'pages', mode: 'PR', alone: true })
+  await reader.lockspace('default').whoHas('pages')
+  const { stdout } = await holdfast('why', 'pages')
+  expect(stdout).toMatch(
+    /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a circle/,
+  )
+  expect(stdout).not.toContain('undefined')
+})

@@ -79,6 +79,31 @@ describe('queries at real nodes', () => {
     expect([part, reader, writer].every((lock) => lock?.held)).toBe(true)
   })
 
+  test('let `whoHas` name only a holder that conflicts, also among many', async () => {
+    const [first, second] = clusters
+    const [mine, theirs] = [first?.lockspace('q').as('me'), second?.lockspace('q')]
+    const part = (at: number) => ({ start: 10 * at, end: 10 * at + 9 })
+    const locks = await Promise.all(
+      Array.from({ length: 40 }, (_, at) => mine?.acquire('f', { mode: 'PR', range: part(at) })),
+    )
+    expect(await theirs?.whoHas('f', { mode: 'EX', range: part(50) })).toBeUndefined()
+    expect(await theirs?.whoHas('f', { mode: 'PR' })).toBeUndefined()
+    expect(await mine?.whoHas('f', { mode: 'EX' })).toBeUndefined()
+    expect(await mine?.whoHas('f')).toMatch(/^PR is held by .*, and by others$/)
+    expect(await theirs?.whoHas('f', { range: part(39) })).toMatch(/ in the range 390-399 for /)
+    await Promise.all(locks.map((lock) => lock?.unlock()))
+  })
+
+  test('let an error name the waiter before it, when no holder conflicts', async () => {
+    const [mine, theirs] = clusters.map((cluster) => cluster.lockspace('q'))
+    await using _held = await mine?.acquire('g', { range: { start: 0, end: 100 } })
+    const waiter = theirs?.enqueue({ name: 'g', mode: 'PW', range: { start: 40, end: 60 } })
+    await expect(
+      theirs?.acquire('g', { range: { start: 500, end: 600 }, timeoutMs: 50 }),
+    ).rejects.toThrow(/limit; [^;]* is ahead in the queue, and waits for PW in the range 40-60$/)
+    await waiter?.unlock()
+  })
+
   test('go through many locks of long names, in pages, in frames that fit', async () => {
     const [first, second] = clusters
     const space = first?.lockspace('\u00ff'.repeat(100))

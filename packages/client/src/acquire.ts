@@ -274,9 +274,8 @@ class Asking {
     } else if (outcome === 'denied' && wish.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
     } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {
-      void busyError(lock.home, outcome, { ...lock.subject, range: wish.options.range }).then(
-        reject,
-      )
+      const late = { ...lock.subject, range: wish.options.range, owner: lock.owner }
+      void busyError(lock.home, outcome, late).then(reject)
     } else reject(outcomeError(lock.subject, completion, ended ?? crashOf(lock.home)))
   }
 }

@@ -42,7 +42,7 @@ export interface Lockspace {
   tryAcquire(name: Name, options?: Omit<AcquireOptions, 'noQueue'>): Promise<Lock | undefined>
   /**
    * Describes the program that has the lock: `PR is held by billing-7 on host-3 (pid 412) for 12 s`.
-   * `undefined` when no program has it. With `wanted`, names a program whose lock conflicts with that.
+   * `undefined` when no program has it. With `wanted`, names only a program whose lock conflicts with that.
    */
   whoHas(name: Name, wanted?: Pick<AcquireOptions, 'mode' | 'range'>): Promise<string | undefined>
   /**
@@ -94,6 +94,15 @@ export class NamedLockspace implements Lockspace {
     this.#context = context
   }
 
+  /** True when locks of one name conflict in both: they are one lockspace of one connection, without a common owner. */
+  static areRivals(one: Lockspace, other: Lockspace): boolean {
+    if (!(#context in one && #context in other)) return one === other
+    const [a, b] = [one.#context, other.#context]
+    return (
+      a.keeper === b.keeper && a.space === b.space && (a.owner === undefined || a.owner !== b.owner)
+    )
+  }
+
   acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
     const granting = acquire(this.#context, name, options)
     return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
@@ -114,15 +123,14 @@ export class NamedLockspace implements Lockspace {
     }
   }
 
-  async whoHas(
-    name: Name,
-    { mode = 'EX', range }: AcquireOptions = plain,
-  ): Promise<string | undefined> {
+  async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
+    const { mode = 'EX', range } = wanted ?? {}
+    const owner = wanted && this.#context.owner
     const { keeper, space } = this.#context
     const resource = { space, name: nameOf(name) }
     return inAny(
       () => keeper.any(undefined),
-      (session) => whoHas(session, resource, { resource, mode, range }),
+      (session) => whoHas(session, { resource, mode, range, owner }),
     )
   }
 
@@ -182,7 +190,7 @@ export class NamedLockspace implements Lockspace {
 const plain = {}
 
 /** A body may unlock the lock itself. But it must not end well after the lock was lost. */
-function assertNotLost(lock: Lock): void {
+export function assertNotLost(lock: Lock): void {
   try {
     lock.assertHeld()
   } catch (error) {

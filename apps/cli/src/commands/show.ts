@@ -50,7 +50,8 @@ export function whoHas(lock: LockReport): string {
   return `${whose(lock)}, in ${granted}${rangeOf(lock)}${since}${tokenWords}, as ${idOf(lock)}`
 }
 
-function whoWants(lock: LockReport): string {
+/** Describes a program that waits, as `whoHas` does a holder. */
+export function whoWants(lock: LockReport): string {
   const { wanted, forMs } = lock
   return `${whose(lock)}, in ${wanted}${rangeOf(lock)} for ${formatMillis(forMs)}, as ${idOf(lock)}`
 }

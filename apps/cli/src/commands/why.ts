@@ -7,12 +7,14 @@ import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { runsInside } from './run-name.ts'
-import { whoHas, whose } from './show.ts'
+import { whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
 interface Step {
   readonly holder: LockReport
-  /** How many other locks on the same name also block it. */
+  /** Present when that lock blocks only by its earlier place in the queue. */
+  readonly isAhead?: true
+  /** How many other holders of the same name also block it. */
   readonly others: number
   /** False for an orphan, and for a lock whose session has no connection any more. */
   readonly isConnected: boolean
@@ -40,15 +42,19 @@ async function followFrom(
   const steps: Step[] = []
   const sessions = await findSessions(cluster)
   const seen = new Set<string>()
-  let inTheWay = firstInTheWay(locks)
+  let inTheWay = await firstInTheWay(cluster, locks)
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
-    const { holder, others } = inTheWay
+    const { holder, isAhead } = inTheWay
     const session = sessionId(holder)
-    if (seen.has(session)) return { steps, isCircle: true }
-    seen.add(session)
+    // A place in a queue waits for its own grant, whatever else its session does.
+    const party = isAhead ? idOf(holder) : session
+    if (seen.has(party)) return { steps, isCircle: true }
+    seen.add(party)
     const isConnected = holder.orphan !== true && sessions.some((one) => sessionId(one) === session)
-    const waitsFor = isConnected ? await longestWaitOf(cluster, holder, sessions) : undefined
-    steps.push({ holder, others, isConnected, ...(waitsFor === undefined ? {} : { waitsFor }) })
+    const looks = isConnected && !isAhead
+    const ownWait = looks ? await longestWaitOf(cluster, holder, sessions) : undefined
+    const waitsFor = isAhead ? holder : ownWait
+    steps.push({ ...inTheWay, isConnected, ...(waitsFor === undefined ? {} : { waitsFor }) })
     inTheWay = waitsFor && (await inTheWayOf(cluster, waitsFor))
   }
   return { steps, isCircle: false }
@@ -69,27 +75,33 @@ async function longestWaitOf(
   return longest(locks.flat().filter(({ queue }) => queue !== 'granted'))
 }
 
-interface InTheWay {
-  readonly holder: LockReport
-  readonly others: number
-}
+type InTheWay = Pick<Step, 'holder' | 'isAhead' | 'others'>
 
 /** The lock that blocks the longest wait. Without waiting requests, the oldest lock above NL. */
-function firstInTheWay(locks: readonly LockReport[]): InTheWay | undefined {
+async function firstInTheWay(
+  cluster: Cluster,
+  locks: readonly LockReport[],
+): Promise<InTheWay | undefined> {
   const waiter = longest(locks.filter(({ queue }) => queue !== 'granted'))
   const holders = locks.filter(({ granted }) => granted !== undefined && granted !== 'NL')
-  const ids = waiter?.blockedBy?.map(idOf)
-  const blocking = ids === undefined ? holders : holders.filter((one) => ids.includes(idOf(one)))
+  const blocksWaiter = (one: LockReport): boolean =>
+    waiter?.blockedBy?.some((name) => idOf(name) === idOf(one) && name.mode === one.granted) ?? true
+  const blocking = holders.filter(blocksWaiter)
   const holder = longest(blocking)
-  return holder && { holder, others: blocking.length - 1 }
+  if (holder !== undefined) return { holder, others: blocking.length - 1 }
+  return waiter && (await inTheWayOf(cluster, waiter))
 }
 
+/** `blockedBy` names the holders first, with their granted modes. Then come the earlier calls, with their wanted modes. */
 async function inTheWayOf(cluster: Cluster, waiter: LockReport): Promise<InTheWay | undefined> {
-  const [first] = waiter.blockedBy ?? []
+  const [first, ...rest] = waiter.blockedBy ?? []
   if (first === undefined) return undefined
   const session = sessionId(first)
   const [holder] = await findLocks(cluster, { session, lock: first.lock, details: true })
-  return holder && { holder, others: (waiter.blockedBy?.length ?? 1) - 1 }
+  if (holder === undefined) return undefined
+  if (holder.queue !== 'granted' && holder.granted !== first.mode)
+    return { holder, isAhead: true, others: 0 }
+  return { holder, others: rest.filter(({ queue }) => queue === 'granted').length }
 }
 
 function longest(locks: readonly LockReport[]): LockReport | undefined {
@@ -106,18 +118,24 @@ function inWords(
   if (first === undefined || last === undefined) {
     return [`Nothing blocks ${space}/${names.join(' > ')}: it can be had.`]
   }
-  const lines = steps.flatMap(({ holder, others, waitsFor }) => [
-    `${writeResource(holder.resource)} is held by ${whoHas(holder)}${others > 0 ? `, and by ${others} more` : ''}.`,
-    ...(waitsFor === undefined ? [] : [waitWords(holder, waitsFor)]),
-  ])
+  const lines = steps.flatMap(stepWords)
   if (isCircle) {
     return [
       ...lines,
       'This is a circle: each program waits for the next one, for ever.',
-      `To break it: ${releaseCommand(last.holder.resource)}`,
+      `To break it: ${releaseCommand((steps.findLast((step) => !step.isAhead) ?? last).holder.resource)}`,
     ]
   }
-  return [...lines, ...endWords(last)]
+  return [...lines, ...(last.isAhead ? [] : endWords(last))]
+}
+
+function stepWords({ holder, isAhead, others, waitsFor }: Step): readonly string[] {
+  const name = writeResource(holder.resource)
+  if (isAhead) return [`${name} is wanted first by ${whoWants(holder)}.`]
+  return [
+    `${name} is held by ${whoHas(holder)}${others > 0 ? `, and by ${others} more` : ''}.`,
+    ...(waitsFor === undefined ? [] : [waitWords(holder, waitsFor)]),
+  ]
 }
 
 function waitWords(holder: LockReport, wait: LockReport): string {

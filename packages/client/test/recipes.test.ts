@@ -10,6 +10,7 @@ import {
   requestAll,
   runOnce,
   semaphore,
+  type Term,
 } from '../src/recipes/index.ts'
 import { createEngineNode, type EngineNode } from './engine-node.ts'
 import { turn } from './setting.ts'
@@ -71,6 +72,29 @@ describe('requestAll', () => {
     expect(await wait).toBe('timed out')
   })
 
+  test('asks for free names all at once, and waits for a busy one without those after it', async () => {
+    const names = Array.from({ length: 200 }, (_, at) => `name-${100 + at}`)
+    const acquire = vi.spyOn(here, 'acquire')
+    const busy = await there.acquire('name-150')
+    const all = requestAll(here, names, ({ locks }) => locks.filter(({ held }) => held).length)
+    expect(acquire).toHaveBeenCalledTimes(200)
+    await expect.poll(() => acquire).toHaveBeenCalledTimes(201)
+    await (await there.acquire('name-151')).unlock()
+    expect(await there.tryAcquire('name-149')).toBeUndefined()
+    await busy.unlock()
+    expect(await all).toBe(200)
+    await free()
+  })
+
+  test('makes few tries in vain when all names are busy', async () => {
+    const names = Array.from({ length: 50 }, (_, at) => `name-${100 + at}`)
+    for (const lock of await Promise.all(names.map((name) => there.acquire(name))))
+      lock.onBlocking(() => lock.release())
+    const acquire = vi.spyOn(here, 'acquire')
+    await requestAll(here, names, () => undefined)
+    expect(acquire.mock.calls.length).toBeLessThanOrEqual(4 * names.length)
+  })
+
   test('says so when a lock was lost before the body ended', async () => {
     const lost = requestAll(here, ['a', 'b'], async ({ signal }) => {
       node.cut()
@@ -116,6 +140,24 @@ describe('a semaphore', () => {
     await slot.unlock()
     await free()
     expect((await one.tryAcquire())?.held).toBe(true)
+  })
+
+  test('lets a caller with more slots pass one with fewer, also one of the last release', async () => {
+    const small = semaphore(there, 'x', { slots: 1 })
+    const inside = await small.acquire()
+    const waiting = small.request(({ name }) => name)
+    await expect.poll(() => node.lockCount).toBe(3)
+    await using _formerTurn = await there.acquire('x/turn')
+    const large = semaphore(here, 'x', { slots: 5 })
+    expect(await large.request(({ name }) => name, { timeoutMs: 20_000 })).toBe('x/2')
+    await inside.unlock()
+    expect(await waiting).toBe('x/1')
+  })
+
+  test('does not try slot after slot beyond its time limit', async () => {
+    await Promise.all(Array.from({ length: 40 }, (_, at) => there.acquire(`x/${at + 1}`)))
+    const trying = semaphore(here, 'x', { slots: 40 }).tryAcquire({ timeoutMs: 0 })
+    await expect(trying).rejects.toMatchObject({ code: 'lock-timed-out' })
   })
 
   test.each([0, 1.5, -1, 1_001, Number.NaN])('of %s slots is refused', (slots) => {
@@ -165,6 +207,41 @@ describe('an election', () => {
     await expect(following).rejects.toBe('enough')
     await free()
   })
+
+  test('tells watchers when there is no leader: at first, after a term, and after a death', async () => {
+    const news = leaderElection(there, 'x').watch()[Symbol.asyncIterator]()
+    const next = async () => (await news.next()).value?.about ?? 'nobody'
+    expect(await next()).toBe('nobody')
+    const term = Promise.withResolvers<void>()
+    void leaderElection(here, 'x').lead('first', () => term.promise)
+    expect(await next()).toBe('first')
+    term.resolve()
+    expect(await next()).toBe('nobody')
+    leaderElection(here, 'x')
+      .lead('second', never)
+      .catch(() => undefined)
+    expect(await next()).toBe('second')
+    const afterDeath = next()
+    await cluster.close()
+    expect(await afterDeath).toBe('nobody')
+    await news.return?.()
+  })
+
+  test.each([true, false])(
+    'passes a shutdown on to the term with stopOnAbort: %s',
+    async (stopOnAbort) => {
+      const shutdown = new AbortController()
+      const work = async (term: Term) => {
+        shutdown.abort('shutdown')
+        expect(await leaderElection(there, 'x').leader()).toMatchObject({ about: 'me' })
+        return term.signal.reason
+      }
+      const options = { signal: shutdown.signal, stopOnAbort }
+      const heard = await leaderElection(here, 'x').lead('me', work, options)
+      expect(heard).toBe(stopOnAbort ? 'shutdown' : undefined)
+      await free()
+    },
+  )
 
   test('refuses a text that does not fit before it waits', async () => {
     const leading = leaderElection(here, 'x').lead('x'.repeat(1_000), () => undefined)
@@ -217,8 +294,9 @@ describe('runOnce', () => {
   })
 
   test('does not wait for the rest of the time when the lock is lost', async () => {
-    const running = runOnce(here, 'nightly', () => undefined, { atLeastMs: 3_600_000 })
-    await expect.poll(() => node.busyCount).toBe(1)
+    const job = vi.fn()
+    const running = runOnce(here, 'nightly', job, { atLeastMs: 3_600_000 })
+    await expect.poll(() => job).toHaveBeenCalled()
     await turn()
     await cluster.close()
     expect(await running).toBe(true)
@@ -240,6 +318,31 @@ describe('runOnce', () => {
     expect(next).toHaveBeenCalledOnce()
     // The next night begins afresh.
     expect(await runOnce(there, 'nightly', next, options)).toBe(true)
+  })
+
+  test.each([false, true])(
+    'runs once although its program ends early (takeOver: %s)',
+    async (takeOver) => {
+      const job = vi.fn()
+      const name = 'n'.repeat(255)
+      const options = { atLeastMs: 3_600_000, takeOver }
+      const running = runOnce(here, name, job, options)
+      await expect.poll(() => job.mock.calls.length + node.busyCount).toBe(3)
+      await here.whoHas(name)
+      await cluster.close()
+      await running
+      expect(await runOnce(there, name, job, options)).toBe(false)
+      expect(job).toHaveBeenCalledOnce()
+      // The next run removes the mark.
+      const next = { atLeastMs: 1, dueAt: Date.now() + options.atLeastMs }
+      expect(await runOnce(there, name, job, next)).toBe(true)
+      await expect.poll(() => node.lockCount).toBe(0)
+    },
+  )
+
+  test('refuses a call that was due long ago, as after a slow connect', async () => {
+    const late = runOnce(here, 'nightly', never, { atLeastMs: 3_000, dueAt: Date.now() - 13_000 })
+    await expect(late).rejects.toThrow('the job may have run elsewhere')
   })
 
   test('refuses a time that is none', async () => {

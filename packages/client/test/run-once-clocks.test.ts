@@ -6,7 +6,12 @@ import { createEngineNode } from './engine-node.ts'
 import { turn } from './setting.ts'
 
 // This test plays the time of the module.
-vi.mock('@holdfast/transport/timers', () => globalThis)
+vi.mock('@holdfast/transport/timers', () => {
+  return Object.assign(globalThis, {
+    timeOfDay: () => performance.now(),
+    delay: (ms: number, value: unknown) => after(ms).then(() => value),
+  })
+})
 
 const periodMs = 10_000
 const periods = 4
@@ -46,6 +51,60 @@ test('runs once a period on one of the machines, when the clocks differ by less 
     await machines
     expect(runs, `seed ${seed}`).toEqual(runs.map(() => 1))
   }
+})
+
+async function pass(ms: number): Promise<void> {
+  for (let left = ms; left > 0; left -= stepMs) {
+    await vi.advanceTimersByTimeAsync(stepMs)
+    for (let turns = 0; turns < 20; turns += 1) await turn()
+  }
+}
+
+const endOf = (run: Promise<boolean>) => run.catch(({ code }) => code)
+
+test.each([false, true])(
+  'a machine that is cut off does not run the job later (takeOver: %s)',
+  async (takeOver) => {
+    const node = createEngineNode()
+    const job = vi.fn()
+    const options = { atLeastMs: 3_000, takeOver }
+    const away = (await node.connect()).lockspace('jobs')
+    node.cut()
+    const near = (await node.connect()).lockspace('jobs')
+    node.refusals = Number.POSITIVE_INFINITY
+    const runs = [near, away].map((space) => endOf(runOnce(space, 'nightly', job, options)))
+    await pass(4_000)
+    node.refusals = 0
+    await pass(1_000)
+    expect(job).toHaveBeenCalledOnce()
+    expect(await Promise.all(runs)).toEqual([true, 'lock-timed-out'])
+  },
+)
+
+test('a process that stands still during its call does not run the job later', async () => {
+  const space = (await createEngineNode().connect()).lockspace('jobs')
+  const job = vi.fn()
+  const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000 }))
+  // The grant comes before any timer.
+  const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 4_000)
+  for (let turns = 0; turns < 50; turns += 1) await turn()
+  now.mockRestore()
+  expect(job).not.toHaveBeenCalled()
+  expect(await running).toBe('lock-timed-out')
+})
+
+test('with takeOver, a machine that is cut off while it waits does not run the job later', async () => {
+  const node = createEngineNode()
+  const job = vi.fn()
+  const other = await node.connect()
+  await other.lockspace('jobs').acquire('nightly')
+  const space = (await node.connect()).lockspace('jobs')
+  const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000, takeOver: true }))
+  await pass(2_000)
+  node.cut()
+  await pass(1_000)
+  expect(job).not.toHaveBeenCalled()
+  expect(await running).toBe('lock-timed-out')
 })
 
 function after(ms: number): Promise<void> {

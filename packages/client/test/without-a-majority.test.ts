@@ -1,7 +1,7 @@
 /** Each call can end while nodes answer and none can grant. */
 import { expect, test } from 'vitest'
 import { CallRefusedError, LockTimeoutError } from '../src/errors.ts'
-import { runOnce } from '../src/recipes/run-once.ts'
+import { requestAll, runOnce } from '../src/recipes/index.ts'
 import { webLocks } from '../src/web-locks/index.ts'
 import { inTime, SeveralNodes } from './several-nodes.ts'
 
@@ -15,6 +15,12 @@ test('runOnce ends with its time limit', async () => {
   await using cluster = await withoutMajority().connect()
   const running = runOnce(cluster.lockspace('s'), 'job', () => 0, { atLeastMs: 1, timeoutMs: 20 })
   await expect(inTime(running)).rejects.toThrow(LockTimeoutError)
+})
+
+test('requestAll ends with its time limit', async () => {
+  await using cluster = await withoutMajority().connect()
+  const all = requestAll(cluster.lockspace('s'), ['a', 'b'], () => 0, { timeoutMs: 20 })
+  await expect(inTime(all)).rejects.toThrow(LockTimeoutError)
 })
 
 test('openLockspace ends with its time limit or its signal, and leaves nothing open', async () => {

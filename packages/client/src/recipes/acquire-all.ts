@@ -3,17 +3,22 @@
  *
  *     await requestAll(accounts, ['alice', 'bob'], async ({ locks: [alice, bob] }) => ...)
  *
- * Every program takes the locks in the order of their names' bytes. So two calls never wait for each other, in
- * whatever order their names are given.
+ * A call tries all locks at once. It waits for a busy one only with the locks that come before it in the order of the
+ * names' bytes. So two calls never wait for each other, in whatever order their names are given.
  */
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import { delay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
+import { LockTimeoutError } from '../errors.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import { type Name, nameOf } from '../name.ts'
 import { abortWith } from '../on-abort.ts'
+import type { AcquireOptions } from '../request-options.ts'
 import { deadline, type WaitOptions } from './deadline.ts'
+import { acquireInside, runInsideRecipe } from './inside.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
@@ -25,6 +30,11 @@ const isAllOptions = isShape<AcquireAllOptions>(
   // The session refuses a text that is no mode, and names the modes.
   { mode: option.text as Check<LockMode>, signal: isSignal, timeoutMs: isTimeLeft },
 )
+
+/** How long a call that fails waits for its unlocks, in ms. Their node may be the one that does not answer. */
+const UNLOCK_MS = 100
+/** When the time is up, free locks have so many more ms for their grants, as in `acquire`. */
+const LATER_MS = 250
 
 export interface LockSet extends AsyncDisposable {
   /** A lock for each name, in the order of the given names. */
@@ -51,14 +61,25 @@ export async function acquireAll(
   const held = new Map<string, Lock>()
   const lost = new AbortController()
   const end = signal === undefined ? lost.signal : AbortSignal.any([signal, lost.signal])
+  const sorted = [...places].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name)
+  const terms = (): AcquireOptions => ({ ...timeLeft(), mode, signal: end })
+  const keep = (lock: Lock): void => {
+    held.set(lock.resource.name, lock)
+    abortWith(lost, lock.signal)
+  }
   try {
-    for (const [place, name] of [...places].sort(([a], [b]) => (a < b ? -1 : 1))) {
-      const lock = await lockspace.acquire(name, { ...timeLeft(), mode, signal: end })
-      held.set(place, lock)
-      abortWith(lost, lock.signal)
+    // Each round tries twice as many names as the last one got. So many busy names cost few tries in vain.
+    for (let size = sorted.length; held.size < sorted.length; ) {
+      const from = held.size
+      const round = sorted.slice(from, from + size)
+      if (round.length > 1) await takeFree(lockspace, round, terms(), keep)
+      const busy = round[held.size - from]
+      if (busy !== undefined) keep(await acquireInside(lockspace, busy, terms()))
+      size = 2 * (held.size - from)
     }
+    lost.signal.throwIfAborted()
   } catch (error) {
-    await unlockAll(held)
+    await Promise.race([unlockAll(held), delay(UNLOCK_MS, undefined, { ref: false })])
     throw error
   }
   const locks = names.flatMap((name) => held.get(nameOf(name)) ?? [])
@@ -70,6 +91,44 @@ export async function acquireAll(
     },
     [Symbol.asyncDispose]: () => unlockAll(held),
   }
+}
+
+/** Tries all names at once. Keeps the locks before the first busy name, and gives the others back. */
+async function takeFree(
+  lockspace: Lockspace,
+  names: readonly Name[],
+  options: AcquireOptions,
+  keep: (lock: Lock) => void,
+): Promise<void> {
+  const tries = await tryAll(lockspace, names, options)
+  let hasGap = false
+  for (const tried of tries) {
+    const lock = tried.status === 'fulfilled' ? tried.value : undefined
+    if (lock === undefined) hasGap = true
+    else if (hasGap) lock.release()
+    else keep(lock)
+  }
+  for (const tried of tries) if (tried.status === 'rejected') throw tried.reason
+}
+
+/** The tries share one timer, because thousands of timers and errors would take longer than the limit. */
+async function tryAll(
+  lockspace: Lockspace,
+  names: readonly Name[],
+  { timeoutMs = Number.POSITIVE_INFINITY, signal, mode = 'EX' }: AcquireOptions,
+): Promise<readonly PromiseSettledResult<Lock | undefined>[]> {
+  const over = new AbortController()
+  const terms = { mode, signal: AbortSignal.any([over.signal, signal ?? over.signal]) }
+  const open = new Set(names)
+  const stop = waitByTimer(timeoutMs + LATER_MS, () => {
+    const [name = ''] = open
+    const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+    const why = `no node has answered for ${open.size} of the locks`
+    over.abort(new LockTimeoutError({ resource, mode }, why))
+  })
+  const tryOne = (name: Name): Promise<Lock | undefined> =>
+    lockspace.tryAcquire(name, terms).finally(() => open.delete(name))
+  return await Promise.allSettled(names.map(tryOne)).finally(stop)
 }
 
 async function unlockAll(held: ReadonlyMap<string, Lock>): Promise<void> {
@@ -88,7 +147,7 @@ export async function requestAll<Result>(
 ): Promise<Result> {
   assertWork(body, 'the third argument of `requestAll`')
   await using held = await acquireAll(lockspace, names, options)
-  const result = await body(held)
+  const result = await runInsideRecipe(lockspace, held.locks, () => body(held))
   for (const lock of held.locks) {
     // `held` looks at the clock. A lock that the body has unlocked is not lost.
     if (!lock.held) lock.signal.throwIfAborted()

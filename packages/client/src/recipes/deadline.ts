@@ -12,13 +12,15 @@ export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(
   { signal: isSignal, timeoutMs: isTimeLeft },
 )
 
+/** The `timeoutMs` of a step when the time is up. A free lock is still granted. */
+export const TIME_IS_UP = 1
+
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
 export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
   const start = performance.now()
   const signals = signal === undefined ? {} : { signal }
   return () => {
     if (timeoutMs === undefined) return signals
-    // When the time is up, a free lock is still granted.
-    return { ...signals, timeoutMs: Math.max(1, timeoutMs - (performance.now() - start)) }
+    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (performance.now() - start)) }
   }
 }

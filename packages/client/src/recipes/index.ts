@@ -1,11 +1,8 @@
-/**
- * Common patterns made from locks. Each recipe uses only the public calls of `@holdfast/client`, so its source
- * is an example, too.
- */
+/** Common patterns made from locks. */
 export type { AcquireAllOptions, LockSet } from './acquire-all.ts'
 export { acquireAll, requestAll } from './acquire-all.ts'
 export type { WaitOptions } from './deadline.ts'
-export type { Election, FollowOptions, Leader, Term } from './leader-election.ts'
+export type { Election, FollowOptions, Leader, LeadOptions, Term } from './leader-election.ts'
 export { leaderElection } from './leader-election.ts'
 export type { ReadWriteLock } from './read-write-lock.ts'
 export { readWriteLock } from './read-write-lock.ts'

@@ -8,13 +8,16 @@
  * The leader has the lock in PW, and writes its term into the value block. Followers read that value in NL or
  * CR, which the leader's lock allows.
  */
-import { assertOptions, assertWork } from '../check-options.ts'
+import { isShape, option } from '@holdfast/primitives'
+import { waitByTimer } from '@holdfast/transport'
+import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
 import type { Lock } from '../lock.ts'
 import type { Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
-import { untilAbort } from '../on-abort.ts'
+import { abortingWith, offAbort, onAbort, untilAbort } from '../on-abort.ts'
 import { json } from '../values.ts'
 import { isWaitOptions, type WaitOptions } from './deadline.ts'
+import { acquireInside, runInsideRecipe } from './inside.ts'
 
 /** The program that leads at present. */
 export interface Leader {
@@ -26,11 +29,28 @@ export interface Leader {
 
 /** The time during which this program leads. */
 export interface Term extends Leader {
-  /** Aborts when the term has ended, before another program can lead. */
+  /** Aborts when the term has ended, before another program can lead. With `stopOnAbort`, also with the caller's signal. */
   readonly signal: AbortSignal
   /** Throws `LockLostError` unless this program leads at this moment. */
   assertLeading(): void
 }
+
+/** How long a program waits to lead, and when it stops. */
+export interface LeadOptions extends WaitOptions {
+  /**
+   * Passes an abort of `signal` on to `term.signal`, as for a shutdown. The program leads until `body` has ended.
+   * Default false: `signal` ends only the wait.
+   */
+  readonly stopOnAbort?: boolean
+}
+
+const isLeadOptions = isShape<LeadOptions>(
+  {},
+  { signal: isSignal, timeoutMs: isTimeLeft, stopOnAbort: option.flag },
+)
+
+/** How often `watch` looks for the leader, in ms. A follower that waited for the lock could hold up the next leader. */
+const WATCH_MS = 500
 
 /** A signal that ends the wait. */
 export type FollowOptions = Pick<WaitOptions, 'signal'>
@@ -44,7 +64,7 @@ export interface Election {
   lead<Result>(
     about: string,
     body: (term: Term) => Result | PromiseLike<Result>,
-    options?: WaitOptions,
+    options?: LeadOptions,
   ): Promise<Result>
   /** The present leader; `undefined` while there is none. Does not wait for one. */
   leader(options?: FollowOptions): Promise<Leader | undefined>
@@ -53,9 +73,11 @@ export interface Election {
    * aborts.
    */
   follow(options?: FollowOptions): AsyncIterable<Leader>
+  /** As `follow`, and gives `undefined` when there is no leader: at the beginning, and within a second after a term. */
+  watch(options?: FollowOptions): AsyncIterable<Leader | undefined>
 }
 
-/** Gives access to the election of that name. Takes no lock before `lead`, `leader` or `follow` is called. */
+/** Gives access to the election of that name. Takes no lock before one of its methods is called. */
 export function leaderElection(lockspace: Lockspace, name: Name): Election {
   return new LockElection(lockspace, name)
 }
@@ -75,22 +97,30 @@ class LockElection implements Election {
   async lead<Result>(
     about: string,
     body: (term: Term) => Result | PromiseLike<Result>,
-    options: WaitOptions = {},
+    options: LeadOptions = {},
   ): Promise<Result> {
     assertWork(body, 'the second argument of `lead`')
-    assertOptions(isWaitOptions, options, 'an election')
+    assertOptions(isLeadOptions, options, 'an election')
     // A text that is too long is refused now, and not after the wait.
     written.of({ token: String(2n ** 64n), about })
-    const asked = { ...options, mode: 'PW', useValue: true } as const
-    await using lock = await this.#lockspace.acquire(this.#name, asked)
+    const { stopOnAbort = false, ...limits } = options
+    const asked = { ...limits, mode: 'PW', useValue: true } as const
+    await using lock = await acquireInside(this.#lockspace, this.#name, asked)
     const token = lock.token as bigint
-    const { signal } = lock
+    const shutdown = stopOnAbort ? options.signal : undefined
+    const end = abortingWith([lock.signal])
+    const stop = (): void => end.abort(shutdown?.reason)
+    const { signal } = shutdown === undefined ? lock : end
+    onAbort(shutdown, stop)
     try {
       await announce(lock, written.of({ token: String(token), about }))
-      const result = await body({ token, about, signal, assertLeading: () => lock.assertHeld() })
+      shutdown?.throwIfAborted()
+      const term = { token, about, signal, assertLeading: () => lock.assertHeld() }
+      const result = await runInsideRecipe(this.#lockspace, [lock], () => body(term))
       lock.assertHeld()
       return result
     } finally {
+      offAbort(shutdown, stop)
       // The value stays while a program follows. It must not name a leader that has gone.
       await lock.unlock({ invalidate: true }).catch(() => undefined)
     }
@@ -109,6 +139,22 @@ class LockElection implements Election {
       last = leader?.token ?? last
       // A new leader notifies its followers.
       await untilAbort([lock.signal, options.signal], (end) => lock.onBlocking(() => end()))
+    }
+  }
+
+  async *watch(options: FollowOptions = {}): AsyncGenerator<Leader | undefined, void> {
+    for (let last: bigint | undefined | 'nothing yet' = 'nothing yet'; ; ) {
+      await using lock = await this.#look(options)
+      const leader = leaderIn(lock)
+      if (leader?.token !== last) yield leader
+      last = leader?.token
+      // A leader that dies notifies nobody.
+      await untilAbort([lock.signal, options.signal], (end) => {
+        const stops = [lock.onBlocking(() => end()), leader && waitByTimer(WATCH_MS, end)]
+        return () => {
+          for (const stop of stops) stop?.()
+        }
+      })
     }
   }
 

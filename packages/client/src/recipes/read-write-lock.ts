@@ -10,14 +10,15 @@
  * behind the writer.
  */
 
-import { assertOptions } from '../check-options.ts'
+import { assertOptions, assertWork } from '../check-options.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
 import type { Name } from '../name.ts'
 import { isWaitOptions, type WaitOptions } from './deadline.ts'
+import { acquireInside, runAndUnlock } from './inside.ts'
 
 /** A lock for many readers or one writer. */
 export interface ReadWriteLock {
-  /** Runs `body` while no program writes, like `request` of a lockspace. */
+  /** Runs `body` while no program writes, like `request` of a lockspace. A read inside a read passes waiting writers. */
   read<Result>(body: LockBody<Result>, options?: WaitOptions): Promise<Result>
   /** Runs `body` while no other task reads or writes. */
   write<Result>(body: LockBody<Result>, options?: WaitOptions): Promise<Result>
@@ -28,11 +29,15 @@ export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
   return {
     async read(body, options = {}) {
       assertOptions(isWaitOptions, options, 'a read-write lock')
-      return await lockspace.request(name, { ...options, mode: 'PR', keep: true }, body)
+      assertWork(body, 'the first argument of `read`')
+      const lock = await acquireInside(lockspace, name, { ...options, mode: 'PR', keep: true })
+      return await runAndUnlock(lockspace, lock, body)
     },
     async write(body, options = {}) {
       assertOptions(isWaitOptions, options, 'a read-write lock')
-      return await lockspace.request(name, { ...options, mode: 'EX' }, body)
+      assertWork(body, 'the first argument of `write`')
+      const lock = await acquireInside(lockspace, name, { ...options, mode: 'EX' })
+      return await runAndUnlock(lockspace, lock, body)
     },
   }
 }

@@ -4,23 +4,33 @@
  *     schedule('0 3 * * *', () => runOnce(lockspace, 'nightly', cleanUp, { atLeastMs: 60_000 }))
  *
  * A short job may end before the clocks of the other machines reach three o'clock. So the program keeps the
- * lock for `atLeastMs`. That must be longer than the difference of the clocks, and shorter than the time
- * between two runs.
+ * lock for `atLeastMs`. That must be twice the difference of the clocks, and shorter than the time
+ * between two runs. The other half is for the way to a node: a call that takes longer may have missed the run.
  */
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
-import { performance } from '@holdfast/transport/timers'
+import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
+import { LockTimeoutError } from '../errors.ts'
+import type { Lock } from '../lock.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
-import type { Name } from '../name.ts'
+import { type Name, nameOf } from '../name.ts'
 import { untilAbort } from '../on-abort.ts'
+import type { AcquireOptions } from '../request-options.ts'
 import { bytes } from '../values.ts'
-import { deadline } from './deadline.ts'
+import { deadline, type WaitOptions } from './deadline.ts'
+import { acquireInside, runInsideRecipe } from './inside.ts'
+import { RunMark } from './run-mark.ts'
 
 /** How long other programs stay away from a job. */
 export interface RunOnceOptions {
   /** For how long after its start no other program may start the job, in ms. */
   readonly atLeastMs: number
+  /**
+   * When the timer was due, as `Date.now()` counts. Default: now. A process that cron starts gives
+   * `performance.timeOrigin`, so that a slow `connect` counts, too.
+   */
+  readonly dueAt?: number
   /**
    * Makes the other programs wait until the job is done. When the job fails or its program dies, one of them
    * starts the job again. So a job that was nearly done may run twice. Default false: the others do not wait,
@@ -29,13 +39,13 @@ export interface RunOnceOptions {
   readonly takeOver?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
-  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. Default: no limit. */
+  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. Default: see `runOnce`. */
   readonly timeoutMs?: number
 }
 
 const isRunOnceOptions = isShape<RunOnceOptions>(
   { atLeastMs: option.millis },
-  { takeOver: option.flag, signal: isSignal, timeoutMs: isTimeLeft },
+  { dueAt: option.millis, takeOver: option.flag, signal: isSignal, timeoutMs: isTimeLeft },
 )
 
 /**
@@ -44,12 +54,16 @@ const isRunOnceOptions = isShape<RunOnceOptions>(
  */
 const done = Uint8Array.of(1)
 
+/** A call has at least so many ms to reach a node, however short `atLeastMs` is. */
+const REACH_MS_MIN = 1_000
+
 /**
  * Runs the job, unless another program runs it or started it less than `atLeastMs` ago. Resolves with true if
  * it ran here. Rejects with the error of the job, and with `LockLostError` when the lock was lost meanwhile.
+ * Rejects with `LockTimeoutError` when no node could grant within half of `atLeastMs`, or within a second if that is more.
  *
- * The promise settles when others may start the job. Until then the process must live, and its connection must
- * stay open.
+ * The promise settles when others may start the job. A program that ends before that leaves an orphan, which the next
+ * run removes.
  */
 export async function runOnce(
   lockspace: Lockspace,
@@ -59,20 +73,83 @@ export async function runOnce(
 ): Promise<boolean> {
   assertWork(job, 'the third argument of `runOnce`')
   assertOptions(isRunOnceOptions, options, 'runOnce')
-  const { atLeastMs, takeOver = false, signal } = options
-  const asked = deadline(options)()
-  await using lock = takeOver
-    ? await lockspace.acquire(name, { ...asked, useValue: true })
-    : await lockspace.tryAcquire(name, asked)
-  if (lock === undefined || (takeOver && lock.read(bytes).state === 'valid')) return false
+  const { atLeastMs, takeOver = false, signal, dueAt = timeOfDay() } = options
+  const timeLeft = deadline(options)
+  const call = { lockspace, name, timeLeft, reachMs: timeToReach(dueAt, atLeastMs) }
+  await using lock = await (takeOver ? waitForTurn(call) : tryInTime(call))
+  if (lock === undefined) return false
+  const end = signal === undefined ? lock.signal : AbortSignal.any([signal, lock.signal])
+  const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
+  await using mark = new RunMark(lockspace, name, dueAt, atLeastMs)
+  if (await mark.isSet(limits)) return false
+  if (!takeOver) await mark.set(limits())
+  lock.assertHeld()
+  signal?.throwIfAborted()
   const since = performance.now()
+  const leftMs = (): number => atLeastMs - (performance.now() - since)
   try {
-    await job(lock)
+    await runInsideRecipe(lockspace, [lock], () => job(lock))
     if (!lock.held) lock.signal.throwIfAborted()
+    // The job is done, whatever becomes of its mark.
+    if (takeOver) await mark.set({ signal: end }).catch(() => undefined)
   } finally {
-    const leftMs = atLeastMs - (performance.now() - since)
-    await untilAbort([lock.signal, signal], (end) => waitByTimer(leftMs, end))
+    // Either lock may survive the other one.
+    for (const held of [lock, mark.lock ?? lock]) {
+      if (held.held) await untilAbort([held.signal, signal], (stop) => waitByTimer(leftMs(), stop))
+    }
   }
   if (takeOver && lock.held) await lock.unlock({ value: done })
   return true
+}
+
+interface Call {
+  readonly lockspace: Lockspace
+  readonly name: Name
+  readonly timeLeft: () => WaitOptions
+  /** How long the call may still take to reach a node. */
+  readonly reachMs: () => number
+}
+
+/** Reads both clocks: the monotonic one stands still while the machine is suspended, and the other one may be set back. */
+function timeToReach(dueAt: number, atLeastMs: number): () => number {
+  const allMs = atLeastMs === 0 ? Number.POSITIVE_INFINITY : Math.max(atLeastMs / 2, REACH_MS_MIN)
+  const calledAt = performance.now()
+  return () => allMs - Math.max(timeOfDay() - dueAt, performance.now() - calledAt)
+}
+
+/** The lock, if it is free and the call is not too late for it. */
+async function tryInTime(call: Call, terms: AcquireOptions = {}): Promise<Lock | undefined> {
+  const { lockspace, name, timeLeft, reachMs } = call
+  if (reachMs() <= 0) throw tooLate(call)
+  const limits = timeLeft()
+  const timeoutMs = Math.min(limits.timeoutMs ?? Number.POSITIVE_INFINITY, reachMs())
+  const limit = Number.isFinite(timeoutMs) ? { timeoutMs } : {}
+  const lock = await lockspace.tryAcquire(name, { ...terms, ...limits, ...limit })
+  // A process that has stood still hears of its grant before its timers fire.
+  if (lock === undefined || reachMs() > 0) return lock
+  lock.release()
+  throw tooLate(call)
+}
+
+/** Waits for the lock; `undefined` when the job is done by then. */
+async function waitForTurn(call: Call): Promise<Lock | undefined> {
+  const { lockspace, name, timeLeft, reachMs } = call
+  // This lock keeps the value block. A program that loses it may have missed the end of the job.
+  const witness = await tryInTime(call, { mode: 'NL', anyOrder: true })
+  try {
+    const lock = await acquireInside(lockspace, name, { ...timeLeft(), useValue: true })
+    const isDone = lock.read(bytes).state === 'valid'
+    if (!isDone && (witness?.held === true || reachMs() > 0)) return lock
+    await lock[Symbol.asyncDispose]()
+    if (isDone) return undefined
+    throw tooLate(call)
+  } finally {
+    witness?.release()
+  }
+}
+
+function tooLate({ lockspace, name }: Call): Error {
+  const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+  const why = 'the call is too late for its `atLeastMs`, so the job may have run elsewhere'
+  return new LockTimeoutError({ resource, mode: 'EX' }, why)
 }

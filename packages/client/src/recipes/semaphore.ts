@@ -5,14 +5,18 @@
  *     await exports.request((slot) => exportReport(slot.signal))
  *
  * Each slot is a lock: `exports/1`, `exports/2`, `exports/3`. A caller that finds all of them busy waits for
- * any of them. Only one caller does that at a time. The others wait for the lock `exports/turn`, so all are
- * served in the order in which they came.
+ * any of them. Only one caller does that at a time. The others wait for the lock `exports/turn-of-3`, so all are
+ * served in the order in which they came. Each size has its own turn, so no caller waits behind one that knows fewer slots.
  */
 import { isShape, option } from '@holdfast/primitives'
 import { assertOptions, assertWork } from '../check-options.ts'
+import { LockTimeoutError } from '../errors.ts'
 import type { Lock } from '../lock.ts'
 import type { LockBody, Lockspace } from '../lockspace.ts'
-import { deadline, isWaitOptions, type WaitOptions } from './deadline.ts'
+import { nameOf } from '../name.ts'
+import { deadline, isWaitOptions, TIME_IS_UP, type WaitOptions } from './deadline.ts'
+import { runAndUnlock, unlessCircular } from './inside.ts'
+import { nameBeside } from './name-beside.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -56,17 +60,18 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
     const first = last
     for (let tries = 0; tries < Math.min(slots, triesMax); tries += 1) {
       const slot = (first + tries) % slots
-      const lock = await lockspace.tryAcquire(`${name}/${slot + 1}`, timeLeft())
+      const limits = timeLeft()
+      if (tries >= TRIES_MAX && limits.timeoutMs === TIME_IS_UP) throw notAllTried(lockspace, name)
+      const lock = await lockspace.tryAcquire(`${name}/${slot + 1}`, limits)
       if (lock === undefined) continue
       last = slot
       return lock
     }
     return undefined
   }
-  const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
-    assertOptions(isWaitOptions, options, 'a slot')
+  const waitInTurn = async (options: WaitOptions): Promise<Lock> => {
     const timeLeft = deadline(options)
-    const turn = await lockspace.acquire(`${name}/turn`, timeLeft())
+    const turn = await lockspace.acquire(nameBeside(name, `turn-of-${slots}`), timeLeft())
     try {
       return (
         (await findFree(timeLeft, TRIES_MAX)) ?? (await acquireAny(lockspace, names, timeLeft()))
@@ -76,6 +81,11 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
       turn.release()
     }
   }
+  const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
+    assertOptions(isWaitOptions, options, 'a slot')
+    const wait = (limit: WaitOptions): Promise<Lock> => waitInTurn({ ...options, ...limit })
+    return await unlessCircular({ lockspace, names, mode: 'EX' }, options.signal, wait)
+  }
   return {
     acquire,
     async tryAcquire(options = {}) {
@@ -84,12 +94,14 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
     },
     async request(body, options) {
       assertWork(body, 'the first argument of `request`')
-      await using slot = await acquire(options)
-      const result = await body(slot)
-      if (!slot.held) slot.signal.throwIfAborted()
-      return result
+      return await runAndUnlock(lockspace, await acquire(options), body)
     },
   }
+}
+
+function notAllTried(lockspace: Lockspace, name: string): Error {
+  const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+  return new LockTimeoutError({ resource, mode: 'EX' }, 'all slots that were tried are taken')
 }
 
 /** Waits for the first of these locks, and gives back any further one that is granted. */

@@ -1,0 +1,146 @@
+/**
+ * Notices a recipe that is called from the function of a recipe, for a lock that this function has.
+ *
+ * Such a call is harmless unless the function awaits it. The asynchronous context tells which functions a call comes
+ * from. Only the asynchronous stack trace tells whether they await it. Where a trace does not show that, the call waits on.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { isCompatible } from '@holdfast/lock-engine/rules'
+import type { LockMode } from '@holdfast/session'
+import { delay } from '@holdfast/transport/timers'
+import { LockDeadlockError } from '../errors.ts'
+import type { Lock } from '../lock.ts'
+import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace.ts'
+import { type Name, nameOf } from '../name.ts'
+import type { AcquireOptions } from '../request-options.ts'
+
+/** A function of the program that runs under locks. It has none when it has ended. */
+interface Visit {
+  readonly lockspace: Lockspace
+  locks: readonly Lock[]
+}
+
+/** A call that waits for any one of these names. */
+interface Wanted {
+  readonly lockspace: Lockspace
+  readonly names: readonly Name[]
+  readonly mode: LockMode
+}
+
+/** The functions that the present code was called from, the innermost one first. */
+const visits = new AsyncLocalStorage<readonly Visit[]>()
+/** The functions that await a call, by that call. */
+const awaiting = new Map<Wanted, readonly Visit[]>()
+/** The pauses between two looks at a call that waits, in ms. They double. */
+const FIRST_PAUSE_MS = 50
+const PAUSE_MS_MAX = 2_000
+
+/** Runs the function of the program, and notes its locks for the calls that it makes. */
+export async function runInsideRecipe<Result>(
+  lockspace: Lockspace,
+  locks: readonly Lock[],
+  body: () => Result | PromiseLike<Result>,
+): Promise<Result> {
+  const visit = { lockspace, locks }
+  try {
+    return await visits.run([visit, ...runningVisits()], body)
+  } finally {
+    visit.locks = []
+  }
+}
+
+/** As `lockspace.acquire`. A lock that the calling function shares passes the queue, which may wait for that function. */
+export function acquireInside(
+  lockspace: Lockspace,
+  name: Name,
+  options: AcquireOptions,
+): Promise<Lock> {
+  const wanted = { lockspace, names: [name], mode: options.mode ?? 'EX' }
+  const own = locksFor(wanted, runningVisits())
+  if (own.length === 0) return lockspace.acquire(name, options)
+  const anyOrder = own.every(({ mode }) => isCompatible(mode, wanted.mode))
+  return unlessCircular(wanted, options.signal, (limit) =>
+    lockspace.acquire(name, { ...options, ...limit, keep: false, anyOrder }),
+  )
+}
+
+/** Waits with `wait`. Rejects with `LockDeadlockError` when each name is held by a function that awaits such a call. */
+export async function unlessCircular(
+  wanted: Wanted,
+  signal: AbortSignal | undefined,
+  wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Lock>,
+): Promise<Lock> {
+  const outer = runningVisits()
+  if (locksFor(wanted, outer).length === 0) return await wait({})
+  const circle = new AbortController()
+  const waiting = wait({ signal: AbortSignal.any([circle.signal, signal ?? circle.signal]) })
+  try {
+    for (let ms = FIRST_PAUSE_MS; ; ms = Math.min(2 * ms, PAUSE_MS_MAX)) {
+      const lock = await Promise.race([waiting, delay(ms, undefined, { ref: false })])
+      if (lock !== undefined) return lock
+      awaiting.set(wanted, outer.filter(isRunning).slice(0, countAwaiting()))
+      const error = circleOf(wanted)
+      if (error === undefined) continue
+      // The next call of the circle must not fail, too.
+      awaiting.delete(wanted)
+      circle.abort(error)
+    }
+  } finally {
+    awaiting.delete(wanted)
+  }
+}
+
+function circleOf(wanted: Wanted): Error | undefined {
+  const { names, mode } = wanted
+  const inTheWay = (some: readonly Visit[]): readonly Lock[] =>
+    locksFor(wanted, some).filter((lock) => !isCompatible(lock.mode, mode))
+  const [own] = inTheWay(awaiting.get(wanted) ?? [])
+  if (own === undefined) return undefined
+  const blocked = new Set(inTheWay([...awaiting.values()].flat()).map(({ name }) => name))
+  if (blocked.size < names.length) return undefined
+  const cycle = `the call is awaited by the function that has this lock in ${own.mode}: call the recipe after that function, or pass the lock on`
+  return new LockDeadlockError({ resource: own.resource, mode }, cycle)
+}
+
+function runningVisits(): readonly Visit[] {
+  return visits.getStore()?.filter(isRunning) ?? []
+}
+
+function isRunning({ locks }: Visit): boolean {
+  return locks.length > 0
+}
+
+/** The locks of these functions on the wanted names. */
+function locksFor({ lockspace, names }: Wanted, some: readonly Visit[]): readonly Lock[] {
+  if (some.length === 0) return []
+  const wanted = new Set(names.map(nameOf))
+  return some
+    .filter((visit) => NamedLockspace.areRivals(visit.lockspace, lockspace))
+    .flatMap(({ locks }) => locks.filter((lock) => wanted.has(lock.resource.name) && lock.held))
+}
+
+/** How many functions of recipes await the caller. Call this after an `await`. */
+function countAwaiting(): number {
+  const { stackTraceLimit, prepareStackTrace } = Error
+  const count = (_: Error, frames: readonly NodeJS.CallSite[]): number =>
+    frames.filter((frame) => frame.getFunctionName() === runInsideRecipe.name).length
+  // `Reflect.set` does not throw where `Error` is frozen.
+  Reflect.set(Error, 'stackTraceLimit', Number.POSITIVE_INFINITY)
+  Reflect.set(Error, 'prepareStackTrace', count)
+  const counted: unknown = new Error('who awaits this').stack
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
+  return typeof counted === 'number' ? counted : 0
+}
+
+/** Runs `body` under a lock, and gives the lock back, like `request` of a lockspace. */
+export async function runAndUnlock<Result>(
+  lockspace: Lockspace,
+  held: Lock,
+  body: (lock: Lock) => Result | PromiseLike<Result>,
+): Promise<Result> {
+  await using lock = held
+  const result = await runInsideRecipe(lockspace, [lock], () => body(lock))
+  assertNotLost(lock)
+  return result
+}

@@ -1,0 +1,57 @@
+/**
+ * The mark of a run of `runOnce`: a persistent lock on `nightly/ran`, whose range is the time of day that the run stands for.
+ * The program unlocks it after `atLeastMs`. When the program dies or is cut off before that, the mark stays as an orphan.
+ * It then blocks only the calls for the same time, and the next run removes it.
+ *
+ * Each machine takes the time from its own clock, by which its timer fires, too. So the clocks may differ.
+ */
+import { backupWait } from '../back-up-first.ts'
+import type { Lock } from '../lock.ts'
+import type { Lockspace } from '../lockspace.ts'
+import type { Name, RangeLike } from '../name.ts'
+import type { WaitOptions } from './deadline.ts'
+import { nameBeside } from './name-beside.ts'
+
+export class RunMark implements AsyncDisposable {
+  /** The mark, once this program has set it. */
+  lock: Lock | undefined
+  readonly #lockspace: Lockspace
+  readonly #name: Name
+  readonly #range: RangeLike | undefined
+
+  constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
+    this.#lockspace = lockspace
+    this.#name = nameBeside(job, 'ran')
+    const start = Math.floor(dueAt)
+    const end = Math.min(start + Math.ceil(forMs) - 1, Number.MAX_SAFE_INTEGER)
+    this.#range = forMs > 0 ? { start, end } : undefined
+  }
+
+  /** True when another program has marked this time. Otherwise removes an earlier mark. */
+  async isSet(limits: () => WaitOptions): Promise<boolean> {
+    const range = this.#range
+    if (range === undefined) return false
+    const look = await this.#lockspace.tryAcquire(this.#name, { ...limits(), mode: 'PR', range })
+    if (look === undefined) return true
+    await look.unlock()
+    // As a rule there is none. One that stays is in nobody's way.
+    await this.#lockspace
+      .acquireOrphan(this.#name, { ...limits(), persistent: false })
+      .then((earlier) => earlier.unlock())
+      .catch(() => undefined)
+    return false
+  }
+
+  /** Sets the mark, with a backup, so that it survives the death of the node. */
+  async set(limits: WaitOptions): Promise<void> {
+    const range = this.#range
+    if (range === undefined) return
+    const wait = backupWait(limits)
+    this.lock = await this.#lockspace.tryAcquire(this.#name, { ...limits, range, persistent: true })
+    if (this.lock !== undefined) await wait(this.lock)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.lock?.[Symbol.asyncDispose]()
+  }
+}

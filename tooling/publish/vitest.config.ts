@@ -7,7 +7,7 @@ export default defineConfig({
     // The files build in one checkout, and their nodes need the processors.
     fileParallelism: false,
     // The registry may be slow.
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    testTimeout: 1_200_000,
+    hookTimeout: 1_200_000,
   },
 })

@@ -63,16 +63,24 @@ test('npm installs the command from git with --global, and again', async () => {
   await expectCommand(consumer, 'bin', process.execPath)
 })
 
-test('pnpm installs from git', async () => {
+test('pnpm installs from git', async ({ skip }) => {
   const consumer = await emptyFolder()
-  await consumer.shell(`npx -y pnpm@12 add --allow-build=holdfast@${URL} ${URL}`)
+  const line = `npx -y pnpm@12 add --reporter=append-only --allow-build=holdfast@${URL} ${URL}`
+  await consumer.shell(line).catch((error) => {
+    const isUnsigned = /has no registry sign/.test(error.stdout)
+    skip(isUnsigned, 'pnpm refuses to fetch the pinned pnpm from a registry without signatures')
+    throw error
+  })
   await expectRootPackage(consumer)
 })
 
-test('one command packs the tarballs, and npm installs both kinds', async () => {
+test('one command packs the tarballs, which npm and pnpm install', async () => {
   const [all, each] = [await emptyFolder(), await emptyFolder()]
   await all.shell(`${PACK}; npm install --offline ./vendor/holdfast.tgz`)
   await expectRootPackage(all)
+  const ofPnpm = await emptyFolder()
+  await ofPnpm.shell(`npx -y pnpm@12 add "${all.folder}"/vendor/holdfast.tgz`)
+  await expectRootPackage(ofPnpm)
   await each.shell(`npm install "${all.folder}"/vendor/holdfast-*.tgz`)
   await each.shell('cp "$CHECKOUT"/tooling/publish/consumers/import.mjs .')
   expect(await each.run(process.execPath, ['import.mjs'])).toBe('done\n')

@@ -7,8 +7,11 @@ import getPort from 'get-port'
 import { afterAll, expect, test } from 'vitest'
 import { addProgramsOfRoot, type Consumer, createEmptyFolder, createRelease } from '../consumer.ts'
 
-const first = await createRelease('320cae5')
 const today = await createEmptyFolder()
+const [first] = await Promise.all([
+  createRelease('320cae5'),
+  today.shell('npm install "git+file://$CHECKOUT"'),
+])
 const ports = [await getPort(), await getPort(), await getPort()]
 const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
 const env = {
@@ -61,7 +64,6 @@ async function tokenOfFirstRelease() {
 }
 
 test('old folders open, and the lock goes to a second program after a node is killed', async () => {
-  await today.shell('npm install "git+file://$CHECKOUT"')
   await addProgramsOfRoot(today)
   const oldToken = await tokenOfFirstRelease()
 

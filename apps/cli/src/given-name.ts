@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import { nameOfBytes, nameOfText } from '@holdfast/client'
 import { Fault, readBytes } from '@holdfast/lock-engine/script'
+import { encodingFault } from '@holdfast/primitives'
 import { usageError } from './exit-code.ts'
+import { warnOn } from './warning.ts'
 
 /**
  * Reads a name in the form of the tables: text, or `hex:` and bytes. `what` says where the name was given, for
@@ -35,6 +37,9 @@ export function assertName(what: string, text: string): void {
 }
 
 function orUsage<Result>(what: string, text: string, read: () => Result): Result {
+  // Such a name works, but is another lock than the same letters in UTF-8.
+  const fault = encodingFault(text)
+  if (fault !== undefined) warnOn(process.argv.includes('--json'))(`${what} ${fault}`)
   try {
     return read()
   } catch (cause) {

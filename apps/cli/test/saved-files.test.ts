@@ -3,8 +3,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { readPemFile, readTextStream } from '@holdfast/driver'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { readAccess } from '../src/access.ts'
+import { assertName } from '../src/given-name.ts'
 import { readLine } from '../src/shell/json-line.ts'
 import { folderOfTest } from './folder.ts'
 import { startCommand } from './running.ts'
@@ -112,6 +113,14 @@ test('a script may have Latin-1 in a comment, but not in a name', () => {
   const read = (text: string) => readLine(Buffer.from(text, 'latin1').toString())
   expect(read('request x a EX # für b')).toBeDefined()
   expect(() => read('request x Größe EX')).toThrow(/Latin-1/)
+})
+
+test('a name in Latin-1 on the command line gets a warning', () => {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => write.mockRestore())
+  assertName('the lock', 'Größe')
+  assertName('--space', Buffer.from('Größe', 'latin1').toString())
+  expect(write.mock.calls).toEqual([[expect.stringMatching(/^holdfast: --space .* Latin-1/)]])
 })
 
 test('the shell reads UTF-16 from a pipe, and ends at a wrong line while the pipe stays open', async () => {

@@ -3,7 +3,12 @@ import { nearestName } from '@holdfast/primitives'
 import { z } from 'zod'
 
 /** A sentence for each mistake in the options of `whose`. `place` says where they were given. */
-export function faultsIn(schema: z.ZodType, options: unknown, whose: string, place?: string): readonly string[] {
+export function faultsIn(
+  schema: z.ZodType,
+  options: unknown,
+  whose: string,
+  place?: string,
+): readonly string[] {
   const at = place === undefined ? '' : ` in ${place}`
   const { error } = schema.safeParse(options, { jitless: true })
   const faults = (error?.issues ?? []).flatMap((issue) => {

@@ -185,7 +185,10 @@ describe('as people write it', () => {
   test.each([
     ['{\n  "name": "n1"\n  "port": 1\n}', 'is no JSON at line 3, column 3'],
     ['{ "peerToken": unquoted }', 'is no JSON at line 1, column 16'],
-    ['{ "name": "n1", "peers": [{ "node": "n 2", "address": "a", "votes": "2" }] }', 'peers[0].node: "n 2" in line 1'],
+    [
+      '{ "name": "n1", "peers": [{ "node": "n 2", "address": "a", "votes": "2" }] }',
+      'peers[0].node: "n 2" in line 1',
+    ],
     ['{ "name": "n1", "peers": "n2=a n3=ftp://b" }', 'peers[1].address: "ftp://b" in line 1'],
     ['\n', 'the file node.json is empty'],
     ['{ "name": "n1", "dataDir": "gr\ufffdn" }', 'is not UTF-8, but perhaps Latin-1'],

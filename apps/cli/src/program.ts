@@ -12,6 +12,7 @@ import { addRun } from './run-command.ts'
 import { warnOn } from './warning.ts'
 import { wholeNumber } from './whole-number.ts'
 
+/** The options of `createProgram`. */
 export interface ProgramOptions {
   /** The file of this program, which starts the nodes, too. */
   readonly command: string

@@ -100,6 +100,8 @@ async function readMachineFile(given: Environment, warn: Warn): Promise<Environm
 
 /** In a folder that the user may not enter, nobody can tell whether the file is there. */
 async function hasMachineFile(warn: Warn): Promise<boolean> {
+  // On Windows any user can create that folder, and lead the commands of others to another node.
+  if (process.platform === 'win32') return false
   try {
     await stat(MACHINE_FILE)
     return true

@@ -21,6 +21,13 @@ function need(program: string, { skip }: TestContext): void {
   skip(spawnSync(program, ['-v'], { env }).error !== undefined, `${program} is not installed`)
 }
 
+/** Resolves with what the command prints. Rejects when it fails. */
+async function holdfast(words: string[], variables: object, flags: string[] = []): Promise<string> {
+  const command = ['--conditions=@holdfast/source', ...flags, pathOf('../../cli/src/main.ts')]
+  const options = { env: { ...env, HOLDFAST_CLIENT_TOKEN: token, ...variables } }
+  return (await promisify(execFile)(process.execPath, [...command, ...words], options)).stdout
+}
+
 function startNode(port: number) {
   return createNode({ name: 'n1', listen: { port }, clientToken: token, quickStart: true })
 }
@@ -69,6 +76,9 @@ test.for(['wss', 'ws'])(
     expect(await early.lockspace('s').request('a', () => 'ran')).toBe('ran')
     const wrong = connect(address, { ...options, token: 'not-the-right-token' })
     await expect(wrong).rejects.toThrow('is the token right')
+    const authority = { HOLDFAST_TLS_CA: join(certificates, 'authority.pem') }
+    const words = ['run', '--address', address, '-w', '60s', 'job', '--', 'echo', 'ran']
+    expect(await holdfast(words, authority)).toBe('ran\n')
 
     await first.close()
     const connecting = connect(address, options)
@@ -95,3 +105,13 @@ test.for([
     expect(stdout).toBe('held\n')
   },
 )
+
+test('as on Windows, without user numbers, a command talks to a node', async () => {
+  await using node = await startNode(0)
+  const windows = `Object.defineProperty(process, 'platform', { value: 'win32' })
+    for (const name of ['getuid', 'geteuid', 'getgid', 'getegid']) delete process[name]`
+  const flags = [`--import=data:text/javascript,${encodeURIComponent(windows)}`]
+  expect(
+    await holdfast(['sessions'], { HOLDFAST_ADDRESS: node.address, TEMP: tmpdir() }, flags),
+  ).toContain('n1/')
+})

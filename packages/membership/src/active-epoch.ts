@@ -2,7 +2,7 @@ import type { Epoch } from '@holdfast/primitives'
 import { epochOf, isSelfMember, isWitness, type State } from './state.ts'
 
 /**
- * Records that an epoch is active. A decided view that is active stays active, so any process may repeat
+ * Notes that an epoch is active. A decided view that is active stays active, so any process may repeat
  * the news, and repeated or late news changes nothing.
  */
 export function noteActive(state: State, epoch: Epoch): void {

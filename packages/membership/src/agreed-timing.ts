@@ -44,7 +44,7 @@ export function formerTimingOverAt(state: State, before: View | undefined, view:
 }
 
 /** The timing of the view after `base`. It drops the former timing as soon as no lease can rest on it. */
-export function keptTiming(
+export function nextTiming(
   state: State,
   { timing, former }: View,
 ): Pick<View, 'timing' | 'former'> {

@@ -45,14 +45,14 @@ export function foundAnew(
   if (loaded.kind === 'none' || loaded.record.view === undefined) {
     return { kind: 'refused', reason: 'this node was never a member of a cluster' }
   }
-  const { accepted: _, view, ...kept } = loaded.record
+  const { accepted: _, view, ...rest } = loaded.record
   const own = [...view.members, ...view.voters].find((peer) => peer.node === node)
-  const voter = { node, storageId: kept.storageId, votes: 1, address: own?.address ?? '' }
+  const voter = { node, storageId: rest.storageId, votes: 1, address: own?.address ?? '' }
   const { clusterId, founded, promiseMsMax = ORDERED_PROMISE_MAX } = options
   const promiseMs = Math.max(promiseMsMax, longestPromiseMs(view))
   const former = { epoch: view.epoch, promiseMs, rho: worstRho(view) }
   const next = { ...successorOf(view, { clusterId, founded, voters: [voter] }), former }
-  return { kind: 'ok', record: { ...kept, view: next }, before: view }
+  return { kind: 'ok', record: { ...rest, view: next }, before: view }
 }
 
 function namesIn(record: unknown): { readonly cluster: string; readonly node: NodeName } {

@@ -78,16 +78,16 @@ function strangersText(state: State, own: View, { node }: ProcessId): string {
  * joins the other cluster with nothing but its disk. It must begin after the view is on the disk, or it
  * would go on in the old cluster.
  *
- * The disk forgets what it has accepted, so it must never vote in its former cluster again. It gets a new identity,
+ * The disk forgets what it has accepted, so it must never vote in its previous cluster again. It gets a new identity,
  * unless that cluster was replaced: no node returns to such a cluster.
  */
 export function moveTo(state: State, view: View): void {
   const { memory, options } = state
   const reason = `its cluster ${memory.view?.clusterId} gave way to ${view.clusterId}, also called ${options.cluster}`
   end(state)
-  const former = memory.view ?? view
-  if (!isReplaced(former, view)) memory.storageId = newStorageId(options)
-  memory.formerEra = Math.max(memory.formerEra ?? 0, former.founded + former.epoch)
+  const previous = memory.view ?? view
+  if (!isReplaced(previous, view)) memory.storageId = newStorageId(options)
+  memory.formerEra = Math.max(memory.formerEra ?? 0, previous.founded + previous.epoch)
   memory.view = view
   memory.accepted = undefined
   save(state)

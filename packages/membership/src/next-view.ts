@@ -1,5 +1,5 @@
 import type { NodeName } from '@holdfast/primitives'
-import { keptTiming } from './agreed-timing.ts'
+import { nextTiming } from './agreed-timing.ts'
 import { electorate } from './electorate.ts'
 import { foundedAfter } from './era.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from './limits.ts'
@@ -52,7 +52,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
     voters: electorate(state, base, mayChangeVoters),
     protocol: base.protocol,
-    ...keptTiming(state, base),
+    ...nextTiming(state, base),
     ghosts: ghosts(base, change, isActive),
     notes: notesAfter(state, base, lastActive),
     replaces: base.replaces,

@@ -68,10 +68,10 @@ function isFirstView(view: unknown): view is FirstView {
 
 /** All nodes get the same view, as they had the same timing. No lease rests on it, because its members have stopped. */
 function migrateView(view: FirstView, timing: MembershipTiming): Fields {
-  const { settled, members, ...kept } = view
+  const { settled, members, ...rest } = view
   const voters = view.voters.length
   return {
-    ...kept,
+    ...rest,
     lastActive: settled,
     founded: foundedOf(view),
     members: members.map((member) => ({ ...member, speaks: 1 })),

@@ -5,7 +5,7 @@ import {
   TIMING_WAN,
 } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { formerTimingOverAt, keptTiming } from '../src/agreed-timing.ts'
+import { formerTimingOverAt, nextTiming } from '../src/agreed-timing.ts'
 import { changeTiming } from '../src/orders/change-timing.ts'
 import type { State } from '../src/state.ts'
 import { viewOf } from './world/lone-voter.ts'
@@ -181,8 +181,8 @@ describe('the timing before the last change', () => {
     const state = { now: 4000, waits: { formerTimingUntil: 4000 } } as State
     expect(formerTimingOverAt(state, viewOf(5), before)).toBe(7000)
     expect(formerTimingOverAt(state, before, view)).toBe(4000)
-    expect(keptTiming(state, view)).toEqual({ timing })
-    expect(keptTiming({ ...state, now: 3999 }, view)).toEqual({ timing, former })
+    expect(nextTiming(state, view)).toEqual({ timing })
+    expect(nextTiming({ ...state, now: 3999 }, view)).toEqual({ timing, former })
   })
 })
 

@@ -149,8 +149,8 @@ export class Inbox<Input> {
   }
 }
 
-/** The longest empty array that is kept. A longer one would use memory for nothing. */
-const KEPT_MAX = 1_024
+/** The longest empty array that the lane uses again. A longer one would use memory for nothing. */
+const REUSED_MAX = 1_024
 
 /** A queue of inputs. It uses its array again and again, so a lane with few inputs allocates nothing. */
 class Lane<Input> implements Queued<Lane<Input>> {
@@ -191,10 +191,10 @@ class Lane<Input> implements Queued<Lane<Input>> {
     this.#items[this.#start] = undefined
     this.#start += 1
     if (this.#start === this.#end) {
-      if (this.#end > KEPT_MAX) this.#items = []
+      if (this.#end > REUSED_MAX) this.#items = []
       this.#start = 0
       this.#end = 0
-    } else if (this.#start > KEPT_MAX && 2 * this.#start > this.#end) {
+    } else if (this.#start > REUSED_MAX && 2 * this.#start > this.#end) {
       this.#items = this.#items.slice(this.#start, this.#end)
       this.#end -= this.#start
       this.#start = 0

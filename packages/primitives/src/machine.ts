@@ -3,7 +3,7 @@ import type { Instant } from './instant.ts'
 /**
  * A state machine without IO. Inputs and instants go in, and outputs come out.
  *
- * The same inputs, instants and seed give the same outputs. So a run can be recorded, replayed and simulated. A
+ * The same inputs, instants and seed give the same outputs. So a run can be logged, replayed and simulated. A
  * machine calls no other code while it handles an input.
  */
 export interface Machine<Input, Output> {

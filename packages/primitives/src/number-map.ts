@@ -2,7 +2,7 @@
 const SLOT_BITS = 3
 const SLOTS_OF_KEY = 1 << SLOT_BITS
 /** A table of this size stays as it is when its entries go, because as many may come again. */
-const SLOTS_KEPT = 1_024
+const SLOTS_REUSED = 1_024
 /** Sorting so many takes about a millisecond. */
 const SORTED_MAX = 10_000
 /** Marks a free slot. */
@@ -14,7 +14,7 @@ const NONE = -1
  * A map from whole numbers, for entries that come and go quickly. Each step takes constant time.
  *
  * A `Map` is many times slower here. When many of its entries were deleted, V8 moves the others to a new table.
- * The old table keeps a pointer to the new one. One old table that a full garbage collection has kept then
+ * The old table keeps a pointer to the new one. One old table that survives a full garbage collection then
  * keeps all later tables with their values, until the next full collection.
  */
 export class NumberMap<Value> {
@@ -78,7 +78,7 @@ export class NumberMap<Value> {
     this.#values[slot] = undefined
     this.#size -= 1
     const slots = this.#keys.length
-    if (this.#size * 8 < slots && slots > SLOTS_KEPT) this.#resize(slots / 2)
+    if (this.#size * 8 < slots && slots > SLOTS_REUSED) this.#resize(slots / 2)
     return true
   }
 

@@ -53,7 +53,7 @@ export interface SessionPort {
   /** Sends one call. Never throws. Does nothing after the end. */
   send(call: SessionCall): void
   /**
-   * Sets the receiver of the node's events. Earlier events are kept. Called once. No event comes during `send`.
+   * Sets the receiver of the node's events. Earlier events wait for it. Called once. No event comes during `send`.
    */
   receive(events: SessionPortEvents): void
   /** Ends the session from this side, after the calls that were sent. Idempotent. */

@@ -12,7 +12,7 @@ export interface DiskBehaviour {
 
 /**
  * The record of one node. A write replaces the whole record at once. (A torn record has a wrong checksum and
- * counts as missing.) When the process dies, each unfinished write is kept or lost.
+ * counts as missing.) When the process dies, each unfinished write reaches the disk or is lost.
  */
 export interface SimDisk extends DeprecatedDisk {
   /**
@@ -34,7 +34,7 @@ export interface DiskPort extends SimDisk {
   begin(write: DiskWrite, now: Instant): { readonly at: Instant; readonly ok: boolean }
   /** Ends a write. Returns false when the process that began it has died. */
   finish(write: DiskWrite, ok: boolean): boolean
-  /** The process has died: each unfinished write is kept or lost. The newest kept one counts. */
+  /** The process has died: each unfinished write reaches the disk or is lost. The newest on the disk counts. */
   cut(): void
 }
 

@@ -20,7 +20,7 @@ export interface SimNode<Input, Output, Subject extends Machine<Input, Output>> 
   localNow(): Instant
   /** Starts a process with the record of the disk. Does nothing when one runs. */
   start(): void
-  /** Kills the process now. Each unfinished write is kept or lost. */
+  /** Kills the process now. Each unfinished write reaches the disk or is lost. */
   crash(): void
   /** Kills the process between two outputs, after it has carried out `count` more. `undefined` cancels that. */
   crashAfterOutputs(count: number | undefined): void

@@ -13,13 +13,13 @@ export interface TraceEntry {
 export interface Trace {
   /** Adds an event. The oldest one is dropped when the trace is full. */
   add(at: Instant, who: string, what: string, detail: unknown): void
-  /** The kept entries, oldest first. */
+  /** The remembered entries, oldest first. */
   entries(): readonly TraceEntry[]
   /** How many earlier entries were dropped. */
   readonly forgotten: number
 }
 
-/** @param entriesMax How many entries are kept. With 0 the trace costs nothing. */
+/** @param entriesMax How many entries the trace remembers. With 0 the trace costs nothing. */
 export function createTrace(entriesMax: number): Trace {
   invariant(Number.isSafeInteger(entriesMax) && entriesMax >= 0, 'a trace has a size')
   const ring: TraceEntry[] = []

@@ -20,7 +20,7 @@ import { canHaveBackup, lastSettledAttempt } from '../holder/backups.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
-import { keptAsOrphans } from '../holder/subtree.ts'
+import { stayingAsOrphans } from '../holder/subtree.ts'
 import { flag, has } from '../model/flags.ts'
 import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
@@ -219,7 +219,7 @@ export class FormerSessions {
       if (isListed && unsure.size === 0 && !hadPlaces) continue
       const unoffered = isListed ? unsure : this.#registry.sessions.get(session)?.locks.values()
       // The program must not take a lock for freed that stays here as an orphan.
-      const isKnown = keptAsOrphans(unoffered ?? []).size === 0
+      const isKnown = stayingAsOrphans(unoffered ?? []).size === 0
       this.#engine.send(to, { kind: 'session-told', former, heir, call, isKnown, isOver: true })
     }
   }

@@ -2,7 +2,7 @@ import { cycleBytesMax, stepBytesMax, stepsMax } from '../protocol/deadlock-mess
 import type { Step } from './cycles.ts'
 import { wordsOfParty } from './graph.ts'
 
-/** Bytes that are kept for the last line. */
+/** Bytes that are reserved for the last line. */
 const restBytes = 40
 
 /** Describes a cycle, one step in each line. The last line counts the steps that do not fit. */

@@ -92,7 +92,7 @@ export interface LockEngineOptions {
   /** Decides when trees move to another master. */
   readonly mastery?: Partial<MasteryTuning>
   /**
-   * Whether the engine keeps the only lock on a resource as one record (see `lone/`). Default true. A test sets
+   * Whether the engine keeps the only lock on a resource as one object (see `lone/`). Default true. A test sets
    * it to false, and sees that nothing changes except time and memory.
    */
   readonly loneLocks?: boolean

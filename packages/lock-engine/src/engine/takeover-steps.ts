@@ -16,7 +16,7 @@ import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
-/** A piece of a step builds or drops all records of a lock. So it counts as this many pieces of other work. */
+/** A piece of a step builds or drops all that the tables know of a lock. So it counts as this many pieces of other work. */
 const pieceWeight = 4
 
 export class TakeoverSteps {

@@ -78,7 +78,7 @@ function noteValue(
   lock.value = isNone ? noValue : { block, sequence, valid, isUnconfirmed: false }
 }
 
-/** Notes what a former master had granted, because its answer was lost. */
+/** Notes what an old master had granted, because its answer was lost. */
 function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
   lock.granted = held.mode

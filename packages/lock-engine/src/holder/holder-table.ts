@@ -293,7 +293,7 @@ export class HolderTable {
     this.#engine.send(sentTo, { kind: 'took', lock: number, takenOver, ask: attempt })
   }
 
-  /** Frees a lock that has an adopter, and leaves the value valid. A former master may send this message, too. */
+  /** Frees a lock that has an adopter, and leaves the value valid. An old master may send this message, too. */
   onAdopted(number: number): void {
     const lock = this.registry.locks.get(number)
     if (lock === undefined) return

@@ -4,7 +4,7 @@ import type { Mastery } from '../model/view.ts'
 /**
  * The masters of resources on which this node has no lock at present, so that the next use of a name costs no
  * lookup. An entry may be out of date. Then the master answers `not-master`. When there are too many entries,
- * the older half goes at once, so nothing has to be kept in order. A change of view clears all.
+ * the older half goes at once, so no list by age is needed. A change of view clears all.
  */
 export class KnownMasters {
   readonly #limit: number

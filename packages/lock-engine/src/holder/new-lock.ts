@@ -57,8 +57,8 @@ export function newLock(given: NewLock): HeldLock {
 
 /** A conversion with all its terms. Terms that the call does not name stay as they are on the lock. */
 export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAttributes): Pending {
-  const kept = lock.traits & (flag.notify | flag.alone | flag.keep | unnamed(call))
-  const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | kept
+  const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | unnamed(call))
+  const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | unchanged
   const { priority = lock.priority } = call
   const range = call.range === undefined ? lock.range : rangeOf(call)
   return pendingOf(call, { attempt: lock.attemptCount, flags, range, priority }, attributes)

@@ -37,16 +37,16 @@ function waits({ pending }: HeldLock): number {
  * The locks that stay when their session ends: granted persistent locks, and all their parents. A backup that nobody
  * has used does not stay, because its partner leaves the orphan.
  */
-export function keptAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> {
-  const kept = new Set<HeldLock>()
+export function stayingAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> {
+  const staying = new Set<HeldLock>()
   for (const lock of locks) {
     const { traits, granted, unlock } = lock
     const isHeld = granted !== undefined || isBeingInherited(lock)
     const stays = has(traits, flag.persistent) && !has(traits, flag.backup)
     if (!stays || !isHeld || unlock !== undefined) continue
-    for (let one: HeldLock | undefined = lock; one !== undefined; one = one.parent) kept.add(one)
+    for (let one: HeldLock | undefined = lock; one !== undefined; one = one.parent) staying.add(one)
   }
-  return kept
+  return staying
 }
 
 /**

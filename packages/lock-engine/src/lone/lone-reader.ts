@@ -96,7 +96,7 @@ export class LoneReader {
     for (const lone of this.#locks) {
       const key = keyOfLone(lone)
       const isDouble = masters.trees.get(key) !== undefined || holders.registry.trees.has(key)
-      invariant(!isDouble, 'a name has a lone lock or other records, never both')
+      invariant(!isDouble, 'a name has a lone lock or rows in other tables, never both')
       if (lone.session === 0) continue
       held += 1
       const isEnded = !holders.registry.sessions.has(lone.session)

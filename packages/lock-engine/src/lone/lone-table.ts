@@ -3,7 +3,7 @@ import { eraOf } from '../model/fencing-tokens.ts'
 import { type Common, counterOf, type LoneLock } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
 
-/** The table remembers so many shared records. Otherwise lockspaces that are used once would fill the memory. */
+/** The table remembers so many shared objects. Otherwise lockspaces that are used once would fill the memory. */
 const COMMONS_MAX = 4_096
 
 /** All lone locks of one node, by the names of their resources. Each session also has its own. */
@@ -52,7 +52,7 @@ export class LoneTable {
     return lone.counter
   }
 
-  /** Returns the record with these fields that all names share. */
+  /** Returns the object with these fields that all names share. */
   share(common: Common): Common {
     const { space, era, takenOver, entryAt } = common
     const last = this.#common
@@ -70,7 +70,7 @@ export class LoneTable {
     return shared
   }
 
-  /** Call this for each new view, because few names will want the records of the views before it. */
+  /** Call this for each new view, because few names will want the objects of the views before it. */
   forgetShared(): void {
     this.#commons.clear()
   }

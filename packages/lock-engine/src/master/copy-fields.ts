@@ -56,12 +56,12 @@ export interface PendingCall {
   readonly order: number
   /** The conversion has made the lock go down to NL. */
   readonly demoted: boolean
-  /** Present when a former master may have carried the conversion out. */
+  /** Present when an old master may have carried the conversion out. */
   readonly inDoubt: DueWrite | undefined
 }
 
 /**
- * Whether a conversion in doubt must still write the value block. `maybe`: the former master may have written it,
+ * Whether a conversion in doubt must still write the value block. `maybe`: the old master may have written it,
  * and others may have written since.
  */
 export type DueWrite = 'due' | 'maybe' | 'done'

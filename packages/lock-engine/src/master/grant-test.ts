@@ -81,7 +81,7 @@ function overtakesGrant(copy: WantingCopy, mode: LockMode): boolean {
   return !isBlocking(copy, head) && isGrantableWithout(backup, head)
 }
 
-/** True when a holder repeats a conversion that a former master has granted. That call has had its turn. */
+/** True when a holder repeats a conversion that an old master has granted. That call has had its turn. */
 function hasAlready({ granted, range, wanted, pending }: WantingCopy, mode: LockMode): boolean {
   if (granted === undefined || pending?.inDoubt === undefined) return false
   return neverWaits({ mode: granted, range }, { mode, range: wanted.range })

@@ -65,7 +65,7 @@ export function write(resource: Resource, { flags, value }: Terms): void {
   }
 }
 
-/** A former master may have written the value already, and granted other writers since. */
+/** An old master may have written the value already, and granted other writers since. */
 function writeOnce({ resource, pending }: MasterCopy, wanted: Terms): void {
   const state = pending?.inDoubt ?? 'due'
   if (state === 'due') write(resource, wanted)

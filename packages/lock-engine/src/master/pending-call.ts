@@ -1,6 +1,6 @@
 /**
  * What a master knows of a call that it has not answered finally: its place in the queue, and *corrections*. A
- * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or a former master
+ * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or an old master
  * granted the conversion. Each answer of the master carries the corrections.
  */
 import type { Held } from '../protocol/lock-messages.ts'
@@ -24,12 +24,12 @@ export function noteDemoted(copy: MasterCopy): void {
   copy.pending = { ...(copy.pending ?? plain), demoted: true }
 }
 
-/** A former master may have carried the conversion out. */
+/** An old master may have carried the conversion out. */
 export function noteInDoubt(copy: MasterCopy, write: DueWrite): void {
   copy.pending = { ...(copy.pending ?? plain), inDoubt: write }
 }
 
-/** The fields of an answer that correct the holder: the way down to NL, and a grant by a former master. */
+/** The fields of an answer that correct the holder: the way down to NL, and a grant by an old master. */
 export function correctionsOf(copy: MasterCopy): {
   readonly demoted?: boolean
   readonly held?: Held

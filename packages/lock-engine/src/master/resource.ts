@@ -81,7 +81,7 @@ export class Tree {
   }
 }
 
-/** The fields that have to be kept of a tree without locks. */
+/** All that the master must remember of a tree without locks. */
 export interface TreeFields extends Pick<Tree, 'key' | 'takenOver' | 'entryAt' | 'counter'> {}
 
 /** The place of the first lock in a queue. Others go before and behind it. */

@@ -6,10 +6,10 @@ import { keyOf, type ResourceKey } from './resource-key.ts'
 import type { EngineView } from './view.ts'
 
 /**
- * The only lock on a resource. This one record replaces the holder's lock, the master copy, the resource, and
+ * The only lock on a resource. This one object replaces the holder's lock, the master copy, the resource, and
  * its directory entry. With session 0 it stands for a name without a lock.
  *
- * Add no field lightly: each costs 8 bytes, and a node may have millions of these records.
+ * Add no field lightly: each costs 8 bytes, and a node may have millions of these objects.
  */
 export interface LoneLock {
   readonly name: string
@@ -24,7 +24,7 @@ export interface LoneLock {
   since: Instant
 }
 
-/** What a name has in common with many others. They share one record of it. */
+/** What a name has in common with many others. They share one such object. */
 export interface Common {
   readonly space: string
   /** The era in which the newest token was drawn. */

@@ -7,7 +7,7 @@
  *   master to holder            granted, queued, denied, unlocked, cancel-done, not-master, blocking, adopted
  *   master to directory         retire
  *   directory to master         retired
- *   new master to former one    taken
+ *   new master to old master    taken
  */
 import type { Check, Epoch, Millis, NodeId } from '@holdfast/primitives'
 import {
@@ -178,7 +178,7 @@ export type MasterMessage =
   | { readonly kind: 'adopted'; readonly lock: number }
 
 /**
- * The state of a converting lock that its holder may not know. A former master may have carried the conversion
+ * The state of a converting lock that its holder may not know. An old master may have carried the conversion
  * out, and its answer was lost.
  */
 export interface Held {

@@ -16,7 +16,7 @@ import { isLockId, isMode, isOwner, isPriority, isValue, termShape } from './loc
 
 /** What one node tells another about its locks after a change of view. */
 export type TransferRecord =
-  /** A holder to the new master: one lock, as the former master last confirmed it. */
+  /** A holder to the new master: one lock, as the old master last confirmed it. */
   | {
       readonly kind: 'lock'
       readonly key: ResourceKey
@@ -35,7 +35,7 @@ export type TransferRecord =
       readonly heldMs?: number
       readonly range?: LockRange
       readonly token?: bigint
-      /** A request or conversion that the former master had queued. */
+      /** A request or conversion that the old master had queued. */
       readonly queued?: QueuedRecord
       readonly conversion?: ConversionInFlight
       /** The pending conversion has made the lock go down to NL. */
@@ -53,8 +53,8 @@ export type TransferRecord =
     }
   /**
    * A holder to the node that may be the new master: what the unlock of a lock in PW or EX writes. The
-   * holder does not know whether the former master received that unlock. The value counts only if the
-   * former master reports that this lock could still write.
+   * holder does not know whether the old master received that unlock. The value counts only if the
+   * old master reports that this lock could still write.
    */
   | {
       readonly kind: 'final-write'
@@ -65,7 +65,7 @@ export type TransferRecord =
       /** The former lock that this lock had adopted. Both end together. */
       readonly adopted?: LockId
     }
-  /** A former master that is alive to the new one: the value block. One record for each 64 writers. */
+  /** An old master that is alive to the new one: the value block. One record for each 64 writers. */
   | {
       readonly kind: 'value'
       readonly key: ResourceKey
@@ -93,7 +93,7 @@ export type TransferRecord =
       readonly toldIn: Epoch
     }
 
-/** A lock that could write the value block at the former master. */
+/** A lock that could write the value block at the old master. */
 export interface WriterRecord extends LockId {
   /** The newest attempt of its holder that a master has granted. A denied, cancelled or queued one does not count. */
   readonly done: number
@@ -111,7 +111,7 @@ export interface QueuedRecord extends Terms {
 
 /**
  * A pending conversion that gives up a part of what the lock has, or that writes the value block as one of
- * several writers. The former master may have carried it out, and granted other locks since, while the answer
+ * several writers. The old master may have carried it out, and granted other locks since, while the answer
  * was lost. A living master reports that; otherwise the new master infers it from the other locks.
  */
 export interface ConversionInFlight {
@@ -123,7 +123,7 @@ export interface ConversionInFlight {
   readonly demote: boolean
 }
 
-/** An unlock that the former master may have received: what it does to the value block. */
+/** An unlock that the old master may have received: what it does to the value block. */
 export interface UnlockInFlight {
   readonly value?: Uint8Array
   readonly invalidate: boolean

@@ -13,7 +13,7 @@
  * moving by chance. If two nodes use a tree alike, one of them would have to be ahead by six standard deviations.
  *
  * Counting costs O(1), and allocates nothing once a node is known to use a tree. A tree that only this node uses
- * has no record at all, and an unused tree loses its record.
+ * has no counts at all, and an unused tree loses its counts.
  */
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
 import { candidatesOf } from '../model/rendezvous.ts'

@@ -1,9 +1,9 @@
 /**
- * The new master decides which mode and range a lock has, when the answer to its conversion was lost with the former master.
+ * The new master decides which mode and range a lock has, when the answer to its conversion was lost with the old master.
  *
  * A conversion upwards needs no decision: the lock has its old mode, and the conversion is queued or asked again. But a
- * conversion may also give something up, for example from PR to CW. The former master may have carried it out and granted the
- * old mode to others. A living former master reports the outcome for locks in PW or EX. For all other locks the new master
+ * conversion may also give something up, for example from PR to CW. The old master may have carried it out and granted the
+ * old mode to others. A living old master reports the outcome for locks in PW or EX. For all other locks the new master
  * infers the outcome from conflicts between the granted locks (`fitting-claims.ts`), as Linux dlm does. The inference is safe,
  * because the holder stopped relying on the old mode when it asked.
  *
@@ -84,7 +84,7 @@ function newClaimOf({ copy, conversion: { demote, mode, range } }: InFlight): Cl
 }
 
 /**
- * Gives the lock the mode and range that the former master had given it. The call itself stays queued, or is asked again. The
+ * Gives the lock the mode and range that the old master had given it. The call itself stays queued, or is asked again. The
  * conversion of a writer may have written the value block, so the holder's older value does not count.
  */
 function complete(master: MasterServices, inFlight: InFlight): void {
@@ -107,7 +107,7 @@ function renewToken(master: MasterServices, copy: MasterCopy): void {
   else if (!lacksToken(master, granted, resource)) copy.token = nextToken(master, resource, traits)
 }
 
-/** Calls keep the order in which the former master queued them. Each record has the place of its call. */
+/** Calls keep the order in which the old master queued them. Each record has the place of its call. */
 export function restoreOrder(resource: Resource): void {
   for (const queue of [resource.converting, resource.waiting]) {
     const inOrder = [...queue].sort(byPlace)

@@ -1,5 +1,5 @@
 /**
- * The new master infers which conversions the former master has carried out. A *claim* is a mode with a range. A lock with a
+ * The new master infers which conversions the old master has carried out. A *claim* is a mode with a range. A lock with a
  * conversion in flight has either its old claim, or has *moved on* to its new one. The true claims do not conflict. When the
  * old claims of two such locks conflict, either lock may have moved on. So the new master tries a claim, and follows all that
  * this claim forces on other locks (2-SAT).

@@ -76,7 +76,7 @@ export class HolderTakeover {
       this.#engine.send(from, { kind: 'let-go', lock })
   }
 
-  /** Repeats the calls that the former master left unanswered. The messages follow the transfers. */
+  /** Repeats the calls that the old master left unanswered. The messages follow the transfers. */
   *resume(): Job {
     for (const tree of this.#moved) {
       for (const lock of [...tree.locks]) yield this.#resend(lock)

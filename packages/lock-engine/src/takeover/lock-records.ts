@@ -108,7 +108,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
   })
 }
 
-/** The pending conversion, if the new master must know whether the former one has carried it out. */
+/** The pending conversion, if the new master must know whether the old one has carried it out. */
 export function conversionInFlight(lock: HeldLock): ConversionInFlight | undefined {
   const { granted, range, pending } = lock
   if (granted === undefined || pending?.kind !== 'convert') return undefined
@@ -125,7 +125,7 @@ function isOneOfSeveralWriters({ granted, range, owner }: HeldLock, { flags }: P
   return isShared && canWriteValue(granted) && has(flags, flag.useValue | flag.invalidate)
 }
 
-/** The unlock of a granted lock. The former master may have carried it out. */
+/** The unlock of a granted lock. The old master may have carried it out. */
 function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight | undefined {
   if (granted === undefined || unlock === undefined) return undefined
   const { invalidate, value } = unlock

@@ -17,7 +17,7 @@ export interface RebuiltResource {
   handedOver: Handover | undefined
 }
 
-/** From a former master that is alive: the value block, and every lock in PW or EX. */
+/** From an old master that is alive: the value block, and every lock in PW or EX. */
 interface Handover {
   readonly value: ValueBlock
   readonly writers: WriterRecord[]
@@ -27,7 +27,7 @@ interface Handover {
 
 /** The fields of a holder's record that the copy does not have. */
 export interface RebuiltLock {
-  /** A conversion that the former master may have carried out. */
+  /** A conversion that the old master may have carried out. */
   readonly conversion: ConversionInFlight | undefined
   /** Whether that conversion must still write the value block. */
   write: DueWrite

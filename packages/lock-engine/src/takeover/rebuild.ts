@@ -1,4 +1,4 @@
-/** Rebuilds a resource that was taken over, from what its holders and a living former master report. */
+/** Rebuilds a resource that was taken over, from what its holders and a living old master report. */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { backupInTheWay } from '../master/backups.ts'
 import { grant, pass } from '../master/granting.ts'

@@ -1,8 +1,8 @@
 /**
  * The new master chooses the value block of a resource that it has taken over.
  *
- * A living former master hands the value block over. A holder's value counts instead if its sequence number is higher: the
- * holder wrote it in a down-conversion that the former master did not get.
+ * A living old master hands the value block over. A holder's value counts instead if its sequence number is higher: the
+ * holder wrote it in a down-conversion that the old master did not get.
  *
  * After the loss of the master, the holders' values decide. A lock in CW, PR, PW or EX without a range and without an owner
  * excludes all other writers. So the value of that lock is current, unless a holder knows a higher number. Other values may be
@@ -73,7 +73,7 @@ function handedOverValue(rebuilt: RebuiltResource, newest: ValueBlock): ValueBlo
   // A holder that never read the value has marked it not valid in a down-conversion.
   if (known > value.sequence) return { ...value, valid: false, sequence: known }
   const reported = new Set([...resource.allCopies()].map(lockKey))
-  // A writer that nobody reports was lost, before or after the former master went.
+  // A writer that nobody reports was lost, before or after the old master went.
   const isThere = ({ partner, ...writer }: WriterRecord): boolean =>
     reported.has(lockKey(writer)) || (partner !== undefined && reported.has(lockKey(partner)))
   return writers.every(isThere) ? value : invalidated(value)

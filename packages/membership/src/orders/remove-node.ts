@@ -18,8 +18,8 @@ export const removeNode: OrderReader = ([node, ...rest]) => {
       view.voters.every((voter) => voter.node !== node),
     faultOf: (view) => memberOf(view, node) && `${node} is a member of the cluster: stop it first`,
     carryOut(view) {
-      const kept = view.tieBreaker === node ? withoutTieBreaker(view) : view
-      return { ...kept, voters: view.voters.filter((voter) => voter.node !== node) }
+      const base = view.tieBreaker === node ? withoutTieBreaker(view) : view
+      return { ...base, voters: view.voters.filter((voter) => voter.node !== node) }
     },
   }
 }

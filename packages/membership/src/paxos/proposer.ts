@@ -23,7 +23,7 @@ import {
 import { nominate } from '../succession.ts'
 import { isVoterOf, type ProcessId, type View } from '../view.ts'
 
-/** Answers kept for each question. Further ones replace the oldest. */
+/** How many answers the leader remembers for each question. Further ones replace the oldest. */
 const REPLIES_MAX = 256
 
 export function toReply(

@@ -52,7 +52,7 @@ export class Outgoing {
   }
 
   /**
-   * True when the program should ask for no new locks. Half of the room is kept for calls on its present
+   * True when the program should ask for no new locks. Half of the room is reserved for calls on its present
    * locks.
    */
   get isCrowded(): boolean {

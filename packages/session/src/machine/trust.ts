@@ -26,7 +26,7 @@ interface Ping {
 /**
  * The instant until which a client may trust its locks after a pong, by its own clock.
  *
- * The node read the ping no earlier than the client sent it. From then on it kept the session for
+ * The node read the ping no earlier than the client sent it. From then on it held the session open for
  * `leaseMs`, and had the right to act for `authorityMs`, both by its own clock. The node's clock may be the
  * fastest allowed and the client's the slowest. So the client trusts only that part of the shorter length which ends in
  * time even then (the lease inequality).

@@ -9,7 +9,7 @@
 import { defined } from '@holdfast/primitives'
 import { isWaiting } from '../../continuation/awaited-places.ts'
 import type { HeldLock } from '../../holder/lock.ts'
-import { keptAsOrphans } from '../../holder/subtree.ts'
+import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isBackupInUse } from '../../master/backups.ts'
 import type { MasterCopy, Resource } from '../../master/resource.ts'
 import { flag, has } from '../../model/flags.ts'
@@ -123,7 +123,7 @@ function orphansOf(
   { holders: { registry } }: Tables,
   chosen: ReadonlyMap<number, Chosen>,
 ): ReadonlyMap<number, readonly HeldLock[]> {
-  const coming = [...keptAsOrphans(registry.locks.each())].filter(
+  const coming = [...stayingAsOrphans(registry.locks.each())].filter(
     ({ session }) => !chosen.has(session) && registry.sessions.get(session)?.isContinued !== true,
   )
   const saved = [...new Set([...coming, ...registry.orphans])].filter(

@@ -80,7 +80,7 @@ describe('somebody has it open', () => {
     forgeAnswer(world, { value: Uint8Array.of(2, 0, 0) })
     world.settle()
     expect(call().said).toBe(
-      'somebody has this lockspace open, but its attributes are stored in version 2, this node reads version 1',
+      'somebody has this lockspace open, but its attributes are kept in version 2, this node reads version 1',
     )
     expect(internalLocks(world)).toEqual(['3: 3 PR'])
   })

@@ -13,7 +13,7 @@
  *                          └◄─ granted, queued, denied, unlocked, blocking ─┘
  *
  * A message of a node to itself takes the same way, and never leaves the node. So an operation on a local
- * master costs no network message. `dispatch.ts` gives each message to its table. `lock-messages.ts` has the messages
+ * master costs no network message. `dispatch.ts` gives each message to its table. `protocol/` has the messages
  * that the picture leaves out.
  *
  * Most locks need no message at all: `session-inputs.ts` offers each call to `lone/` first. This file unfolds a lone
@@ -44,7 +44,7 @@
  *                ──► lone          unfold this lock
  *   takeover     ──► each folder   rewrite the tables, or announce the view (`takeover-steps.ts`)
  *
- * Only `takeover/` writes to the locks of another table. All folders share the services of `services.ts`. Through them
+ * Only `takeover/` writes to the locks of another table. All folders share what is in `services/`. Through them
  * a table sends messages and events, reads the attributes of lockspaces, and learns which takeovers are superseded.
  */
 
@@ -286,9 +286,9 @@ class Engine implements LockEngine {
   }
 
   sessionsWithLocks(): readonly number[] {
-    const { sessions, leftBy } = this.#tables.holders.registry
+    const { sessions, leftBehind } = this.#tables.holders.registry
     const open = [...sessions].filter(([, { locks, lone }]) => locks.size + lone.size > 0)
-    return [...new Set([...leftBy.keys(), ...open.map(([session]) => session)])]
+    return [...new Set([...leftBehind.keys(), ...open.map(([session]) => session)])]
   }
 
   isLeaving(session: number): boolean {
@@ -300,8 +300,8 @@ class Engine implements LockEngine {
   }
 
   knows(session: number): boolean {
-    const { sessions, leftBy } = this.#tables.holders.registry
-    return sessions.has(session) || leftBy.has(session)
+    const { sessions, leftBehind } = this.#tables.holders.registry
+    return sessions.has(session) || leftBehind.has(session)
   }
 
   countsOf(session: number): SessionCounts {

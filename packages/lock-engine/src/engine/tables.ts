@@ -87,9 +87,9 @@ export class Tables implements MasterServices, LockTables {
   #candidates: readonly Candidate[] = []
   #outputs: EngineOutput[] = []
   /** Messages of this node to itself, oldest first. */
-  readonly #own = new Fifo<EngineMessage>()
+  readonly #ownMessages = new Fifo<EngineMessage>()
   /** Events for the engine's own session. Its locks keep lockspaces open. */
-  readonly #internal = new Fifo<EngineEvent>()
+  readonly #internalEvents = new Fifo<EngineEvent>()
 
   constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
@@ -127,7 +127,7 @@ export class Tables implements MasterServices, LockTables {
     this.holders.openSession(internalSession, 'lockspaces')
   }
 
-  put(output: EngineOutput): void {
+  emit(output: EngineOutput): void {
     this.#outputs.push(output)
   }
 
@@ -186,11 +186,11 @@ export class Tables implements MasterServices, LockTables {
     this.masters.passes.add(resource, freed)
   }
 
-  looked(calls: number): void {
+  countLooks(calls: number): void {
     this.longWork.spend(calls)
   }
 
-  ended(copy: MasterCopy): void {
+  forgetCopy(copy: MasterCopy): void {
     this.masters.copies.delete(copy)
   }
 
@@ -198,7 +198,7 @@ export class Tables implements MasterServices, LockTables {
     this.masters.trees.awaitHeard(copy)
   }
 
-  used(key: ResourceKey, by: NodeId): void {
+  noteUse(key: ResourceKey, by: NodeId): void {
     this.activity.count(key, by, this.now)
   }
 
@@ -213,13 +213,13 @@ export class Tables implements MasterServices, LockTables {
   }
 
   send(to: NodeId, message: EngineMessage): void {
-    if (to === this.view.self) this.#own.push(message)
+    if (to === this.view.self) this.#ownMessages.push(message)
     else this.#outputs.push({ kind: 'send', to, message })
   }
 
   event(session: number, event: EngineEvent): void {
-    if (session === internalSession) this.#internal.push(event)
-    else if (this.holders.isHeard(session)) this.#outputs.push({ kind: 'event', session, event })
+    if (session === internalSession) this.#internalEvents.push(event)
+    else if (this.holders.getsEvents(session)) this.#outputs.push({ kind: 'event', session, event })
   }
 
   observe(fact: EngineFact | SearchFact): void {
@@ -233,8 +233,8 @@ export class Tables implements MasterServices, LockTables {
 
   /** Handles one such message. Returns false when there was none. */
   handleOwnMessage(): boolean {
-    const message = this.#own.take()
-    const event = message === undefined ? this.#internal.take() : undefined
+    const message = this.#ownMessages.take()
+    const event = message === undefined ? this.#internalEvents.take() : undefined
     if (message !== undefined) this.#onOwn(message)
     else if (event !== undefined) this.spaces.onInternalEvent(event)
     return message !== undefined || event !== undefined

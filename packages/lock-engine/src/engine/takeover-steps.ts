@@ -1,5 +1,5 @@
 /**
- * The steps of a change of view, in the order in which recovery calls them. The README of this folder follows one
+ * The steps of a change of view, in the order in which recovery calls them. `takeover/README.md` follows one
  * lock through them.
  *
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
@@ -23,10 +23,10 @@ export class TakeoverSteps {
   readonly #tables: Tables
   readonly #portion: number
   readonly #orphans: LeftOrphans
-  #lost: ReadonlySet<NodeId> = new Set()
+  #lostNodes: ReadonlySet<NodeId> = new Set()
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
-  #locks: Transfer[] = []
-  /** The entries for directory nodes. Recovery takes them after `#locks`. */
+  #lockTransfers: Transfer[] = []
+  /** The entries for directory nodes. Recovery takes them after `#lockTransfers`. */
   #entries: Iterator<Transfer | undefined, void> | undefined
   #hasRest = false
 
@@ -38,7 +38,7 @@ export class TakeoverSteps {
 
   /** True while the tables are halfway through a step (S1). */
   get isPaused(): boolean {
-    return this.#hasRest || this.#locks.length > 0
+    return this.#hasRest || this.#lockTransfers.length > 0
   }
 
   *install(view: EngineView): Job {
@@ -63,14 +63,14 @@ export class TakeoverSteps {
       members: view.members.map(({ id }) => id),
       lost: died,
     })
-    this.#lost = change.lost
-    this.#locks = values.concat(locks).reverse()
+    this.#lostNodes = change.lost
+    this.#lockTransfers = values.concat(locks).reverse()
     this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
   }
 
   transfers(): Portion {
-    const transfers = this.#locks.splice(-this.#portion).reverse()
-    if (this.#locks.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
+    const transfers = this.#lockTransfers.splice(-this.#portion).reverse()
+    if (this.#lockTransfers.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
     for (
       let left = this.#tables.limits.portion;
       left > 0 && this.#entries !== undefined;
@@ -86,7 +86,7 @@ export class TakeoverSteps {
 
   *resume(): Job {
     const { continuations, takeover } = this.#tables
-    continuations.install(this.#lost)
+    continuations.install(this.#lostNodes)
     yield* takeover.holder.resume()
     yield* this.#handleOwnMessages()
   }

@@ -4,7 +4,7 @@ import { flag, has } from '../model/flags.ts'
 import { ownerLengthMax, priorityMax } from '../model/limits.ts'
 import { canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
-import { rangeFault, spelled } from '../model/range.ts'
+import { partOrWhole, rangeFault } from '../model/range.ts'
 import { nameBelowFault, nameFault, spaceOf } from '../model/resource-key.ts'
 import { valueMove } from '../model/value-block.ts'
 import type { HeldLock } from './lock.ts'
@@ -118,7 +118,7 @@ export function convertFault(
 /** Finds terms of waiting on a conversion that never waits. */
 function waitFault(lock: HeldLock, granted: LockMode, convert: Convert): string | undefined {
   const from = { mode: granted, range: lock.range }
-  const range = convert.range === undefined ? lock.range : spelled(convert.range)
+  const range = convert.range === undefined ? lock.range : partOrWhole(convert.range)
   const to = { mode: convert.mode, range }
   if (convert.queueFair && neverWaits(from, to)) return neverWaitsFault(from, to, 'queueFair')
   if (!isDown(from, to)) return undefined
@@ -175,8 +175,8 @@ function orphanFault(
   { granted, pending, traits }: HeldLock,
   { value, invalidate, subtree, force }: UnlockCall,
 ): string | undefined {
-  const hasMore = [value, invalidate, subtree, force].some(Boolean)
-  if (hasMore)
+  const hasOtherOptions = [value, invalidate, subtree, force].some(Boolean)
+  if (hasOtherOptions)
     return 'orphan: not with value, invalidate, subtree or force: leave them out, and write a value by a conversion first'
   if (has(traits, flag.backup))
     return 'orphan: a backup cannot become one: unlock it without the flag, and use the flag in the first session'

@@ -61,9 +61,9 @@ export function endPending(
   lock.pending = undefined
   lock.demoted = false
   if (pending.call === undefined) return
-  const told = demoted ? { ...details, demoted } : details
+  const allDetails = demoted ? { ...details, demoted } : details
   if (pending.isLost === true) complete(engine, lock, { call: pending.call, outcome: 'lost' }, true)
-  else complete(engine, lock, { call: pending.call, outcome, details: told })
+  else complete(engine, lock, { call: pending.call, outcome, details: allDetails })
 }
 
 /**
@@ -75,9 +75,9 @@ export function endCancel(engine: Services, lock: HeldLock, outcome: Outcome): v
   if (cancel === undefined) return
   lock.cancel = undefined
   const { call, group } = cancel
-  const told = cancel.outcome === 'timed-out' ? 'nothing-to-cancel' : outcome
-  if (call !== undefined) complete(engine, lock, { call, outcome: told })
-  if (group !== undefined) endOne(engine, group, lock, outcome === 'cancelled')
+  const ownOutcome = cancel.outcome === 'timed-out' ? 'nothing-to-cancel' : outcome
+  if (call !== undefined) complete(engine, lock, { call, outcome: ownOutcome })
+  if (group !== undefined) countInGroup(engine, group, lock, outcome === 'cancelled')
 }
 
 /**
@@ -97,28 +97,28 @@ export function endUnlock(engine: Services, lock: HeldLock): void {
   lock.token = undefined
   const { call, joined, groups } = unlock
   if (call !== undefined) complete(engine, lock, { call, outcome: 'unlocked' })
-  for (const each of joined) complete(engine, lock, { call: each, outcome: 'unlocked' })
-  for (const group of groups) endOne(engine, group, lock, true)
+  for (const joinedCall of joined) complete(engine, lock, { call: joinedCall, outcome: 'unlocked' })
+  for (const group of groups) countInGroup(engine, group, lock, true)
 }
 
-/** A subtree call is done with one lock. `happened`: the call unlocked or cancelled something. */
-function endOne(engine: Services, group: Group, lock: HeldLock, happened: boolean): void {
-  group.waitsFor -= 1
-  if (happened) group.cancelled = true
-  if (happened && lock !== group.lock) group.also.push(lock.sessionLock)
+/** A subtree call is done with one lock. `hadEffect`: the call unlocked or cancelled something. */
+function countInGroup(engine: Services, group: Group, lock: HeldLock, hadEffect: boolean): void {
+  group.locksLeft -= 1
+  if (hadEffect) group.hadEffect = true
+  if (hadEffect && lock !== group.lock) group.also.push(lock.sessionLock)
   endGroup(engine, group)
 }
 
 /** Ends a subtree call when it is done with all its locks. */
 export function endGroup(
   engine: Services,
-  { call, lock, kind, waitsFor, also, cancelled }: Group,
+  { call, lock, kind, locksLeft, also, hadEffect }: Group,
 ): void {
-  if (waitsFor > 0) return
+  if (locksLeft > 0) return
   const details = { also }
   // With `below` the lock itself stays as it was.
   if (kind === 'unlock') complete(engine, lock, { call, outcome: 'unlocked', details }, false)
-  else if (cancelled) complete(engine, lock, { call, outcome: 'cancelled', details })
+  else if (hadEffect) complete(engine, lock, { call, outcome: 'cancelled', details })
   else complete(engine, lock, { call, outcome: 'nothing-to-cancel' })
 }
 

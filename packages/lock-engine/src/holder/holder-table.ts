@@ -33,7 +33,6 @@ import {
 import { canHaveBackup } from './backups.ts'
 import { endUnsent } from './completions.ts'
 import {
-  believe,
   forgetLostHolders,
   type HeldLock,
   hasConfirmed,
@@ -41,6 +40,7 @@ import {
   type KnownTree,
   newUnlock,
   noteAdopted,
+  noteMaster,
 } from './lock.ts'
 import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
@@ -61,7 +61,7 @@ export class HolderTable {
   readonly calls: SessionCalls
   readonly lone: LoneIndex
   readonly #clocks = new WaitClocks()
-  /** Names whose lookups lead nowhere at the moment, and when to look them up again. */
+  /** Trees whose last lookups found no master, and when to look them up again. */
   readonly #paused = new Map<KnownTree, Instant>()
 
   constructor(
@@ -110,7 +110,7 @@ export class HolderTable {
   }
 
   /** False for a session that has ended, or that another session continues. */
-  isHeard(session: number): boolean {
+  getsEvents(session: number): boolean {
     const entry = this.registry.sessions.get(session)
     return entry !== undefined && entry.isContinued !== true
   }
@@ -178,7 +178,7 @@ export class HolderTable {
     if (lock === undefined || this.lookupKey(from, number) === undefined) return
     lock.tree.lookup = undefined
     lock.sentTo = undefined
-    believe(lock.tree, mastery)
+    noteMaster(lock.tree, mastery)
     sendPending(this.#engine, lock)
     this.#masterKnown(lock.tree)
   }
@@ -209,7 +209,7 @@ export class HolderTable {
       tree.lookups = 0
       // A node that grants or queues was the master then, whatever this node believed before.
       const isMaster = mastery === undefined || answer.kind !== 'denied'
-      if (isMaster) believe(tree, { master: from, takenOver: answer.takenOver })
+      if (isMaster) noteMaster(tree, { master: from, takenOver: answer.takenOver })
       lock.sentFor = answer.takenOver
     }
     this.#answer(lock, answer, epoch)
@@ -263,7 +263,7 @@ export class HolderTable {
     if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
     onGranted(this.#engine, lock, answer)
     if (has(lock.traits, flag.backup) || !(isInherited || answer.adopted?.from)) return
-    this.#sayTook(lock)
+    this.#sendTook(lock)
     if (this.registry.sessions.get(lock.session)?.isContinued !== true) return
     // The next heir gets the lock only after the former holder has let go (C2). The earlier cancel did not show that.
     lock.attemptCount += 1
@@ -277,13 +277,13 @@ export class HolderTable {
       lock.traits &= ~flag.backup
       // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
       const { pending } = lock
-      if (pending === undefined) this.#sayTook(lock)
+      if (pending === undefined) this.#sendTook(lock)
       else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
     }
   }
 
   /** Confirms the adoption, so that the former holder can let go of its lock. A used backup adopts its partner. */
-  #sayTook(lock: HeldLock): void {
+  #sendTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, attemptCount: attempt } = lock
     if (lock.partner !== undefined) noteAdopted(lock, lock.partner)
     lock.partner = undefined

@@ -62,15 +62,15 @@ export interface Unlock extends FollowUp {
   readonly ended: boolean
 }
 
-/** One call over a subtree. It completes when it is done with all its locks. */
+/** One call over a subtree. It completes when no lock is left to unlock or cancel. */
 export interface Group {
   readonly call: number
   readonly lock: HeldLock
   readonly kind: 'unlock' | 'cancel'
-  waitsFor: number
+  locksLeft: number
   /** Other locks of the session that the call ended, or whose calls it ended. */
   readonly also: number[]
-  cancelled: boolean
+  hadEffect: boolean
 }
 
 /** The value block, as far as a holder knows it. */
@@ -93,7 +93,7 @@ export const noValue: KnownValue = {
   isUnconfirmed: false,
 }
 
-/** From the request to the end of the lock. */
+/** The fields that a lock has all its life. */
 interface Identity {
   /** Names the lock between nodes. Never reused while the process lives. */
   readonly number: number
@@ -206,9 +206,9 @@ export function forgetLostHolders(lock: HeldLock, isLost: (node: NodeId) => bool
 /** An unlock that is not sent yet. */
 export function newUnlock(
   { attemptCount: attempt }: HeldLock,
-  given: Partial<Unlock> = {},
+  fields: Partial<Unlock> = {},
 ): Unlock {
-  const { call, groups = [], value, invalidate = false, ended = false } = given
+  const { call, groups = [], value, invalidate = false, ended = false } = fields
   return { call, joined: [], groups, value, invalidate, ended, attempt, sent: false }
 }
 
@@ -220,10 +220,10 @@ export function forgetSending({ cancel, survival, unlock }: HeldLock): void {
 }
 
 /** Notes the master that an answer names, unless the tree has a confirmed lock (H5 in `holder-table.ts`). */
-export function believe(tree: KnownTree, told: Mastery): void {
+export function noteMaster(tree: KnownTree, named: Mastery): void {
   const { mastery } = tree
-  if (mastery?.master === told.master && mastery.takenOver === told.takenOver) return
-  if (mastery === undefined || !hasConfirmed(tree)) tree.mastery = told
+  if (mastery?.master === named.master && mastery.takenOver === named.takenOver) return
+  if (mastery === undefined || !hasConfirmed(tree)) tree.mastery = named
 }
 
 export function hasConfirmed({ locks }: KnownTree): boolean {

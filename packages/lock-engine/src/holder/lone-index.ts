@@ -134,11 +134,11 @@ function isLikeLone(held: HeldLock): boolean {
   const { session, granted, traits, priority, wasSent, demoted, value } = held
   const isAtRest = granted !== undefined && wasSent && !value.isUnconfirmed && !demoted
   const isPlain = (traits & ~loneTraits) === 0 && priority === priorityDefault
-  return isAtRest && isPlain && session !== internalSession && !hasMore(held)
+  return isAtRest && isPlain && session !== internalSession && !hasExtras(held)
 }
 
-function hasMore(held: HeldLock): boolean {
+function hasExtras(held: HeldLock): boolean {
   const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
   const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
-  return others.some((each) => each !== undefined)
+  return others.some((field) => field !== undefined)
 }

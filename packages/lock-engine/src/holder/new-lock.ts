@@ -2,7 +2,7 @@ import type { Draft } from '@holdfast/primitives'
 import { flag, flagsOf, has, traits } from '../model/flags.ts'
 import { deadlockMsDefault, priorityDefault } from '../model/limits.ts'
 import type { EngineCall, LockRange, SpaceAttributes } from '../model/messages.ts'
-import { ownRange, spelled } from '../model/range.ts'
+import { ownRange, partOrWhole } from '../model/range.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { ownBytes } from '../model/value-block.ts'
 import { type HeldLock, type KnownTree, noValue, type Pending } from './lock.ts'
@@ -21,8 +21,8 @@ export interface NewLock {
 }
 
 /** A lock that no other node knows yet. */
-export function newLock(given: NewLock): HeldLock {
-  const { call, session, number, key, tree, parent, attributes } = given
+export function newLock(fields: NewLock): HeldLock {
+  const { call, session, number, key, tree, parent, attributes } = fields
   const flags = flagsOfNew(call, attributes)
   const { priority = priorityDefault } = call.kind === 'request' ? call : {}
   const range = call.kind === 'request' ? rangeOf(call) : undefined
@@ -57,7 +57,7 @@ export function newLock(given: NewLock): HeldLock {
 
 /** A conversion with all its terms. Terms that the call does not name stay as they are on the lock. */
 export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAttributes): Pending {
-  const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | unnamed(call))
+  const unchanged = lock.traits & (flag.notify | flag.alone | flag.keep | flagsLeftOpen(call))
   const flags = flagsOf(call as unknown as Readonly<Record<string, unknown>>) | unchanged
   const { priority = lock.priority } = call
   const range = call.range === undefined ? lock.range : rangeOf(call)
@@ -65,11 +65,12 @@ export function newConversion(lock: HeldLock, call: Convert, attributes: SpaceAt
 }
 
 function rangeOf({ range }: Pick<Convert, 'range'>): LockRange | undefined {
-  const part = spelled(range)
+  const part = partOrWhole(range)
   return part === undefined ? undefined : ownRange(part)
 }
 
-function unnamed({ persistent, noDeadlockBlock }: Convert): number {
+/** The flags that a conversion may set or clear, and does not name. */
+function flagsLeftOpen({ persistent, noDeadlockBlock }: Convert): number {
   const stays = persistent === undefined ? flag.persistent : 0
   return stays | (noDeadlockBlock === undefined ? flag.noDeadlockBlock : 0)
 }
@@ -80,7 +81,7 @@ function flagsOfNew(call: NewLockCall, { mastering }: SpaceAttributes): number {
   return named | hashed | (call.kind === 'adopt' ? flag.adopt : 0)
 }
 
-interface Wish extends Pick<Pending, 'attempt' | 'flags'> {
+interface CallTerms extends Pick<Pending, 'attempt' | 'flags'> {
   readonly range: LockRange | undefined
   readonly priority: number
 }
@@ -88,10 +89,10 @@ interface Wish extends Pick<Pending, 'attempt' | 'flags'> {
 /** Leaves out defaults, so that they cost nothing in messages. */
 function pendingOf(
   call: NewLockCall | Convert,
-  wish: Wish,
+  terms: CallTerms,
   { deadlockMs }: SpaceAttributes,
 ): Pending {
-  const { attempt, flags, range, priority } = wish
+  const { attempt, flags, range, priority } = terms
   const kind = call.kind === 'convert' ? 'convert' : 'request'
   const pending: Draft<Pending> = { kind, call: call.call, attempt, mode: call.mode, flags }
   if (range !== undefined) pending.range = range

@@ -18,10 +18,7 @@ export interface SessionLocks {
   ticket?: string | undefined
   /** True when another session continues this one. Then this session can make no more calls. */
   isContinued?: boolean
-  /**
-   * What each lock was below when that began, by the session's numbers. A lock goes to its new holder before
-   * those below it.
-   */
+  /** The parent of each lock when the continuation began, because a parent moves before the locks below it. */
   parents?: ReadonlyMap<number, number>
 }
 
@@ -34,16 +31,16 @@ export class LockRegistry {
   readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
   /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
-  readonly leftBy: Map<number, number> = new Map()
+  readonly leftBehind: Map<number, number> = new Map()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
   loneCount = 0
   readonly #byOwner = new Map<string, Set<HeldLock>>()
-  readonly #known: KnownMasters
-  #next = 1
+  readonly #knownMasters: KnownMasters
+  #lastNumber = 0
 
   constructor(knownMastersMax: number) {
-    this.#known = new KnownMasters(knownMastersMax)
+    this.#knownMasters = new KnownMasters(knownMastersMax)
   }
 
   /** How many locks the sessions have, in any state. */
@@ -52,8 +49,8 @@ export class LockRegistry {
   }
 
   nextNumber(): number {
-    this.#next += 1
-    return this.#next - 1
+    this.#lastNumber += 1
+    return this.#lastNumber
   }
 
   add(entry: SessionLocks, lock: HeldLock): void {
@@ -64,14 +61,14 @@ export class LockRegistry {
   /** Adds the orphan of a node that has left. */
   addOrphan(lock: HeldLock): void {
     this.orphans.add(lock)
-    this.countLeft(lock.session, 1)
+    this.countLeftBehind(lock.session, 1)
     this.#add(lock)
   }
 
   /** Takes a lock from its open session and from the lock above it. The lock itself stays. */
   takeFromSession(lock: HeldLock): void {
     this.sessions.get(lock.session)?.locks.delete(lock.sessionLock)
-    this.countLeft(lock.session, 1)
+    this.countLeftBehind(lock.session, 1)
     lock.parent?.below?.delete(lock)
     lock.parent = undefined
   }
@@ -96,20 +93,20 @@ export class LockRegistry {
     for (const below of lock.below ?? []) below.parent = undefined
     const locks = this.sessions.get(lock.session)?.locks
     if (locks?.get(lock.sessionLock) === lock) locks.delete(lock.sessionLock)
-    else if (wasThere) this.countLeft(lock.session, -1)
+    else if (wasThere) this.countLeftBehind(lock.session, -1)
     tree.locks.delete(lock)
     tree.unsent.delete(lock)
     if (tree.locks.size > 0) return false
     this.trees.delete(tree.key)
-    if (tree.mastery !== undefined) this.#known.remember(tree.key, tree.mastery)
-    else this.#known.forget(tree.key)
+    if (tree.mastery !== undefined) this.#knownMasters.remember(tree.key, tree.mastery)
+    else this.#knownMasters.forget(tree.key)
     return true
   }
 
-  countLeft(session: number, more: number): void {
-    const left = (this.leftBy.get(session) ?? 0) + more
-    if (left > 0) this.leftBy.set(session, left)
-    else this.leftBy.delete(session)
+  countLeftBehind(session: number, change: number): void {
+    const left = (this.leftBehind.get(session) ?? 0) + change
+    if (left > 0) this.leftBehind.set(session, left)
+    else this.leftBehind.delete(session)
   }
 
   treeFor(root: ResourceKey): KnownTree {
@@ -117,7 +114,7 @@ export class LockRegistry {
     if (known !== undefined) return known
     const tree: KnownTree = {
       key: root,
-      mastery: this.#known.get(root),
+      mastery: this.#knownMasters.get(root),
       locks: new SmallSet(),
       lookup: undefined,
       unsent: new SmallSet(),
@@ -129,7 +126,7 @@ export class LockRegistry {
 
   /** Call this after a change of view, because the remembered masters may be out of date. */
   forgetMasters(): void {
-    this.#known.clear()
+    this.#knownMasters.clear()
   }
 
   /** Marks a session as continued, so that the engine takes no more calls from it. Returns true the first time. */
@@ -156,7 +153,7 @@ export class LockRegistry {
   }
 
   orphanOf(session: number, sessionLock: number): HeldLock | undefined {
-    if (!this.leftBy.has(session)) return undefined
+    if (!this.leftBehind.has(session)) return undefined
     for (const lock of this.orphans) {
       if (lock.session === session && lock.sessionLock === sessionLock) return lock
     }

@@ -6,12 +6,12 @@ import type { HeldLock } from './lock.ts'
 export function atOrBelow(lock: HeldLock): readonly HeldLock[] {
   const found = [lock]
   // The array grows during this loop.
-  for (const { below } of found) for (const one of below ?? []) found.push(one)
+  for (const { below } of found) for (const child of below ?? []) found.push(child)
   return found
 }
 
 /** False for a lock whose request has failed, and that only waits for the answer to a cancel. */
-export function isThere({ granted, pending }: HeldLock): boolean {
+export function isGrantedOrPending({ granted, pending }: HeldLock): boolean {
   return granted !== undefined || pending !== undefined
 }
 
@@ -44,7 +44,7 @@ export function stayingAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLoc
     const isHeld = granted !== undefined || isBeingInherited(lock)
     const stays = has(traits, flag.persistent) && !has(traits, flag.backup)
     if (!stays || !isHeld || unlock !== undefined) continue
-    for (let one: HeldLock | undefined = lock; one !== undefined; one = one.parent) staying.add(one)
+    for (let at: HeldLock | undefined = lock; at !== undefined; at = at.parent) staying.add(at)
   }
   return staying
 }

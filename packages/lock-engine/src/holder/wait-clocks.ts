@@ -48,11 +48,11 @@ export class WaitClocks {
     return this.#ends.next()
   }
 
-  takeDue(now: Instant, most: number): readonly HeldLock[] {
+  takeDue(now: Instant, limit: number): readonly HeldLock[] {
     const due: HeldLock[] = []
     for (let end = this.#ends.takeDue(now); end !== undefined; end = this.#ends.takeDue(now)) {
       this.#running.delete(end.lock)
-      if (due.push(end.lock) === most) break
+      if (due.push(end.lock) === limit) break
     }
     return due
   }

@@ -66,12 +66,12 @@ function checkQueues(resource: Resource): void {
 function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): void {
   const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
   const locks = numberLocks(holders)
-  holders.forEach((one, index) => {
+  holders.forEach((copy, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {
       const other = holders[next]
       if (other === undefined || locks[index] === locks[next]) continue
-      if (!isLeftOver(one, other, adoptions) && !isLeftOver(other, one, adoptions))
-        checkPair(one, other)
+      if (!isLeftOver(copy, other, adoptions) && !isLeftOver(other, copy, adoptions))
+        checkPair(copy, other)
     }
   })
   if (passes.has(resource)) return
@@ -81,7 +81,7 @@ function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): vo
       const isStuck =
         backup === undefined
           ? grantableMode(resource, copy, 'queued') !== undefined
-          : isGrantableWithout(backup, copy) && backup.notified?.ofTry !== 'EX'
+          : isGrantableWithout(backup, copy) && backup.notified?.ofDenied !== 'EX'
       invariant(!isStuck, 'nothing stays queued that the rules would grant')
     }
   }
@@ -95,7 +95,7 @@ function numberLocks(all: readonly MasterCopy[]): readonly number[] {
   let numbers = all.map((_, at) => at)
   for (const [at, copy] of all.entries()) {
     const from = copy.survival?.adopted?.from
-    const former = from && all.find((one) => isSameLock(one, from) && !isOrphan(one))
+    const former = from && all.find((other) => isSameLock(other, from) && !isOrphan(other))
     for (const same of [partnerOf(copy), former]) {
       if (same === undefined) continue
       const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(same)]]

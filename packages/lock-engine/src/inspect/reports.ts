@@ -23,7 +23,7 @@ interface AllLocks extends LockTables {
   readonly locks: LocksHere
 }
 
-/** A bound on the length of a turn: resources and locks that one report looks at. */
+/** The most resources and locks that one report looks at, so that it cannot block the event loop. */
 const looksMax = 100_000
 
 /** One lock at its master. */
@@ -115,7 +115,7 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
     const isOrphan =
       survival?.orphan !== undefined || program === undefined || program.isContinued === true
     const marks = { orphan: isOrphan, unlocking: unlock !== undefined }
-    const relied = has(lock.traits, flag.backup) ? {} : reliable(lock)
+    const relied = has(lock.traits, flag.backup) ? {} : reliableGrant(lock)
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }
     return defined<HeldReport>({ resource: nameOf(key), session, lock: sessionLock, ...facts })
   })
@@ -136,7 +136,7 @@ function heldLone(lone: LoneLock): HeldReport {
 }
 
 /** The mode and range that the session may rely on. */
-function reliable(lock: HeldLock): Pick<HeldReport, 'granted' | 'range'> {
+function reliableGrant(lock: HeldLock): Pick<HeldReport, 'granted' | 'range'> {
   const { granted, range } = lock
   if (granted === undefined) return {}
   const moving = conversionInFlight(lock)

@@ -1,6 +1,6 @@
 import type { Epoch } from '@holdfast/primitives'
 import { eraOf } from '../model/fencing-tokens.ts'
-import { type Common, counterOf, type LoneLock } from '../model/lone-lock.ts'
+import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
 
 /** The table remembers so many shared objects. Otherwise lockspaces that are used once would fill the memory. */
@@ -13,9 +13,9 @@ export class LoneTable {
   #size = 0
   /** The newest takeover by which this node has mastered one of these names. */
   newestTakeover: Epoch = 0
-  readonly #commons = new Map<string, Common>()
+  readonly #commons = new Map<string, SharedFields>()
   /** The newest one. Most names want the same. */
-  #common: Common | undefined
+  #common: SharedFields | undefined
 
   get size(): number {
     return this.#size
@@ -53,7 +53,7 @@ export class LoneTable {
   }
 
   /** Returns the object with these fields that all names share. */
-  share(common: Common): Common {
+  share(common: SharedFields): SharedFields {
     const { space, era, takenOver, entryAt } = common
     const last = this.#common
     const isLast =

@@ -29,11 +29,11 @@ import { isStranded } from './survival.ts'
 export function notifyHolders(master: MasterServices, resource: Resource): void {
   const { notices, wants } = resource
   const { bits } = wants
-  if (notices.isMixed) notifyMixed(master, resource)
+  if (notices.needsEachLock) notifyByLock(master, resource)
   else notifyByMode(master, resource, bits)
-  if (notices.hasCeased && notices.converting !== undefined) {
-    for (const copy of notices.converting) lower(copy)
-    master.looked(notices.converting.size)
+  if (notices.hasLostWaiter && notices.converting !== undefined) {
+    for (const copy of notices.converting) lowerNotified(copy)
+    master.countLooks(notices.converting.size)
   }
   notices.noteNotified(bits)
 }
@@ -41,10 +41,10 @@ export function notifyHolders(master: MasterServices, resource: Resource): void 
 function notifyByMode(master: MasterServices, resource: Resource, bits: number): void {
   const { notices } = resource
   const { listeners, granted = [] } = notices
-  if (bits !== notices.bits && listeners !== undefined) {
+  if (bits !== notices.notifiedModes && listeners !== undefined) {
     for (const mode of lockModes) {
       const highest = highestByMode(mode, bits)
-      if (highest === highestByMode(mode, notices.bits)) continue
+      if (highest === highestByMode(mode, notices.notifiedModes)) continue
       notifyAll(master, resource, listeners.whole(mode), highest)
     }
   }
@@ -60,15 +60,15 @@ function notifyAll(
   holders: Holders,
   mode: LockMode | undefined,
 ): void {
-  if (holders.size >= crowdMin) notifyLater(master, resource, { mode: 'EX', isTry: false })
+  if (holders.size >= crowdMin) notifyLater(master, resource, { mode: 'EX', isDenied: false })
   else for (const copy of holders) notify(master, copy, mode)
 }
 
-function notifyMixed(master: MasterServices, resource: Resource): void {
-  const { wants = [], listeners, granted = [] } = resource.notices
-  for (const { copy: waiter, mode, range } of wants) {
+function notifyByLock(master: MasterServices, resource: Resource): void {
+  const { changedWants = [], listeners, granted = [] } = resource.notices
+  for (const { copy: waiter, mode, range } of changedWants) {
     const holders = listeners?.conflicting(mode, range, crowdMin) ?? []
-    if (holders.length === crowdMin) notifyLater(master, resource, { mode, range, isTry: false })
+    if (holders.length === crowdMin) notifyLater(master, resource, { mode, range, isDenied: false })
     else
       for (const copy of holders.filter((holder) => !haveSameOwner(holder, waiter)))
         notify(master, copy, highestBlocked(copy))
@@ -88,11 +88,14 @@ function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undef
 }
 
 /** Most locks are notified only of waiters. Those locks share these objects, so that a notice allocates none. */
-const ofWaiters: readonly Notified[] = lockModes.map((ofWaiter) => ({ ofWaiter, ofTry: undefined }))
+const ofWaiters: readonly Notified[] = lockModes.map((ofWaiter) => ({
+  ofWaiter,
+  ofDenied: undefined,
+}))
 
 function noteWaiter(copy: MasterCopy, ofWaiter: LockMode | undefined): void {
-  const ofTry = copy.notified?.ofTry
-  if (ofTry !== undefined) copy.notified = { ofWaiter, ofTry }
+  const ofDenied = copy.notified?.ofDenied
+  if (ofDenied !== undefined) copy.notified = { ofWaiter, ofDenied }
   else copy.notified = ofWaiter && ofWaiters[rankOf(ofWaiter)]
 }
 
@@ -101,7 +104,7 @@ function isHigher(mode: LockMode, notified: LockMode | undefined): boolean {
 }
 
 /** The holder of a converting lock is not notified. But the noted mode goes down when a waiter has gone. */
-function lower(copy: MasterCopy): void {
+function lowerNotified(copy: MasterCopy): void {
   const noted = copy.notified?.ofWaiter
   if (noted === undefined) return
   const mode = highestBlocked(copy)
@@ -129,22 +132,22 @@ export function notifyBlockers(master: MasterServices, waiter: WantingCopy): voi
   const { mode, range } = wanted
   const listening = resource.notices.listeners?.conflicting(mode, range, crowdMin) ?? []
   if (listening.length === crowdMin)
-    notifyLater(master, resource, { mode, range, owner: waiter.owner, isTry: true })
-  master.looked(resource.converting.size)
+    notifyLater(master, resource, { mode, range, owner: waiter.owner, isDenied: true })
+  master.countLooks(resource.converting.size)
   for (const copy of [...listening, ...resource.converting]) {
     if (!isHigher(mode, copy.notified?.ofWaiter) || !isBlocking(copy, waiter)) continue
-    if (has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
+    if (has(copy.traits, flag.notify)) notifyOfDenied(master, copy, mode)
   }
 }
 
-function notifyOfTry(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
+function notifyOfDenied(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
   if (!isStranded(copy) && !backsConversion(copy)) notifyOnce(master, copy, mode)
 }
 
 /** Notifies a holder of a mode, unless an earlier call of this function has named one as high. */
 export function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
-  if (!isHigher(mode, copy.notified?.ofTry)) return
-  copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofTry: mode }
+  if (!isHigher(mode, copy.notified?.ofDenied)) return
+  copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofDenied: mode }
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
 }
 
@@ -161,25 +164,25 @@ export function notifyKeepers(master: MasterServices, { resource, wanted }: Want
     for (const copy of listeners.whole(other)) {
       if (looksLeft === 0) return
       looksLeft -= 1
-      if (has(copy.traits, flag.keep)) notifyOfTry(master, copy, wanted.mode)
+      if (has(copy.traits, flag.keep)) notifyOfDenied(master, copy, wanted.mode)
     }
   }
 }
 
 // --- crowds -------------------------------------------------------------------------------------
 
-/** So many holders are notified in portions. */
+/** A *crowd* is a group of at least this many holders. The master notifies a crowd in portions. */
 const crowdMin = 65
-/** A resource keeps so many calls for its crowds. A further call counts for all of the resource, and any owner. */
+/** The most calls that wait for a crowd on one resource. Further calls lose range and owner, so that they merge. */
 const crowdCallsMax = 64
 
-/** A resource has one such job, and equal calls share their turn. So a flood of calls piles up no work. */
-function notifyLater(master: MasterServices, resource: Resource, given: CrowdCall): void {
+/** Notifies a crowd as long work. Each resource has one job, which merges equal calls, so no work piles up. */
+function notifyLater(master: MasterServices, resource: Resource, crowdCall: CrowdCall): void {
   const { notices } = resource
   const calls = notices.crowds ?? new Map<string, CrowdCall>()
-  const { mode, isTry } = given
-  const call = calls.size < crowdCallsMax ? given : { mode, isTry }
-  calls.set([mode, isTry, call.range?.start, call.range?.end, call.owner].join(), call)
+  const { mode, isDenied } = crowdCall
+  const call = calls.size < crowdCallsMax ? crowdCall : { mode, isDenied }
+  calls.set([mode, isDenied, call.range?.start, call.range?.end, call.owner].join(), call)
   if (notices.crowds !== undefined) return
   notices.crowds = calls
   master.begin(notifyCrowds(master, resource, calls))
@@ -205,15 +208,15 @@ function* notifyCrowds(
 function notifyInTurn(
   master: MasterServices,
   copy: MasterCopy,
-  { mode, range, owner, isTry }: CrowdCall,
+  { mode, range, owner, isDenied }: CrowdCall,
 ): void {
-  if (!isTry) notifyGranted(master, copy, highestBlocked(copy))
+  if (!isDenied) notifyGranted(master, copy, highestBlocked(copy))
   else if (
     copy.placed &&
     isHigher(mode, copy.notified?.ofWaiter) &&
     !haveSameOwner(copy, { owner })
   ) {
     const blocks = !isCompatible(copy.granted ?? 'NL', mode) && overlaps(copy.range, range)
-    if (blocks && has(copy.traits, flag.notify)) notifyOfTry(master, copy, mode)
+    if (blocks && has(copy.traits, flag.notify)) notifyOfDenied(master, copy, mode)
   }
 }

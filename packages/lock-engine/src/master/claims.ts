@@ -38,11 +38,12 @@ export class Claims<Item extends Claimant> {
     return (this.#whole?.[rank] ?? 0) + (this.#parts?.[rank]?.size ?? 0)
   }
 
+  /** The claimed modes, one bit for each rank. */
   get bits(): number {
     let bits = 0
     for (let rank = 0; rank < lockModes.length; rank += 1) {
-      const some = (this.#whole?.[rank] ?? 0) > 0 || (this.#parts?.[rank]?.size ?? 0) > 0
-      if (some) bits |= 1 << rank
+      const isClaimed = (this.#whole?.[rank] ?? 0) > 0 || (this.#parts?.[rank]?.size ?? 0) > 0
+      if (isClaimed) bits |= 1 << rank
     }
     return bits
   }

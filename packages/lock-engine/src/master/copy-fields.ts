@@ -11,7 +11,7 @@ import type { LockRange } from '../model/messages.ts'
 import type { Terms } from '../model/terms.ts'
 import type { Survivor } from './survival.ts'
 
-/** From the first message about the lock to its end. */
+/** The fields that a lock has all its life. */
 interface Identity extends LockId {
   readonly session: number
   readonly sessionLock: number
@@ -37,11 +37,11 @@ interface Grant {
   notified: Notified | undefined
 }
 
-/** From a notice to the holder until the lock changes its mode or range: the highest modes that were named. */
+/** The highest modes that notices have named to the holder since the lock last changed its mode or range. */
 export interface Notified {
   readonly ofWaiter: LockMode | undefined
   /** Of calls that were denied instead of queued. */
-  readonly ofTry: LockMode | undefined
+  readonly ofDenied: LockMode | undefined
 }
 
 /** From a request or a conversion to its answer. */

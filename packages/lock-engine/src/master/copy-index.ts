@@ -26,7 +26,7 @@ export class CopyIndex {
     return copy?.resource === resource ? copy : undefined
   }
 
-  /** Copies may come and go meanwhile. A copy that is there all the time comes exactly once. */
+  /** The caller may add and delete copies while it iterates. A copy that is there all the time comes exactly once. */
   ofHolder(holder: NodeId): Iterable<MasterCopy> {
     return this.#byHolder.get(holder)?.values() ?? []
   }

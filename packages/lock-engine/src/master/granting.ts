@@ -25,7 +25,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   resource.remove(copy)
   if (lacksToken(master, mode, resource)) {
     deny(master, copy, { why: 'tokens-used-up' })
-    if (copy.granted === undefined) master.ended(copy)
+    if (copy.granted === undefined) master.forgetCopy(copy)
     return
   }
   if (copy.granted === undefined) master.times.waited.add(mode, master.now - copy.since)
@@ -169,8 +169,8 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
   const { takenOver } = resource.tree
   const wasQueued = copy.granted === undefined && copy.pending !== undefined
   if (wasQueued) master.awaitHeard(copy)
-  const told = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
-  master.send(holder, { kind: 'denied', lock, ask: attempt, ...told, takenOver })
+  const details = { ...denial, ...correctionsOf(copy), ...(wasQueued && { wasQueued }) }
+  master.send(holder, { kind: 'denied', lock, ask: attempt, ...details, takenOver })
   forgetPending(copy)
 }
 
@@ -255,12 +255,12 @@ function grantAnyOrder(
   for (const part of freed) {
     if (part !== 'nothing') for (const copy of calls.overlapping(part)) found.add(copy)
   }
-  master.looked(found.size)
-  const most = queue === 'converting' ? 1 : grantsMax
+  master.countLooks(found.size)
+  const grantsAllowed = queue === 'converting' ? 1 : grantsMax
   let grants = 0
   for (const copy of [...found].sort((a, b) => orderOf(a) - orderOf(b))) {
     if (grantIfPossible(master, copy, freed)) grants += 1
-    if (grants === most) break
+    if (grants === grantsAllowed) break
   }
   return { isGranted: grants > 0, looks: found.size }
 }

@@ -34,14 +34,14 @@ export class Listeners<Item extends object> {
     return this.#whole[rankOf(mode)] ?? new SmallSet()
   }
 
-  /** The locks that conflict with that mode on a part of the range, up to `most`. */
+  /** The locks that conflict with that mode on a part of the range, up to `limit`. */
   conflicting(
     mode: LockMode,
     range: LockRange | undefined,
-    most: number = Number.POSITIVE_INFINITY,
+    limit: number = Number.POSITIVE_INFINITY,
   ): readonly Item[] {
     const found: Item[] = []
-    const isLast = (item: Item): boolean => found.push(item) >= most
+    const isLast = (item: Item): boolean => found.push(item) >= limit
     for (const other of conflictsWith(mode)) {
       for (const item of this.whole(other)) if (isLast(item)) return found
       if (this.#parts[rankOf(other)]?.some(range, isLast) === true) return found

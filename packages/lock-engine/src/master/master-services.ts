@@ -10,13 +10,13 @@ export interface MasterServices extends Services, ClusterView {
   /** To the master table: one pass could not grant everything. `freed`: what was given up. */
   passAgain(resource: Resource, freed: readonly Freed[]): void
   /** To the long work: a pass has looked at so many queued calls. */
-  looked(calls: number): void
+  countLooks(calls: number): void
   /** To the master table: a request was refused during a pass, so its copy is gone. */
-  ended(copy: MasterCopy): void
+  forgetCopy(copy: MasterCopy): void
   /** To the trees: a queued request is denied, and its holder does not know that yet. */
   awaitHeard(copy: MasterCopy): void
   /** To `remastering/`: a node used a tree that this node masters. */
-  used(root: ResourceKey, by: NodeId): void
-  /** To the proposals: the newest token of a tree has this counter. See `fencing-tokens.ts`. */
+  noteUse(root: ResourceKey, by: NodeId): void
+  /** To the proposals: the newest token of a tree has this counter. See `model/fencing-tokens.ts`. */
   drewToken(counter: number): void
 }

@@ -12,12 +12,12 @@ export interface Want<Item> {
   readonly range: LockRange | undefined
 }
 
-/** A call that concerns too many holders for one step. `isTry`: the call was denied instead of queued. */
+/** A call that concerns too many holders for one step. `isDenied`: the call was denied instead of queued. */
 export interface CrowdCall {
   readonly mode: LockMode
   readonly range?: LockRange | undefined
   readonly owner?: string | undefined
-  readonly isTry: boolean
+  readonly isDenied: boolean
 }
 
 /**
@@ -30,24 +30,24 @@ export class Notices<Item extends CopyFields> {
   /** The converting locks whose holders were notified before the conversion. */
   converting: Set<Item> | undefined
   /** The modes that were wanted when holders were last notified, as bits. */
-  bits = 0
+  notifiedModes = 0
   /** Some call has stopped wanting its mode. */
-  hasCeased = false
-  /** Locks that were granted. */
+  hasLostWaiter = false
+  /** The locks that were granted since then. */
   granted: Item[] | undefined
   /** Modes that began or ceased to be wanted. */
-  wants: Want<Item>[] | undefined
+  changedWants: Want<Item>[] | undefined
   /** The calls whose crowds are still to be notified. Present while that work goes on. */
   crowds: Map<string, CrowdCall> | undefined
-  /** Locks and calls that have a part of the resource, or an owner. */
-  #particular = 0
-  /** Some lock was particular since the last notices. Then modes alone do not tell which holder blocks which call. */
-  isMixed = false
+  /** How many locks and calls have only a part of the resource, or an owner. */
+  #withRangeOrOwner = 0
+  /** A lock had a range or an owner since the last notices. Then modes alone do not tell who blocks whom. */
+  needsEachLock = false
 
   added(copy: Item): void {
-    if (isParticular(copy)) {
-      this.#particular += 1
-      this.isMixed = true
+    if (hasRangeOrOwner(copy)) {
+      this.#withRangeOrOwner += 1
+      this.needsEachLock = true
     }
     if (copy.granted !== undefined && isListening(copy)) {
       this.listeners ??= new Listeners()
@@ -61,10 +61,10 @@ export class Notices<Item extends CopyFields> {
   }
 
   removed(copy: Item): void {
-    if (isParticular(copy)) this.#particular -= 1
+    if (hasRangeOrOwner(copy)) this.#withRangeOrOwner -= 1
     this.stopListening(copy)
     this.converting?.delete(copy)
-    if (copy.wanted !== undefined) this.hasCeased = true
+    if (copy.wanted !== undefined) this.hasLostWaiter = true
     this.#noteWant(copy)
   }
 
@@ -75,8 +75,8 @@ export class Notices<Item extends CopyFields> {
   #noteWant(copy: Item): void {
     if (copy.wanted === undefined) return
     const { mode, range } = copy.wanted
-    this.wants ??= []
-    this.wants.push({ copy, mode, range })
+    this.changedWants ??= []
+    this.changedWants.push({ copy, mode, range })
   }
 
   noteGranted(copy: Item): void {
@@ -86,15 +86,15 @@ export class Notices<Item extends CopyFields> {
 
   /** All holders have been notified; `bits`: the modes that are wanted now. */
   noteNotified(bits: number): void {
-    this.bits = bits
-    this.hasCeased = false
-    this.isMixed = this.#particular > 0
+    this.notifiedModes = bits
+    this.hasLostWaiter = false
+    this.needsEachLock = this.#withRangeOrOwner > 0
     this.granted = undefined
-    this.wants = undefined
+    this.changedWants = undefined
   }
 }
 
-function isParticular({ range, wanted, owner }: CopyFields): boolean {
+function hasRangeOrOwner({ range, wanted, owner }: CopyFields): boolean {
   return range !== undefined || wanted?.range !== undefined || owner !== undefined
 }
 

@@ -52,7 +52,7 @@ export function request(
   holder: NodeId,
   fields: RequestFields,
 ): MasterCopy | undefined {
-  const copy = copyOf(master, resource, holder, fields)
+  const copy = copyOfRequest(master, resource, holder, fields)
   const mode = grantableMode(resource, copy, 'new')
   if (mode !== undefined) {
     grant(master, copy, mode)
@@ -66,7 +66,7 @@ export function request(
 }
 
 /** A copy for a request that has just come. */
-export function copyOf(
+export function copyOfRequest(
   master: MasterServices,
   resource: Resource,
   holder: NodeId,
@@ -130,7 +130,7 @@ export function convert(master: MasterServices, copy: MasterCopy, message: Conve
   }
   resource.remove(copy)
   beginCall(copy, wanted)
-  if (grantIfNew(master, copy)) return
+  if (grantAtOnce(master, copy)) return
   if (has(wanted.flags, flag.noQueue) || !isConversionDeadlock(resource, copy)) {
     queueConversion(master, copy)
   } else if (has(wanted.flags, flag.demote)) demote(master, copy)
@@ -152,7 +152,7 @@ function loseConversion(master: MasterServices, copy: MasterCopy): void {
   master.observe({ kind: 'deadlock', key: resource.key, words })
 }
 
-function grantIfNew(master: MasterServices, copy: MasterCopy): boolean {
+function grantAtOnce(master: MasterServices, copy: MasterCopy): boolean {
   const { resource, range } = copy
   const mode = grantableMode(resource, copy, 'new')
   if (mode === undefined) return false
@@ -198,7 +198,7 @@ function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): v
   noteHeld(master, copy)
   resource.remove(copy)
   if (!canWrite(wanted.mode)) copy.token = undefined
-  // The lock takes nothing more, but the deadlock search may see it from now on.
+  // The conversion may drop `noDeadlockBlock`. Then the deadlock search must look at the lock.
   if (has(copy.traits, flag.noDeadlockBlock)) watchHolder(master, copy)
   takeTerms(copy, wanted)
   placeGranted(master, copy, wanted.mode, wanted.range)
@@ -206,8 +206,7 @@ function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): v
 }
 
 function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' | 'waiting'): void {
-  const { resource } = copy
-  const wanted = copy.wanted
+  const { resource, wanted } = copy
   const place = has(wanted.flags, flag.atHead) ? 'head' : 'tail'
   takeTerms(copy, wanted)
   copy.queue = queue
@@ -219,7 +218,7 @@ function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' 
   const isNewHead = queue === 'converting' && place === 'head'
   // With `anyOrder` a call may be queued although nothing conflicts with it.
   const own: Freed = has(wanted.flags, flag.anyOrder) ? wanted.range : 'nothing'
-  pass(master, resource, isNewHead ? [own, ...judgeBehind(master, copy)] : [own])
+  pass(master, resource, isNewHead ? [own, ...endDeadlocksBehind(master, copy)] : [own])
 }
 
 /**
@@ -228,9 +227,9 @@ function enqueue(master: MasterServices, copy: WantingCopy, queue: 'converting' 
  * the next pass. Conversions that wait for what the new head holds are left out, because the new head was
  * tested against them. Returns what was given up.
  */
-function judgeBehind(master: MasterServices, head: MasterCopy): readonly Freed[] {
+function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly Freed[] {
   const freed: Freed[] = []
-  master.looked(head.resource.converting.size)
+  master.countLooks(head.resource.converting.size)
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
     const { flags } = copy.wanted
@@ -292,11 +291,11 @@ function mayHaveBeenWriter({ resource }: MasterCopy, { ended }: Unlock): boolean
 }
 
 /** Cancels the queued call. Returns true when that ends the lock, because the call was a request. */
-export function cancel(master: MasterServices, copy: MasterCopy, ask: number): boolean {
+export function cancel(master: MasterServices, copy: MasterCopy, attempt: number): boolean {
   const { holder, lock } = copy
   const cancelled = copy.wanted !== undefined
-  const told = cancelled ? correctionsOf(copy) : {}
-  master.send(holder, { kind: 'cancel-done', lock, ask, cancelled, ...told })
+  const corrections = cancelled ? correctionsOf(copy) : {}
+  master.send(holder, { kind: 'cancel-done', lock, ask: attempt, cancelled, ...corrections })
   if (cancelled) forgetPending(copy)
   return cancelled && withdraw(master, copy)
 }
@@ -344,7 +343,7 @@ export function adopt(
     return undefined
   }
   copy.token = canWrite(mode) ? nextToken(master, resource, copy.traits) : undefined
-  return take(master, copy, orphan, mode)
+  return grantInPlaceOf(master, copy, orphan, mode)
 }
 
 /**
@@ -364,26 +363,26 @@ export function inherit(
   }
   copy.token = held.token
   copy.since = held.since
-  return take(master, copy, held, held.granted)
+  return grantInPlaceOf(master, copy, held, held.granted)
 }
 
-function take(
+function grantInPlaceOf(
   master: MasterServices,
-  asked: MasterCopy,
+  requested: MasterCopy,
   former: MasterCopy,
   mode: LockMode,
 ): MasterCopy {
   const { resource, owner, priority, range } = former
-  const copy: MasterCopy = { ...asked, owner, priority }
-  if (has(asked.traits, flag.backup)) pairUp(former, copy)
+  const copy: MasterCopy = { ...requested, owner, priority }
+  if (has(requested.traits, flag.backup)) pairUp(former, copy)
   else {
     noteAdopted(copy, former)
     pairAgain(former, copy)
   }
   placeGranted(master, copy, mode, range)
-  copy.since = asked.since
+  copy.since = requested.since
   watchHolder(master, copy)
-  const useValue = has(asked.wanted?.flags ?? 0, flag.useValue)
+  const useValue = has(requested.wanted?.flags ?? 0, flag.useValue)
   const heldMs = wholeMs(master.now, copy.since)
   master.send(copy.holder, { ...grantedMessage(copy, useValue, false), heldMs })
   pass(master, resource, ['nothing'])

@@ -23,7 +23,7 @@ export interface MasterCopy extends CopyFields<MasterCopy> {
 export type WantingCopy = MasterCopy & Wanting
 export type HoldingCopy = MasterCopy & Holding
 
-/** The part of a resource on which a lock gave something up: `undefined` is all of it. */
+/** The part of a resource on which a lock gave something up. `undefined` is all of it, and `nothing` no part. */
 export type Freed = LockRange | undefined | 'nothing'
 
 /** Counts versions of locks. All trees of one engine share it, so no version stands for two states. */
@@ -222,7 +222,7 @@ export class Resource {
     return this[copy.queue].first === copy
   }
 
-  /** A place for a lock that is queued now. */
+  /** Draws the `order` of a call that goes to that end of its queue. */
   takePlace(place: 'head' | 'tail'): number {
     if (place === 'tail') {
       this.nextPlace += 1

@@ -49,10 +49,10 @@ export const flagsMax: number = (1 << 21) - 1
 export const traits: number =
   flag.notify | flag.noDeadlockBlock | flag.persistent | flag.alone | flag.keep | flag.backup
 
-/** Only flags of calls have a name here, so a call can never set the other three. */
+/** The flags that a call may set. `adopt`, `hashed` and `backup` are not among them. */
 const named: ReadonlyMap<string, number> = new Map(Object.entries(ofCalls))
 
-/** Goes through the fields of the call, and not through all flags: a call has few fields. */
+/** Collects the flags of a call. Walks its few fields, because that is quicker than a test of each flag. */
 export function flagsOf(call: Readonly<Record<string, unknown>>): number {
   let bits = 0
   for (const name in call) {

@@ -13,7 +13,7 @@ import type { EngineView } from './view.ts'
  */
 export interface LoneLock {
   readonly name: string
-  common: Common
+  common: SharedFields
   session: number
   lock: number
   /** Bits of `traits`. The three lowest bits are the rank of the mode. */
@@ -24,8 +24,8 @@ export interface LoneLock {
   since: Instant
 }
 
-/** What a name has in common with many others. They share one such object. */
-export interface Common {
+/** The fields that many lone locks have in common. They share one such object. */
+export interface SharedFields {
   readonly space: string
   /** The era in which the newest token was drawn. */
   readonly era: number

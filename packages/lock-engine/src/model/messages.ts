@@ -1,6 +1,6 @@
 /**
- * The calls of a session and their events, without the engine. The package `session` has the other words between
- * a client and a node.
+ * The calls of a session and their events, without the engine. The package `session` has the other messages
+ * between a client and a node.
  */
 export type {
   EngineCall,

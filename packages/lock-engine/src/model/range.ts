@@ -34,8 +34,8 @@ export function isSame(a: Part, b: Part): boolean {
 /** The common part: 'nothing', a range, or `undefined` for the whole resource. */
 export function intersection(a: Part, b: Part): Part | 'nothing' {
   if (!overlaps(a, b)) return 'nothing'
-  if (covers(a, b)) return spelled(b)
-  if (covers(b, a)) return spelled(a)
+  if (covers(a, b)) return partOrWhole(b)
+  if (covers(b, a)) return partOrWhole(a)
   const [first, second] = startOf(a) < startOf(b) ? [a, b] : [b, a]
   return { start: startOf(second), end: endOf(first) }
 }
@@ -67,6 +67,6 @@ export function ownRange(range: LockRange): LockRange {
 }
 
 /** Replaces a range that spells out the whole resource by `undefined`. */
-export function spelled(range: Part): Part {
+export function partOrWhole(range: Part): Part {
   return isSame(range, undefined) ? undefined : range
 }

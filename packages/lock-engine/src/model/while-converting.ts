@@ -2,7 +2,7 @@ import { type Claim, commonMode } from './conversion.ts'
 import type { EngineCall, LockMode } from './messages.ts'
 import { intersection } from './range.ts'
 
-/** What decides about the mode and the range after a conversion. */
+/** The terms that decide which mode and range a conversion may give. */
 export type Conversion = Pick<
   Extract<EngineCall, { readonly kind: 'convert' }>,
   'mode' | 'range' | 'alternatePR' | 'alternateCW' | 'demote'

@@ -19,7 +19,7 @@ export class LocksHere {
   /** The lock as it is now. `undefined` when the lock has gone since it was found. */
   findAgain(copy: MasterCopy): MasterCopy | undefined {
     const { placed, resource } = copy
-    return placed && this.masters.trees.hasStill(resource) ? copy : this.#lone.findAgain(copy)
+    return placed && this.masters.trees.isCurrent(resource) ? copy : this.#lone.findAgain(copy)
   }
 
   /**

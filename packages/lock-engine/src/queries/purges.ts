@@ -5,7 +5,7 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
-import { isThere } from '../holder/subtree.ts'
+import { isGrantedOrPending } from '../holder/subtree.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
@@ -85,7 +85,7 @@ export class Purges {
 
   /** The master of a lock has answered, or the lock is gone. */
   onAnswered(lock: HeldLock): void {
-    if (this.#going.size === 0 || isThere(lock)) return
+    if (this.#going.size === 0 || isGrantedOrPending(lock)) return
     if (this.#going.delete(lock)) this.#answerIfGone()
   }
 

@@ -1,6 +1,6 @@
 /**
  * For each mode, how long locks were waited for and how long they were held, for metrics. The master of a lock
- * counts. The fast path for lone locks counts, too, so the code only adds to existing numbers.
+ * measures them. That also happens on the fast path of lone locks, so `add` allocates nothing.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type LockMode, lockModes, rankOf } from '../model/lock-mode.ts'

@@ -32,7 +32,7 @@ export class LongWork {
     return this.#left <= 0
   }
 
-  /** Counts the looks at a long queue against the portion, because such a piece is no short one. */
+  /** Charges the portion for a walk through a long queue, which takes as long as many pieces. */
   spend(looks: number): void {
     this.#left -= Math.floor(looks / looksPerPiece)
   }

@@ -16,14 +16,14 @@ export class Proposals {
   /** Proposes that these trees move, instead of the trees that were proposed before. */
   move(moves: readonly string[]): void {
     this.#moves = moves
-    this.#tell()
+    this.#proposeAll()
   }
 
   /** Asks for a new view, because the fencing tokens of this one run low. */
   renewTokens(): void {
     if (this.#wantsTokens) return
     this.#wantsTokens = true
-    this.#tell()
+    this.#proposeAll()
   }
 
   /** A new view is installed. The membership goes on asking for what the view did not bring. */
@@ -32,7 +32,7 @@ export class Proposals {
     this.#wantsTokens = false
   }
 
-  #tell(): void {
+  #proposeAll(): void {
     this.#propose(this.#wantsTokens ? [renewal, ...this.#moves] : this.#moves)
   }
 }

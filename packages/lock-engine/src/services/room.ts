@@ -32,7 +32,9 @@ export class Room {
     const copiesMax = Math.min(this.#copiesMax, copies + this.#limit * SPARE_COPIES)
     this.#copiesMax = isShort ? copiesMax : Number.POSITIVE_INFINITY
     this.#isShort = isShort
-    this.#locksMax = isShort ? Math.min(this.#limit, Math.floor(locks * STAYING)) : this.#limit
+    this.#locksMax = isShort
+      ? Math.min(this.#limit, Math.floor(locks * SHARE_WHEN_SHORT))
+      : this.#limit
   }
 
   /** False when the node, as a master, has no room for one more lock of another node. */
@@ -50,6 +52,7 @@ export class Room {
   }
 }
 
-const STAYING = 0.95
-/** A part of the limit. So other nodes can still lock while a program of this node has filled its memory. */
+/** When memory is short, the limit falls to this part of the present locks. */
+const SHARE_WHEN_SHORT = 0.95
+/** When memory is short, a master still takes this part of the limit as new copies, so other nodes can lock. */
 const SPARE_COPIES = 1 / 32

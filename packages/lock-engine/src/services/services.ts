@@ -24,7 +24,7 @@ export type EngineFact =
   /** After so many more views no lock that can write is granted any more. */
   | { readonly kind: 'tokens-end'; readonly viewsLeft: number }
 
-/** Time, limits, and the ways out of the engine. */
+/** Time, limits, and the functions by which a table sends messages and events. */
 export interface Services {
   readonly limits: EngineLimits
   readonly room: Room
@@ -38,7 +38,7 @@ export interface Services {
   observe(fact: EngineFact): void
 }
 
-/** The consequences of the installed view, and of open lockspaces. */
+/** What the tables read from the installed view and from the open lockspaces. */
 export interface ClusterView {
   readonly view: EngineView
   /** True when this node has opened all that it took over. No transfer of the installed view is in flight. */

@@ -48,7 +48,7 @@ export function* discardLocks(
   const fault = leaveFault(force, all, used + pending.length - unused.length)
   if (fault !== undefined) return fault
   for (const lock of unused.flatMap((number) => entry.locks.get(number) ?? [])) {
-    if (holders.isHeard(session)) holders.calls.doom(lock)
+    if (holders.getsEvents(session)) holders.calls.markLost(lock)
   }
   // Children go before their parents.
   for (const locks of byLevel.toReversed()) yield* discard(tables, session, locks)
@@ -81,7 +81,7 @@ function* discard(tables: SessionTables, session: number, numbers: readonly numb
   const { holders, lone } = tables
   for (const lock of numbers) {
     // The locks of a continued session belong to its heir.
-    if (holders.isHeard(session)) {
+    if (holders.getsEvents(session)) {
       const held = holders.registry.lockOf(session, lock)
       // The session hears of the loss before the end of a pending call.
       if (held !== undefined || lone.free(session, lock))

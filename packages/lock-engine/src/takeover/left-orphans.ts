@@ -31,7 +31,7 @@ export interface OrphansTaken {
 
 /** The part of the tables that this step changes. */
 interface OrphanTables extends Pick<LockTables, 'masters' | 'holders' | 'view'> {
-  put(output: OrphansTaken): void
+  emit(output: OrphansTaken): void
 }
 
 /** A session of the node that has left: its number here, and its orphans by their numbers in the session. */
@@ -82,7 +82,7 @@ export class LeftOrphans {
   #newSession({ holder: from, session: former }: MasterCopy): TakenSession {
     this.#sessions += 1
     const session = firstTakenSession + this.#sessions
-    this.#tables.put({ kind: 'orphans-taken', session, from, former })
+    this.#tables.emit({ kind: 'orphans-taken', session, from, former })
     return { session, locks: new Map() }
   }
 

@@ -71,7 +71,7 @@ export class MasterTakeover {
   *#remainingStranded(): Job<MasterCopy[]> {
     const stranded: MasterCopy[] = []
     for (const copy of this.#table.copies.stranded) {
-      if (this.#table.trees.hasStill(copy.resource)) stranded.push(copy)
+      if (this.#table.trees.isCurrent(copy.resource)) stranded.push(copy)
       yield
     }
     return stranded

@@ -78,8 +78,8 @@ export const continuationPlants: readonly Bug[] = [
   {
     name: 'backup-used-too-early',
     file: 'packages/lock-engine/src/holder/holder-table.ts',
-    find: 'if (pending === undefined) this.#sayTook(lock)\n      else ',
-    replace: 'this.#sayTook(lock)\n      if (pending !== undefined) ',
+    find: 'if (pending === undefined) this.#sendTook(lock)\n      else ',
+    replace: 'this.#sendTook(lock)\n      if (pending !== undefined) ',
     note: 'the first lock goes while its backup is on its way, and a move loses the lock',
     schedule: 'master-dies-unheard',
   },

@@ -1,5 +1,5 @@
 /** What this package keeps for programs that were written against an earlier release. */
-import type { SessionEvent, SessionPort, SessionPortEvents, ValueBlock } from '@holdfast/session'
+import type { SessionEvent, SessionPortEvents, ValueBlock } from '@holdfast/session'
 
 /**
  * The value block of a resource.
@@ -38,13 +38,6 @@ export function countingJumps(
       return count
     },
   }
-}
-
-/** A port of this package, whose receiver may also take one event at a time. */
-export interface OpenedPort extends SessionPort {
-  /** @deprecated Give `onEvents`. */
-  receive(events: { onEvent(event: SessionEvent): void; onClose(reason: string): void }): void
-  receive(events: SessionPortEvents): void
 }
 
 export function tellEvents(receiver: SessionPortEvents, events: readonly SessionEvent[]): void {

@@ -12,7 +12,7 @@ import {
   webSocketTransport,
 } from '@holdfast/transport-ws'
 import { createChannelPort } from './channel-port.ts'
-import type { DeprecatedDialOptions, OpenedPort } from './deprecated.ts'
+import type { DeprecatedDialOptions } from './deprecated.ts'
 import { type ConnectAttempt, ConnectError } from './errors.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { Turns } from './turns.ts'
@@ -62,7 +62,7 @@ export function createPortOpener(
   signal: AbortSignal | undefined,
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
-) => Promise<OpenedPort> {
+) => Promise<SessionPort> {
   const dialing = {
     ...options,
     cluster: options.cluster ?? 'holdfast',
@@ -78,7 +78,7 @@ export function createPortOpener(
     const { port, at } = await patiently(() => dial(turn, { ...dialing, tokens }, signal), patience)
     hasConnected = true
     turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
-    return port as OpenedPort
+    return port
   }
 }
 

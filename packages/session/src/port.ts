@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { DeprecatedPortEvents } from './deprecated.ts'
+import type { OrOneByOne } from './deprecated.ts'
 import type { StandInNews } from './machine/session-words.ts'
 import type { SessionCall, SessionEvent } from './messages.ts'
 
@@ -61,7 +61,9 @@ export interface SessionPort {
 }
 
 /** What a port tells its session. */
-export interface SessionPortEvents extends DeprecatedPortEvents<SessionEvent> {
+export type SessionPortEvents = OrOneByOne<PortReceiver, SessionEvent>
+
+interface PortReceiver {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
   /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */

@@ -10,7 +10,7 @@ export const exemptions: Exemptions = {
     'TransferRecord',
     'decodeRecoveryMessage()',
     'parseMessage()',
-    // Its result had the type of any event, and always was a refusal.
+    // The result had the type of any event, and always was a refusal.
     'refusalOf()',
     // The third argument of `createPortOpener` is for the client's own thread. No release has exported its type.
     'Dial',

@@ -19,6 +19,6 @@ else {
   const folder = join(RECORDS, release)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'names.txt'), names)
-  writeFileSync(join(folder, 'types.txt'), writeTypes(entriesOf(root)))
+  writeFileSync(join(folder, 'exports.txt'), writeTypes(entriesOf(root)))
   process.stdout.write(`wrote ${folder}\n`)
 }

@@ -82,12 +82,12 @@ async function namesOverHttp(root: string, address: string): Promise<Names> {
     if (response.status !== 404) routes.push(path)
   }
   const text = await (await fetch(`${address}/metrics`)).text()
-  const types = text
-    .matchAll(/^# TYPE (holdfast_\w+) (\w+)$/gm)
-    .map(([, name, type]) => `${name}=${type}`)
-  const labels = text
-    .matchAll(/^(holdfast_\w+)\{(.*)\}/gm)
-    .flatMap(([, name, all = '']) => all.matchAll(/(\w+)="/g).map(([, key]) => `${name}{${key}}`))
+  const types = [...text.matchAll(/^# TYPE (holdfast_\w+) (\w+)$/gm)].map(
+    ([, name, type]) => `${name}=${type}`,
+  )
+  const labels = [...text.matchAll(/^(holdfast_\w+)\{(.*)\}/gm)].flatMap(([, name, all = '']) =>
+    [...all.matchAll(/(\w+)="/g)].map(([, key]) => `${name}{${key}}`),
+  )
   return { routes, metrics: [...types, ...labels] }
 }
 

@@ -17,7 +17,7 @@ describe.for(readdirSync(RECORDS))('a program of release %s', (release) => {
   const record = (file) => readFileSync(join(RECORDS, release, file), 'utf8')
 
   test('finds its subpaths, exports and types', () => {
-    const breaks = findTypeBreaks(record('types.txt'), entries, exemptions)
+    const breaks = findTypeBreaks(record('exports.txt'), entries, exemptions)
     expect(breaks.toSorted()).toEqual((accepted[release] ?? []).toSorted())
   })
 

@@ -21,6 +21,6 @@ export type {
   ValueBlock,
 } from './events.ts'
 export { refusalOf } from './events.ts'
-export { type LockMode, lockModes } from './lock-mode.ts'
+export type { LockMode } from './lock-mode.ts'
 export { nameOfBytes, nameOfText, textOfName } from './names.ts'
 export type { SpaceAttributes } from './space-attributes.ts'

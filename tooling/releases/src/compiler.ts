@@ -3,6 +3,9 @@ import { join } from 'node:path'
 import ts from 'typescript'
 import { HERE } from './checkout.ts'
 
+/** The files of the disk are parsed once for all releases. */
+const parsed = new Map<string, ts.SourceFile | undefined>()
+
 /** Loads declaration files. `texts` has those that are not on the disk, by their paths. */
 export function compile(files: readonly string[], texts: Record<string, string> = {}): ts.Program {
   const options: ts.CompilerOptions = {
@@ -13,7 +16,14 @@ export function compile(files: readonly string[], texts: Record<string, string> 
     typeRoots: [join(HERE, 'node_modules/@types')],
   }
   const host = ts.createCompilerHost(options)
-  host.readFile = (file) => texts[file] ?? ts.sys.readFile(file)
+  const parse = host.getSourceFile
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone
+  host.getSourceFile = (file, version) => {
+    const text = texts[file]
+    if (text !== undefined) return ts.createSourceFile(file, text, version)
+    if (!parsed.has(file)) parsed.set(file, parse(file, version))
+    return parsed.get(file)
+  }
   return ts.createProgram([...files, ...Object.keys(texts)], options, host)
 }
 

@@ -42,7 +42,7 @@ export interface FileStore {
   /** The value that the folder had when it was opened. */
   readonly loaded: LoadedValue
   /**
-   * Replaces the value. Resolves when the new value is on the disk. Writes keep the order of their calls.
+   * Replaces the value, of at most 20 MiB. Resolves when it is on the disk. Writes keep the order of their calls.
    * Rejects with `StoreError`. The folder then has this value or an earlier one, and a later write may succeed.
    */
   write(value: unknown): Promise<void>

@@ -25,6 +25,7 @@ import { StoreError } from './store-error.ts'
  * the same moment may both be refused. That is safe, and another start helps.
  *
  * The lock covers the processes of one machine. Two machines must not share a folder on a network disk.
+ * On Windows the lock rejects at once.
  */
 export interface FolderLock {
   /** Lets another process lock the folder. */

@@ -1,4 +1,6 @@
 /** Limits on everything that a peer, a disk or an operator sends. */
+
+/** Every node sends heartbeats to every other one, so a cluster should stay at half of this. */
 export const MEMBERS_MAX = 128
 export const VOTERS_MAX = 32
 /** How many voters a cluster chooses unless an operator asks for another number. An odd number is best. */

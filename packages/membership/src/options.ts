@@ -39,7 +39,7 @@ export interface MembershipOptions {
    * the views rises even when all disks are lost or restored from a backup. Default: `founded` begins at 0.
    */
   readonly founded?: number
-  /** The nodes that this one asks for admission. */
+  /** The nodes that this one asks for admission. Until it hears a peer, it also tries the address in its record. */
   readonly seeds: readonly { readonly node: NodeName; readonly address: string }[]
   /**
    * The voter that wins an even split of the votes. Agreed in the first view; an order changes it later.

@@ -1,12 +1,14 @@
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { waitForLease } from '../examples/alone.ts'
 import { story } from '../examples/sharded.ts'
 
-describe('the example of sharded ownership', () => {
-  it('gives each shard exactly one owner, before and after a death, and never two', () => {
-    const { before, after, clashes } = story()
-    expect(before.reduce((sum, owned) => sum + owned, 0)).toBe(64)
-    expect(after.reduce((sum, owned) => sum + owned, 0)).toBe(64)
-    expect(before.every((owned) => owned > 0)).toBe(true)
-    expect(clashes).toBe(0)
-  })
+it('a cluster of one may act within a second', () => {
+  expect(waitForLease()).toBeLessThan(1000)
+})
+
+it('each shard has exactly one owner, before and after a death, and never two', () => {
+  const { before, after, clashes } = story()
+  for (const owned of [before, after]) expect(owned.reduce((sum, count) => sum + count)).toBe(64)
+  expect(before).not.toContain(0)
+  expect(clashes).toBe(0)
 })

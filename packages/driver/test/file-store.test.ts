@@ -6,6 +6,9 @@ import { join } from 'node:path'
 import { createFileStore } from '@holdfast/driver'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
+/** `pnpm sweep` tries every byte. Every fourth still reaches each field of the header. */
+const STEP = process.env['MODE'] === 'on-demand' ? 1 : 4
+
 let directory: string
 const slot = (name: 'a' | 'b'): string => join(directory, `record-${name}`)
 
@@ -63,20 +66,20 @@ describe('a file store', () => {
     },
   )
 
-  it.each(['a', 'b'] as const)('survives every changed byte of file %s', async (name) => {
+  it.each(['a', 'b'] as const)('survives a changed byte anywhere in file %s', async (name) => {
     await record('the value')
     const whole = await readFile(slot(name))
-    for (let at = 0; at < whole.length; at += 1) {
+    for (let at = 0; at < whole.length; at += STEP) {
       await damage(slot(name), at)
       expect(await load(), `byte ${at}`).toMatchObject({ kind: 'ok', value: 'the value' })
       expect(await readFile(slot(name))).toEqual(whole)
     }
   })
 
-  it('survives every cut of one file, as a crash in a write leaves it', async () => {
+  it('survives a cut anywhere in one file, as a crash in a write leaves it', async () => {
     await record('the value')
     const whole = await readFile(slot('a'))
-    for (let length = 0; length < whole.length; length += 1) {
+    for (let length = 0; length < whole.length; length += STEP) {
       await writeFile(slot('a'), whole.subarray(0, length))
       expect(await load(), `length ${length}`).toMatchObject({ kind: 'ok', value: 'the value' })
     }

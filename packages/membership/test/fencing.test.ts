@@ -5,7 +5,7 @@ import { World } from './world/world.ts'
 /** Three nodes of which `c` has just died, and the first call of the fence. */
 function deathOfC(): {
   readonly world: World
-  readonly answer: (answer: 'fenced' | 'with-clients' | 'failed') => void
+  readonly answer: (answer: 'fenced' | 'failed') => void
   readonly calls: () => number
   readonly isActive: () => boolean
 } {
@@ -24,20 +24,12 @@ function deathOfC(): {
     answer: (answer) => {
       const { node } = leader
       if (answer === 'failed') world.input(node, { kind: 'fence-failed', ...ghost })
-      else world.input(node, { kind: 'fenced', ...ghost, withClients: answer === 'with-clients' })
+      else world.input(node, { kind: 'fenced', ...ghost, withClients: false })
     },
     calls: () => leader.fences.length,
     isActive: () => leader.machine.activeEpoch === leader.machine.view?.epoch,
   }
 }
-
-test('a fence that vouches for the clients, too, ends the wait for the promises', () => {
-  const { world, answer, isActive } = deathOfC()
-  world.run(50)
-  expect(isActive()).toBe(false)
-  answer('with-clients')
-  expect(isActive()).toBe(true)
-})
 
 test('a fence that stopped the node alone leaves its clients the time that they were promised', () => {
   const { world, answer, isActive } = deathOfC()

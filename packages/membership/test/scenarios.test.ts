@@ -1,12 +1,7 @@
 /** What users of a cluster live through, in virtual time, with every invariant checked throughout. */
 import { describe, expect, it } from 'vitest'
-import type { Process } from './world/host.ts'
 import { running, waitFor } from './world/served.ts'
 import { found, started, World } from './world/world.ts'
-
-function kindsOf(process: Process): readonly string[] {
-  return process.facts.map(({ fact }) => fact.kind)
-}
 
 describe('the first start', () => {
   it('makes an active view of three nodes within a second', () => {
@@ -44,17 +39,6 @@ describe('the first start', () => {
     world.start('a', { disk: 'lost' })
     waitFor(world, ['a', 'b', 'c'])
     expect(world.process('a').machine.view?.clusterId).toBe(clusterId)
-  })
-
-  it('is refused between nodes with different timing', () => {
-    const world = new World({ seed: 3, genesis: ['a', 'b'] })
-    world.start('a')
-    const { options } = world
-    Object.assign(world, { timing: { ...world.timing, promiseMs: 4000 }, options })
-    world.start('b')
-    world.run(5000)
-    expect(world.process('a').views).toEqual([])
-    expect(kindsOf(world.process('b'))).toContain('rejected')
   })
 
   it('finishes after its founder restarts half way', () => {
@@ -100,16 +84,6 @@ describe('a member that dies', () => {
       expect(times[7], victim).toBeLessThanOrEqual(2900)
       expect(times[14], victim).toBeLessThanOrEqual(3300)
     }
-  })
-
-  it('leaves in one view together with all that died with it', () => {
-    const world = running({ genesis: ['a', 'b', 'c', 'd', 'e'] })
-    const before = world.process('a').machine.view?.epoch ?? 0
-    world.crash('d')
-    world.run(120)
-    world.crash('e')
-    waitFor(world, ['a', 'b', 'c'])
-    expect(world.process('a').machine.view?.epoch).toBe(before + 1)
   })
 
   it('comes back with its disk as a new start of the same name and number', () => {

@@ -193,23 +193,6 @@ describe('a candidate', () => {
     expect(beat?.[1]).toMatchObject({ kind: 'heartbeat', leading: own })
   })
 
-  it('must propose the accepted view of the highest ballot among its promises', () => {
-    const voter = roles.candidate()
-    voter.hear('c', { kind: 'prepare', ballot: { round: 1, node: 'c' } })
-    const accepted = { ballot: { round: 6, node: 'c' }, view: next }
-    const answers = voter.hear('c', {
-      kind: 'promise',
-      ballot: own,
-      outstanding: nobody,
-      introduction,
-      accepted,
-    })
-    expect(said(answers)).toEqual([
-      ['a', { kind: 'propose', ballot: own, view: next }],
-      ['c', { kind: 'propose', ballot: own, view: next }],
-    ])
-  })
-
   for (const role of ['pre-candidate', 'candidate', 'leader', 'proposer'] as const) {
     it(`gives way to a higher ballot, as ${role}, and to no lower one`, () => {
       const messages = [

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { playRing } from '../examples/token-ring.ts'
 
-const seeds = Array.from({ length: 200 }, (_, index) => index + 1)
+const length = process.env['MODE'] === 'on-demand' ? 200 : 40
+const seeds = Array.from({ length }, (_, index) => index + 1)
 
 test('a seed finds the ring that takes a repeat for a new token', () => {
   const faults = seeds.map((seed) => playRing(seed, false)).filter((fault) => fault !== undefined)

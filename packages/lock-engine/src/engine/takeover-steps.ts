@@ -71,11 +71,8 @@ export class TakeoverSteps {
   transfers(): Portion {
     const transfers = this.#lockTransfers.splice(-this.#portion).reverse()
     if (this.#lockTransfers.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
-    for (
-      let left = this.#tables.limits.portion;
-      left > 0 && this.#entries !== undefined;
-      left -= 1
-    ) {
+    const { portion } = this.#tables.limits
+    for (let left = portion; left > 0 && this.#entries !== undefined; left -= 1) {
       const next = this.#entries.next()
       if (next.done === true) this.#entries = undefined
       else if (next.value !== undefined) transfers.push(next.value)

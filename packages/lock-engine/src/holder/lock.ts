@@ -204,10 +204,8 @@ export function forgetLostHolders(lock: HeldLock, isLost: (node: NodeId) => bool
 }
 
 /** An unlock that is not sent yet. */
-export function newUnlock(
-  { attemptCount: attempt }: HeldLock,
-  fields: Partial<Unlock> = {},
-): Unlock {
+export function newUnlock(lock: HeldLock, fields: Partial<Unlock> = {}): Unlock {
+  const attempt = lock.attemptCount
   const { call, groups = [], value, invalidate = false, ended = false } = fields
   return { call, joined: [], groups, value, invalidate, ended, attempt, sent: false }
 }

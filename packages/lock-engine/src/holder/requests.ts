@@ -97,16 +97,8 @@ function countAttempt(lock: HeldLock): void {
  * node that got the call, and name the takeover of that call. This node may believe in another master by now.
  */
 export function sendFollowUps(engine: Services, lock: HeldLock): void {
-  const {
-    sentTo,
-    sentFor: takenOver,
-    cancel,
-    survival,
-    unlock,
-    number,
-    attemptCount: attempt,
-    tree,
-  } = lock
+  const { sentTo, sentFor: takenOver, attemptCount: attempt } = lock
+  const { cancel, survival, unlock, number, tree } = lock
   if (sentTo === undefined || tree.lookup === lock) return
   const send = (message: HolderMessage): void => engine.send(sentTo, message)
   if (cancel !== undefined && !cancel.sent) {

@@ -21,11 +21,8 @@ export interface Census {
   remote: number
 }
 
-export function* takeCensus({
-  masters,
-  holders,
-  lone,
-}: LockTables & { readonly lone: LoneLocks }): Job<Census> {
+export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): Job<Census> {
+  const { masters, holders, lone } = tables
   const held = { NL: 0, CR: 0, CW: 0, PR: 0, PW: 0, EX: 0 }
   const census = {
     held,

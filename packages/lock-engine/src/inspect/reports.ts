@@ -125,14 +125,8 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
 function heldLone(lone: LoneLock): HeldReport {
   const { name, common, session, lock } = lone
   const facts = { granted: modeOf(lone), token: tokenOfLone(lone) }
-  const marks = { orphan: false, unlocking: false }
-  return defined<HeldReport>({
-    resource: { space: common.space, name },
-    session,
-    lock,
-    ...facts,
-    ...marks,
-  })
+  const resource = { space: common.space, name }
+  return defined<HeldReport>({ resource, session, lock, ...facts, orphan: false, unlocking: false })
 }
 
 /** The mode and range that the session may rely on. */

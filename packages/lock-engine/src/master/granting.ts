@@ -219,7 +219,8 @@ function grantAll(
 ): boolean {
   let looked = 0
   for (let left = master.limits.portion; left > 0; left -= 1) {
-    if (grantHead(master, resource, queue, freed)) continue
+    const head = resource[queue].first
+    if (head !== undefined && grantIfPossible(master, head, freed)) continue
     const { isGranted, looks } = grantAnyOrder(master, resource, queue, freed)
     if (!isGranted) return true
     // The next look at a long queue belongs to the next pass.
@@ -227,16 +228,6 @@ function grantAll(
     if (looks >= grantsMax || looked >= looksMax) break
   }
   return false
-}
-
-function grantHead(
-  master: MasterServices,
-  resource: Resource,
-  queue: 'converting' | 'waiting',
-  freed: Freed[],
-): boolean {
-  const head = resource[queue].first
-  return head !== undefined && grantIfPossible(master, head, freed)
 }
 
 /**

@@ -120,18 +120,21 @@ export function repeatAnswer(
 }
 
 export function convert(master: MasterServices, copy: MasterCopy, message: Convert): void {
-  const { resource, granted } = copy
+  const { resource, granted, range } = copy
   if (granted === undefined || copy.queue !== 'granted') return
   const wanted: Terms = message
   copy.attempt = message.ask
-  if (isSilent({ mode: granted, range: copy.range, owner: copy.owner }, wanted)) {
+  if (isSilent({ mode: granted, range, owner: copy.owner }, wanted)) {
     convertDown(master, copy, wanted)
     return
   }
   resource.remove(copy)
   beginCall(copy, wanted)
-  if (grantAtOnce(master, copy)) return
-  if (has(wanted.flags, flag.noQueue) || !isConversionDeadlock(resource, copy)) {
+  const mode = grantableMode(resource, copy, 'new')
+  if (mode !== undefined) {
+    grant(master, copy, mode)
+    pass(master, resource, [range])
+  } else if (has(wanted.flags, flag.noQueue) || !isConversionDeadlock(resource, copy)) {
     queueConversion(master, copy)
   } else if (has(wanted.flags, flag.demote)) demote(master, copy)
   else if (has(wanted.flags, flag.noDeadlockWait)) {
@@ -150,15 +153,6 @@ function loseConversion(master: MasterServices, copy: MasterCopy): void {
   resource.remove(copy)
   deny(master, copy, { why: 'deadlock', words })
   master.observe({ kind: 'deadlock', key: resource.key, words })
-}
-
-function grantAtOnce(master: MasterServices, copy: MasterCopy): boolean {
-  const { resource, range } = copy
-  const mode = grantableMode(resource, copy, 'new')
-  if (mode === undefined) return false
-  grant(master, copy, mode)
-  pass(master, resource, [range])
-  return true
 }
 
 function queueConversion(master: MasterServices, copy: WantingCopy): void {

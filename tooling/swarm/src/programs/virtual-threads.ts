@@ -8,15 +8,9 @@ import { currentProcess, type Process } from './process.ts'
 const CLOSE = Symbol('close')
 
 /** The file of the thread listens here, for the threads of all programs. */
-export const parentPort: EventEmitter = new EventEmitter()
+export const workerData: EventEmitter = new EventEmitter()
 
 export class Worker extends EventEmitter {
-  postMessage(message: unknown, ports: readonly MessagePort[]): void {
-    const { thread } = currentProcess()
-    for (const port of ports) port.owner = thread
-    thread.run(() => parentPort.emit('message', message))
-  }
-
   readonly unref = (): void => undefined
 }
 
@@ -31,8 +25,15 @@ class MessagePort extends EventEmitter {
     this.on('newListener', () => this.#readLater())
   }
 
-  postMessage(message: unknown): void {
-    if (this.other !== undefined) this.other.#take(structuredClone(message))
+  /** A message with ports is an order for the thread. All programs share one port for those. */
+  postMessage(message: unknown, ports?: readonly MessagePort[]): void {
+    if (ports === undefined) {
+      if (this.other !== undefined) this.other.#take(structuredClone(message))
+      return
+    }
+    const { thread } = currentProcess()
+    for (const port of ports) port.owner = thread
+    thread.run(() => workerData.emit('message', message))
   }
 
   close(): void {

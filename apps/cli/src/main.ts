@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { EXIT } from './exit-code.ts'
+import { EXIT } from './io/exit-code.ts'
 
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
-import { confirm } from '../src/confirm.ts'
+import { confirm } from '../src/io/confirm.ts'
 
 function answer(keys: string): Promise<void> {
   const input = Object.assign(new PassThrough(), { isTTY: true })

@@ -1,7 +1,7 @@
 /** Plays a scenario whose `#!` remarks change the cluster. `scenarios/README.md` of the lock engine lists them. */
 import type { Cluster } from '@holdfast/client'
 import { expect, vi } from 'vitest'
-import { openCluster } from '../src/open-cluster.ts'
+import { openCluster } from '../src/access/open-cluster.ts'
 import type { World } from '../src/shell/world.ts'
 import { launchPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'

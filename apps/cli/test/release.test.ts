@@ -2,7 +2,7 @@
 import type { Cluster, LockQueryFilter } from '@holdfast/client'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { release } from '../src/commands/release.ts'
-import type { Terminal } from '../src/terminal.ts'
+import type { Terminal } from '../src/io/terminal.ts'
 
 vi.mock('node:timers/promises', async (original) => ({
   ...(await original()),

@@ -1,6 +1,6 @@
 import pc from 'picocolors'
-import type { Access } from '../src/access.ts'
-import { EXIT } from '../src/exit-code.ts'
+import type { Access } from '../src/access/access.ts'
+import { EXIT } from '../src/io/exit-code.ts'
 import { checkScript, runScript } from '../src/shell/script.ts'
 import { Shell } from '../src/shell/shell.ts'
 import { createTextOutput } from '../src/shell/text-output.ts'

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { run } from '../src/commands/run.ts'
+import { run } from '../src/commands/run/run.ts'
 
-vi.mock('../src/open-cluster.ts', () => {
+vi.mock('../src/access/open-cluster.ts', () => {
   const never = () => new Promise(() => undefined)
   const acquire = (_, { signal }) =>
     new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason)))

@@ -6,7 +6,7 @@ import { endSession } from '../src/commands/end-session.ts'
 import { release } from '../src/commands/release.ts'
 import { watch } from '../src/commands/watch.ts'
 import { why } from '../src/commands/why.ts'
-import type { Terminal } from '../src/terminal.ts'
+import type { Terminal } from '../src/io/terminal.ts'
 import { Tunnel } from './tunnel.ts'
 
 const token = 'a-token-for-clients'

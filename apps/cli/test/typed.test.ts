@@ -4,9 +4,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readDuration } from '@holdfast/lock-engine/script'
 import { expect, test } from 'vitest'
-import { type AccessOptions, readAccess } from '../src/access.ts'
-import { readTypedAddresses } from '../src/address.ts'
-import { parseDuration } from '../src/duration.ts'
+import { type AccessOptions, readAccess } from '../src/access/access.ts'
+import { readTypedAddresses } from '../src/access/address.ts'
+import { parseDuration } from '../src/io/duration.ts'
 import { folderOfTest } from './folder.ts'
 
 test.each(['', ' , ', 'ftp://n1:7400', 'n1:99999', 'n1 7400', 'n1: 7400', 'n1:port'])(

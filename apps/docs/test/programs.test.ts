@@ -73,7 +73,9 @@ async function busy(space: string, name: string, waiting = 0): Promise<void> {
   await vi.waitFor(
     async () => {
       const queues: string[] = []
-      for await (const { queue, granted } of cluster.locks({ filter: { resource: { space, name } } })) {
+      for await (const { queue, granted } of cluster.locks({
+        filter: { resource: { space, name } },
+      })) {
         if (granted !== 'NL') queues.push(queue)
       }
       expect(queues.toSorted()).toEqual(['granted', ...Array(waiting).fill('waiting')])

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { checkOptions } from '../src/check-options.ts'
 import { readConfiguration } from '../src/daemon/configuration.ts'
+import { checkOptions } from '../src/options/check-options.ts'
 
 const empty = { flags: {}, environment: {} }
 const secret = 'a-secret-of-some-length'

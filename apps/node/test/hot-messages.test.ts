@@ -8,7 +8,7 @@ import {
   rarely,
 } from '@holdfast/transport/conformance'
 import { describe } from 'vitest'
-import { hotMessages } from '../src/hot-messages.ts'
+import { hotMessages } from '../src/gateway/hot-messages.ts'
 
 type Kind<Name> = Extract<LockMessage, { readonly kind: Name }>
 

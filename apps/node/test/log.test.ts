@@ -1,8 +1,8 @@
 import { Writable } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createLog, type LogOptions } from '../src/daemon/log.ts'
+import { PeerWatch } from '../src/gateway/peer-news.ts'
 import type { NodeEvent } from '../src/index.ts'
-import { PeerWatch } from '../src/peer-news.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -1,7 +1,7 @@
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
-import { heapBytesMax, MIB } from '../src/heap-size.ts'
-import { isShortAt } from '../src/memory.ts'
+import { heapBytesMax, MIB } from '../src/host/heap-size.ts'
+import { isShortAt } from '../src/host/memory.ts'
 import { startNodeProcess } from './node-process.ts'
 
 const token = 'a-token-for-the-clients'

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
-import { EXIT } from '../exit-code.ts'
-import type { Terminal } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import type { Terminal } from '../io/terminal.ts'
+import { assertActing } from '../io/trouble.ts'
 import { giveOrder } from './give-order.ts'
-import { assertActing } from './trouble.ts'
 
 /**
  * Keeps new work from a node, and waits until no program has a lock there. If the operator ends the command

@@ -5,9 +5,9 @@ import {
   type LockReport,
   type SessionReport,
 } from '@holdfast/client'
-import { confirm } from '../confirm.ts'
-import { EXIT, usageError } from '../exit-code.ts'
-import type { Terminal } from '../terminal.ts'
+import { confirm } from '../io/confirm.ts'
+import { EXIT, usageError } from '../io/exit-code.ts'
+import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions, isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
 import { readLocksFlags } from './locks-flags.ts'

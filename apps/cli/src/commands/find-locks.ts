@@ -1,11 +1,11 @@
 /** Finds locks for the commands of an operator. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
-import { EXIT, ExitError, usageError } from '../exit-code.ts'
-import { typedName, writeResource } from '../lock-words.ts'
-import type { Terminal } from '../terminal.ts'
+import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
+import { typedName, writeResource } from '../io/lock-words.ts'
+import type { Terminal } from '../io/terminal.ts'
+import { assertActing } from '../io/trouble.ts'
 import { readLocksFlags } from './locks-flags.ts'
-import { assertActing } from './trouble.ts'
 
 /** A lock as the command line names it. */
 export interface NamedLock {

@@ -1,7 +1,7 @@
 import { openStoppedNode, type StoppedNode } from '@holdfast/node/daemon'
-import { confirm } from '../confirm.ts'
-import { EXIT, ExitError } from '../exit-code.ts'
-import type { Terminal } from '../terminal.ts'
+import { confirm } from '../io/confirm.ts'
+import { EXIT, ExitError } from '../io/exit-code.ts'
+import type { Terminal } from '../io/terminal.ts'
 
 export interface FoundAnewOptions {
   readonly dataDir: string

@@ -1,8 +1,8 @@
 /** The names of the locks in use, for the Tab key of a shell. */
 import { nameOfText, textOfName } from '@holdfast/client'
-import { type AccessOptions, readAccess } from '../access.ts'
-import { EXIT } from '../exit-code.ts'
-import { openCluster } from '../open-cluster.ts'
+import { type AccessOptions, readAccess } from '../access/access.ts'
+import { openCluster } from '../access/open-cluster.ts'
+import { EXIT } from '../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 
 /** The shell stands still until this process ends. A node that hangs may delay that by this time, in ms. */

@@ -1,7 +1,7 @@
 import { type LockQueryFilter, nameOfBytes } from '@holdfast/client'
 import { defined } from '@holdfast/primitives'
-import { usageError } from '../exit-code.ts'
-import { readGivenName } from '../given-name.ts'
+import { usageError } from '../io/exit-code.ts'
+import { readGivenName } from '../io/given-name.ts'
 
 export interface LocksFlags {
   readonly space?: string

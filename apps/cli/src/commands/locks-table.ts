@@ -1,8 +1,14 @@
 import type { LockName, LockReport } from '@holdfast/client'
 import { writeBytes } from '@holdfast/lock-engine/script'
-import { writeModes, writeProgram, writeQueue, writeRanges, writeResource } from '../lock-words.ts'
-import { formatMillis, formatTable } from '../table.ts'
-import type { Paint } from '../terminal.ts'
+import {
+  writeModes,
+  writeProgram,
+  writeQueue,
+  writeRanges,
+  writeResource,
+} from '../io/lock-words.ts'
+import { formatMillis, formatTable } from '../io/table.ts'
+import type { Paint } from '../io/terminal.ts'
 import type { LocksFlags } from './locks-flags.ts'
 
 /** How many locks one cell names. */

@@ -1,7 +1,7 @@
 import type { Cluster, NodeStatus } from '@holdfast/client'
-import { EXIT } from '../exit-code.ts'
-import { formatMillis, formatTable } from '../table.ts'
-import { type Paint, type Terminal, toJson } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { formatMillis, formatTable } from '../io/table.ts'
+import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
 
 /** Shows the members of the cluster. Resolves with the exit code: 69 while nothing is granted. */
 export async function members(cluster: Cluster, terminal: Terminal): Promise<number> {

@@ -3,8 +3,8 @@ import { readPath } from '@holdfast/driver'
 import { runDaemon } from '@holdfast/node/daemon'
 import { readConfiguration } from '@holdfast/node/settings'
 import { readVariables } from '@holdfast/primitives'
-import { usageError } from '../exit-code.ts'
-import { readGivenFile } from '../given-file.ts'
+import { usageError } from '../io/exit-code.ts'
+import { readGivenFile } from '../io/given-file.ts'
 
 /** Runs one node. Resolves with the exit code when it has stopped. */
 export async function node(

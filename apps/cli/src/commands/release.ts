@@ -1,9 +1,9 @@
 /** `holdfast release`: takes one lock from all programs that have it, and frees its orphans. */
 import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
-import { confirm } from '../confirm.ts'
-import { EXIT, usageError } from '../exit-code.ts'
-import { writeResource } from '../lock-words.ts'
-import type { Terminal } from '../terminal.ts'
+import { confirm } from '../io/confirm.ts'
+import { EXIT, usageError } from '../io/exit-code.ts'
+import { writeResource } from '../io/lock-words.ts'
+import type { Terminal } from '../io/terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { sessionId } from './find-sessions.ts'
 import { readLocksFlags } from './locks-flags.ts'

@@ -1,10 +1,10 @@
 import type { Cluster, SessionReport } from '@holdfast/client'
 import { visible } from '@holdfast/session'
-import { EXIT } from '../exit-code.ts'
-import { formatMillis, formatTable } from '../table.ts'
-import { type Paint, type Terminal, toJson } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { formatMillis, formatTable } from '../io/table.ts'
+import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
+import { wordsOfTrouble } from '../io/trouble.ts'
 import { findSessions } from './find-sessions.ts'
-import { wordsOfTrouble } from './trouble.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {

@@ -1,9 +1,10 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { readTextStream } from '@holdfast/driver'
-import type { Access } from '../access.ts'
-import { EXIT } from '../exit-code.ts'
-import { readGivenFile } from '../given-file.ts'
+import type { Access } from '../access/access.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { readGivenFile } from '../io/given-file.ts'
+import { paintFor } from '../io/terminal.ts'
 import { createHistory, historyPath } from '../shell/history.ts'
 import { runInteractive } from '../shell/interactive.ts'
 import { createJsonOutput } from '../shell/json-output.ts'
@@ -11,7 +12,6 @@ import type { Output } from '../shell/output.ts'
 import { checkScript, runScript, type ScriptOptions } from '../shell/script.ts'
 import { Shell } from '../shell/shell.ts'
 import { createTextOutput } from '../shell/text-output.ts'
-import { paintFor } from '../terminal.ts'
 
 export interface ShellRequest {
   readonly access: Access

@@ -1,9 +1,9 @@
 import type { Cluster, LockReport } from '@holdfast/client'
 import { writeBytes } from '@holdfast/lock-engine/script'
-import { EXIT } from '../exit-code.ts'
-import { writeProgram, writeRanges, writeResource } from '../lock-words.ts'
-import { formatMillis } from '../table.ts'
-import { type Terminal, toJson } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { writeProgram, writeRanges, writeResource } from '../io/lock-words.ts'
+import { formatMillis } from '../io/table.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
 import { locksOn, type NamedLock } from './find-locks.ts'
 import { byResourceAndQueue, idOf } from './locks-table.ts'
 

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus } from '@holdfast/client'
-import { EXIT } from '../exit-code.ts'
-import { type Paint, type Terminal, toJson } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
 import { adviceOf, isGranting } from './members.ts'
 
 interface Use {

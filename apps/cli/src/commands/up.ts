@@ -1,11 +1,11 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
-import { EXIT, ExitError } from '../exit-code.ts'
+import { EXIT, ExitError } from '../io/exit-code.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
 import { askedBefore, keptPorts } from '../processes/kept-ports.ts'
 import { LocalCluster, type NodeNews, type NodeProcess } from '../processes/local-cluster.ts'
 import { onRestartWanted, wantRestart } from '../processes/restarts.ts'
-import { type Terminal, toJson } from '../terminal.ts'
 
 export interface UpOptions {
   readonly nodes: number

@@ -7,12 +7,12 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
-import { parseDuration } from '../duration.ts'
-import { EXIT, ExitError, usageError } from '../exit-code.ts'
-import { writeResource } from '../lock-words.ts'
-import { formatMillis, formatTable } from '../table.ts'
-import { type Paint, type Terminal, toJson } from '../terminal.ts'
-import { delay } from '../timer.ts'
+import { parseDuration } from '../io/duration.ts'
+import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
+import { writeResource } from '../io/lock-words.ts'
+import { formatMillis, formatTable } from '../io/table.ts'
+import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
+import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions } from './find-sessions.ts'
 import { formatStatus } from './members.ts'

@@ -1,12 +1,12 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { EXIT } from '../exit-code.ts'
-import { releaseCommand, writeResource } from '../lock-words.ts'
-import { formatMillis } from '../table.ts'
-import { type Terminal, toJson } from '../terminal.ts'
+import { EXIT } from '../io/exit-code.ts'
+import { releaseCommand, writeResource } from '../io/lock-words.ts'
+import { formatMillis } from '../io/table.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
-import { runsInside } from './run-name.ts'
+import { runsInside } from './run/run-name.ts'
 import { whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */

@@ -3,7 +3,7 @@
  * text. Linux still shows the bytes. So they travel as escapes to a shell, which restores them and becomes the command.
  */
 import { isUtf8 } from 'node:buffer'
-import { usageError } from '../exit-code.ts'
+import { usageError } from '../io/exit-code.ts'
 import { startedWith } from './process-list.ts'
 import type { Launch } from './root.ts'
 

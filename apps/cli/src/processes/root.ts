@@ -11,7 +11,7 @@ import { Socket } from 'node:net'
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
-import { EXIT } from '../exit-code.ts'
+import { EXIT } from '../io/exit-code.ts'
 import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
 
 /**

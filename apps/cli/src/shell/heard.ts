@@ -1,5 +1,5 @@
 import { type Heard as AnyHeard, type Subject, writeSubject } from '@holdfast/lock-engine/script'
-import { after } from '../timer.ts'
+import { after } from '../io/timer.ts'
 import type { HeardEvent } from './event-words.ts'
 
 export type Heard = AnyHeard<HeardEvent>

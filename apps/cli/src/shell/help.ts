@@ -6,7 +6,7 @@ import {
   wordsOf,
   wordsOfEvent,
 } from '@holdfast/lock-engine/script'
-import { formatTable } from '../table.ts'
+import { formatTable } from '../io/table.ts'
 import { type Command, commands } from './commands.ts'
 import { eventTable } from './event-words.ts'
 

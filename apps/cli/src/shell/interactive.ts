@@ -6,7 +6,7 @@ import {
   moveCursor,
 } from 'node:readline'
 import { Fault } from '@holdfast/lock-engine/script'
-import type { Paint } from '../terminal.ts'
+import type { Paint } from '../io/terminal.ts'
 import { completeLine } from './complete.ts'
 import { HISTORY_MAX, type History } from './history.ts'
 import { readLine } from './json-line.ts'

@@ -1,5 +1,5 @@
 import { type Compared, compare, isAllMet, writeSubject } from '@holdfast/lock-engine/script'
-import { delay } from '../timer.ts'
+import { delay } from '../io/timer.ts'
 import type { Step } from './commands.ts'
 import type { EventBuffer } from './heard.ts'
 import { streamOfAll } from './interpret.ts'

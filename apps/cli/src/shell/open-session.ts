@@ -7,9 +7,9 @@ import {
   SessionClosedError,
 } from '@holdfast/client'
 import { Fault, orRather } from '@holdfast/lock-engine/script'
-import type { Access } from '../access.ts'
-import { EXIT } from '../exit-code.ts'
-import { dialOptionsOf, openCluster } from '../open-cluster.ts'
+import type { Access } from '../access/access.ts'
+import { dialOptionsOf, openCluster } from '../access/open-cluster.ts'
+import { EXIT } from '../io/exit-code.ts'
 import { Hindrance } from './hindrance.ts'
 
 export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onEnd'> {

@@ -1,5 +1,5 @@
 import { Fault } from '@holdfast/lock-engine/script'
-import { EXIT } from '../exit-code.ts'
+import { EXIT } from '../io/exit-code.ts'
 import { Hindrance } from './hindrance.ts'
 import { checkLine } from './interpret.ts'
 import { readLine } from './json-line.ts'

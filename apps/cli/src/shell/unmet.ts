@@ -1,5 +1,5 @@
 import { type Compared, quoted } from '@holdfast/lock-engine/script'
-import { formatTable } from '../table.ts'
+import { formatTable } from '../io/table.ts'
 
 /** The comparison as a table, with a mark at each difference. */
 export function formatComparison(compared: readonly Compared[]): string {

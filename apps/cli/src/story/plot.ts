@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeStatus } from '@holdfast/client'
-import { formatMillis } from '../table.ts'
+import { formatMillis } from '../io/table.ts'
 import { type Cast, until } from './cast.ts'
 import type { Ledger } from './ledger.ts'
 import type { Screen } from './screen.ts'

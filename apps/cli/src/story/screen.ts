@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import type { Paint } from '../terminal.ts'
+import type { Paint } from '../io/terminal.ts'
 
 /** The output of the story. On a terminal a live line stands below the others. */
 export interface Screen {

@@ -1,5 +1,5 @@
 /** The sentence and the level of each event in the log. */
-import type { NodeEvent } from '../events.ts'
+import type { NodeEvent } from '../options/events.ts'
 
 export const levels = ['debug', 'info', 'warn', 'error'] as const
 export type Level = (typeof levels)[number]

@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream'
 import { showKey } from '@holdfast/lock-engine'
-import type { NodeEvent } from '../events.ts'
+import type { NodeEvent } from '../options/events.ts'
 import { LineLimit } from './line-limit.ts'
 import { type Level, type LogEvent, levelOf, levels, sayingOf } from './log-words.ts'
 

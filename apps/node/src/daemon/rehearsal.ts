@@ -10,7 +10,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { createNode } from '../create-node.ts'
+import { createNode } from '../run/create-node.ts'
 
 const PAIRS = 1_000
 const FRAME = { frameBytesMax: 65_536 }

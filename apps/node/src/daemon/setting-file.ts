@@ -1,4 +1,4 @@
-import { NodeError } from '../errors.ts'
+import { NodeError } from '../options/errors.ts'
 
 /** Reads the file that the setting `key` names. Rejects with `NodeError`. */
 export async function readSettingFile(

@@ -18,7 +18,7 @@ import {
   port,
   timingName,
   whole,
-} from '../option-schema.ts'
+} from '../options/option-schema.ts'
 import { levels } from './log-words.ts'
 import type { NodeSettings } from './node-settings.ts'
 

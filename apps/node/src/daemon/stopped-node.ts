@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto'
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import { foundAnew } from '@holdfast/membership'
-import { NodeError } from '../errors.ts'
-import { foundingTime } from '../founding-time.ts'
-import { openRecordStore } from '../record-store.ts'
+import { foundingTime } from '../host/founding-time.ts'
+import { openRecordStore } from '../host/record-store.ts'
+import { NodeError } from '../options/errors.ts'
 
 /** The data folder of a node that does not run. The node cannot start until this object is closed. */
 export interface StoppedNode extends AsyncDisposable {

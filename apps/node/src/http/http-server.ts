@@ -1,7 +1,7 @@
 /** Serves the health and the metrics of a node over HTTP, for monitoring. It accepts no orders. */
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { NodeError } from '../errors.ts'
+import { NodeError } from '../options/errors.ts'
 import type { Measured, Page } from './metrics.ts'
 
 export interface HttpOptions {

@@ -2,9 +2,9 @@ import type { Instant } from '@holdfast/primitives'
 import { lockModes, type Outcome, type SessionEvent } from '@holdfast/session'
 import type { PacketCodec } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
-import type { NodeEvent } from '../events.ts'
 import type { NodeInput } from '../machine/index.ts'
-import type { CloseReason } from '../machine/session-desk.ts'
+import type { CloseReason } from '../machine/sessions/session-desk.ts'
+import type { NodeEvent } from '../options/events.ts'
 
 /** Numbers by their labels. Each set of labels is small and fixed. */
 export type Counts = Readonly<Record<string, number>>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lengthForClients } from '../../src/machine/client-clocks.ts'
+import { lengthForClients } from '../../src/machine/sessions/client-clocks.ts'
 
 /** What every client makes of a length that it is told, by its own clock. */
 const reckonedByClient = (told: number): number => (told * 0.99) / 1.01

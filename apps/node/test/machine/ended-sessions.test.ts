@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Sessions } from '../../src/machine/sessions.ts'
+import { Sessions } from '../../src/machine/sessions/sessions.ts'
 
 test('the node forgets the programs of ended sessions, unless their locks are left', () => {
   const sessions = new Sessions(10_000, (session) => session === 1)

@@ -31,14 +31,14 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'broken-connection-frees-locks',
-    file: 'apps/node/src/machine/session-desk.ts',
+    file: 'apps/node/src/machine/sessions/session-desk.ts',
     find: 'outlives ? this.#promises.until(session) : now',
     replace: 'now',
     note: 'a node frees the locks of a broken connection while their owner trusts them',
   },
   {
     name: 'session-expires-early',
-    file: 'apps/node/src/machine/session-desk.ts',
+    file: 'apps/node/src/machine/sessions/session-desk.ts',
     find: 'this.#promises.pass(now)',
     replace: 'this.#promises.pass(now + 100)',
     note: 'a node ends the session of a silent program, and frees its locks while the program trusts them',
@@ -46,7 +46,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'moving-locks-not-kept',
-    file: 'apps/node/src/machine/endings.ts',
+    file: 'apps/node/src/machine/sessions/endings.ts',
     find: '    ending.until = Math.max(ending.until, now + forMs)\n',
     replace: '',
     note: 'a node answers the pings of a continued session, and frees its locks all the same',
@@ -164,7 +164,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'revoked-locks-end-with-connection',
-    file: 'apps/node/src/machine/session-desk.ts',
+    file: 'apps/node/src/machine/sessions/session-desk.ts',
     find: "this.#endByNode(session, 'revoked', now, detail)",
     replace:
       "(this.#sessions.outlive(session, 0), this.#endByNode(session, 'revoked', now, detail))",

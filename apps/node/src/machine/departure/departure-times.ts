@@ -14,7 +14,7 @@
  */
 
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import { MOVE_MS_MAX } from '../endings.ts'
+import { MOVE_MS_MAX } from '../sessions/endings.ts'
 
 /** The default time to drain, as a part of the agreed `promiseMs`. */
 const DRAIN_TIME_PART = 7 / 12

@@ -15,7 +15,7 @@ import type { LockLayer } from '../lock-layer.ts'
 import type { OperatorDesk } from '../operators/operator-desk.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Saving } from '../restart/saving.ts'
-import type { SessionDesk } from '../session-desk.ts'
+import type { SessionDesk } from '../sessions/session-desk.ts'
 import { DepartureTimes } from './departure-times.ts'
 
 /** The parts of the node that a departure uses. */

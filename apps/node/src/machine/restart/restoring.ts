@@ -4,7 +4,7 @@ import { type Instant, isSameSecret, type Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 import type { NodeMachineOptions } from '../options.ts'
-import type { SessionDesk } from '../session-desk.ts'
+import type { SessionDesk } from '../sessions/session-desk.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /** The numbers of restored sessions begin here, far above those that a start gives out in its first seconds. */

@@ -1,0 +1,29 @@
+/** The flags of all commands that use a cluster. */
+import { readWord } from '@holdfast/primitives'
+import type { Command, Option } from 'commander'
+import { createTerminal, type Terminal } from '../io/terminal.ts'
+import type { AccessOptions } from './access.ts'
+
+export type GlobalOptions = AccessOptions
+
+export function withAccess(command: Command): Command {
+  return command
+    .option(
+      '--address <list>',
+      'nodes to try, in order: localhost:7400 or wss://n1 (HOLDFAST_ADDRESS)',
+    )
+    .option('--cluster <name>', 'the name of the cluster (HOLDFAST_CLUSTER)')
+    .option('--token-file <file>', 'the token of clients (HOLDFAST_CLIENT_TOKEN_FILE)')
+    .option('--json', 'for programs: JSON on both streams')
+}
+
+/** Lets a flag with choices take them in any letter case. */
+export function inAnyCase(option: Option): Option {
+  const { parseArg } = option
+  return option.argParser((text, before) => parseArg?.(readWord(text), before))
+}
+
+export function terminalFor({ json = false }: GlobalOptions): Terminal {
+  const { stdout, stderr, env } = process
+  return createTerminal({ json, stdout, stderr, environment: env })
+}

@@ -1,0 +1,29 @@
+/** Reads a file of variables. `parseEnv` of Node.js would skip a wrong line without a word, or join it to the next name. */
+import { encodingFault } from '@holdfast/primitives'
+import { usageError } from '../io/exit-code.ts'
+
+/** `NAME=value`, also after `export`, `set` or `$env:`. A value in quotes may have several lines. Or any other line. */
+const STATEMENT =
+  /^[^\S\n]*(?:(?:(?:export|set)[ \t]+|\$env:)?(?<name>[\w.-]+)[^\S\n]*=[^\S\n]*(?:(?<quote>["'`])(?<quoted>[\s\S]*?)\k<quote>|(?<bare>[^#\n]*)))?(?<rest>.*)$/gim
+
+/** The variables of the file, with their names in capitals. `warn` hears of all that counts for nothing. */
+export function readSettings(
+  path: string,
+  text: string,
+  warn: (sentence: string) => void,
+): Readonly<Record<string, string>> {
+  const variables = new Map<string, string>()
+  for (const { groups = {}, index } of text.matchAll(STATEMENT)) {
+    const { name, quoted, bare = '', rest = '' } = groups
+    const place = `line ${text.slice(0, index).split('\n').length} of ${path}`
+    if (/^\s*[^\s#]/.test(rest)) warn(`${place} is not NAME=value; what does not fit is ignored`)
+    if (name === undefined) continue
+    const [key, value] = [name.toUpperCase(), quoted ?? bare.trim()]
+    if (rest !== '' && /\S$/.test(bare)) warn(`${place}: # begins a comment; put ${key} in quotes`)
+    if (variables.has(key)) warn(`${key} is given again in ${place}; the last one counts`)
+    const fault = key.startsWith('HOLDFAST_') ? encodingFault(value) : undefined
+    if (fault !== undefined) throw usageError(`${place} ${fault}`)
+    variables.set(key, value)
+  }
+  return Object.fromEntries(variables)
+}

@@ -1,0 +1,196 @@
+/** The commands for operators, which look at a cluster or change something in it. */
+import type { Cluster } from '@holdfast/client'
+import type { Command } from 'commander'
+import { readAccess } from '../access/access.ts'
+import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
+import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
+import type { Terminal } from '../io/terminal.ts'
+import type { ReleaseFlags } from './release.ts'
+import type { TakeFlags } from './taken-locks.ts'
+import type { WatchFlags } from './watch.ts'
+
+type OnExitCode = (code: number) => void
+
+/** Runs one command on an open cluster. Resolves with the exit code. */
+type Run = (cluster: Cluster, terminal: Terminal) => Promise<number>
+/** Opens the cluster that the flags name, and runs a command on it. */
+type On = (flags: GlobalOptions, run: Run) => Promise<void>
+
+interface SpaceFlags extends GlobalOptions {
+  readonly space: string
+}
+
+const spaceFlag = ['--space <name>', 'the lockspace', 'default'] as const
+const nameWords = [
+  '<names...>',
+  'the name of the lock; for a name below others, all names from the root',
+] as const
+const yesFlag = ['--yes', 'do not ask for a confirmation'] as const
+const whyFlag = ['--why <text>', 'the reason, for the program and for the log'] as const
+
+function onCluster(onExitCode: OnExitCode): On {
+  return async (flags, run) => {
+    const { openCluster } = await import('../access/open-cluster.ts')
+    await using cluster = await openCluster(await readAccess(flags, process.env))
+    onExitCode(await run(cluster, terminalFor(flags)))
+  }
+}
+
+export function addOperatorCommands(program: Command, onExitCode: OnExitCode): void {
+  const on = onCluster(onExitCode)
+  addViews(program, on)
+  addActs(program, on)
+}
+
+/** The commands about the cluster as a whole: its members, and orders to all of them. */
+export function addClusterCommands(program: Command, onExitCode: OnExitCode): void {
+  const on = onCluster(onExitCode)
+  withAccess(program.command('members'))
+    .description('show the members of the cluster')
+    .action(async (flags: GlobalOptions) => {
+      const { members } = await import('./members.ts')
+      await on(flags, members)
+    })
+  for (const order of orderCommands) addOrder(program, order, on)
+}
+
+function addViews(program: Command, on: On): void {
+  withAccess(program.command('status'))
+    .description(
+      'tell whether all is well; if not, the reason and some advice (exit 69 while nothing is granted)',
+    )
+    .action(async (flags: GlobalOptions) => {
+      const { status } = await import('./status.ts')
+      await on(flags, status)
+    })
+
+  withAccess(program.command('sessions'))
+    .description('show the connected programs, their hosts and the number of their locks')
+    .action(async (flags: GlobalOptions) => {
+      const { sessions } = await import('./sessions.ts')
+      await on(flags, sessions)
+    })
+
+  withAccess(program.command('show'))
+    .description('show one lock: its holders, its waiting requests and its value')
+    .argument(...nameWords)
+    .option(...spaceFlag)
+    .action(async (names: readonly string[], flags: SpaceFlags) => {
+      const { show } = await import('./show.ts')
+      await on(flags, (cluster, terminal) => show(cluster, { names, ...flags }, terminal))
+    })
+
+  withAccess(program.command('why'))
+    .description('explain why a lock cannot be granted: follow the waits to the last program')
+    .argument(...nameWords)
+    .option(...spaceFlag)
+    .action(async (names: readonly string[], flags: SpaceFlags) => {
+      const { why } = await import('./why.ts')
+      await on(flags, (cluster, terminal) => why(cluster, { names, ...flags }, terminal))
+    })
+
+  withAccess(program.command('watch'))
+    .description('show members, sessions and the longest waits, again and again')
+    .option('--every <time>', 'the pause between two looks, at least 100ms: 2 or 2s, 3m', '2s')
+    .option('--once', 'show it once')
+    .action(async (flags: GlobalOptions & WatchFlags) => {
+      const { watch } = await import('./watch.ts')
+      await on(flags, (cluster, terminal) => watch(cluster, flags, terminal))
+    })
+}
+
+/** An order of an operator to the whole cluster: `holdfast NAME WORDS` gives the order `NAME WORDS`. */
+interface OrderCommand {
+  readonly name: string
+  readonly about: string
+  readonly words: readonly [name: string, about: string]
+  /** The state that holds when the nodes have agreed. */
+  readonly done: (words: string) => string
+}
+
+const orderCommands: readonly OrderCommand[] = [
+  {
+    name: 'remove',
+    about: 'take the vote of a node that will not come back',
+    words: ['<node>', 'its name, as `members` shows it'],
+    done: (node) => `${node} has no vote any more`,
+  },
+  {
+    name: 'resume',
+    about: 'let a drained node grant new locks again; a restart does the same',
+    words: ['<node>', 'its name, as `members` shows it'],
+    done: (node) => `${node} grants new locks again`,
+  },
+  {
+    name: 'voters',
+    about: 'change how many nodes vote at most; the others stand by',
+    words: ['<count>', '1 to 32, best an odd number'],
+    done: (count) => `at most ${count} nodes vote`,
+  },
+  {
+    name: 'tie-breaker',
+    about: 'change which node wins an even split of the votes',
+    words: ['<node>', 'its name, or none'],
+    done: (node) => `ties go to ${node === 'none' ? 'nobody' : node}`,
+  },
+  {
+    name: 'timing',
+    about: 'change the timing of the whole cluster',
+    words: [
+      '<words...>',
+      'default, fast or wan, and each value that differs, as in promiseMs=5000',
+    ],
+    done: (timing) =>
+      `all nodes use the timing ${timing}; nodes that are started with another one stop`,
+  },
+]
+
+function addOrder(program: Command, { name, about, words, done }: OrderCommand, on: On): void {
+  withAccess(program.command(name))
+    .description(about)
+    .argument(...words)
+    .action(async (given: string | readonly string[], flags: GlobalOptions) => {
+      const text = [given].flat().join(' ')
+      const order = `${name} ${text}`
+      const { giveOrder } = await import('./give-order.ts')
+      await on(flags, async (cluster, terminal) => {
+        await giveOrder(cluster, order, terminal)
+        terminal.tell(done(text), { order })
+        return EXIT.ok
+      })
+    })
+}
+
+function addActs(program: Command, on: On): void {
+  withAccess(program.command('end-session'))
+    .description('take all locks of a program that hangs, and notify it')
+    .argument('<session>', 'as `holdfast sessions` names it: n1/3')
+    .option(...whyFlag)
+    .option(...yesFlag)
+    .addHelpText('after', exitCodeHelp)
+    .action(async (session: string, flags: GlobalOptions & TakeFlags) => {
+      const { endSession } = await import('./end-session.ts')
+      await on(flags, (cluster, terminal) => endSession(cluster, { ...flags, session }, terminal))
+    })
+
+  withAccess(program.command('release'))
+    .description('take one lock from its holders, and notify them')
+    .argument(...nameWords)
+    .option(...spaceFlag)
+    .option('--force', 'required, because a program may still use the lock')
+    .option(...whyFlag)
+    .option(...yesFlag)
+    .addHelpText('after', exitCodeHelp)
+    .action(async (names: readonly string[], flags: SpaceFlags & ReleaseFlags) => {
+      const { release } = await import('./release.ts')
+      await on(flags, (cluster, terminal) => release(cluster, { ...flags, names }, terminal))
+    })
+
+  withAccess(program.command('drain'))
+    .description('before a planned restart: keep new locks from a node, and wait until it has none')
+    .argument('<node>', 'its name, as `members` shows it')
+    .action(async (node: string, flags: GlobalOptions) => {
+      const { drain } = await import('./drain.ts')
+      await on(flags, (cluster, terminal) => drain(cluster, node, terminal))
+    })
+}

@@ -1,0 +1,262 @@
+/** Waits for the lock of `holdfast run`, also while nodes restart and while the cluster has no majority. */
+import {
+  type Cluster,
+  ConnectError,
+  type Lock,
+  LockDeniedError,
+  LockLostError,
+  type NodeStatus,
+  SessionClosedError,
+} from '@holdfast/client'
+import { semaphore } from '@holdfast/client/recipes'
+import type { Access } from '../../access/access.ts'
+import { openCluster } from '../../access/open-cluster.ts'
+import { EXIT, ExitError } from '../../io/exit-code.ts'
+import type { Terminal } from '../../io/terminal.ts'
+import { after, delay } from '../../io/timer.ts'
+import { wordsOfTrouble } from '../../io/trouble.ts'
+import type { RunOptions } from './run-options.ts'
+
+/** How long the command looks for a node by default, in ms. */
+const PATIENCE_MS = 5_000
+/** After this wait the user gets an explanation, unless another program has the lock, in ms. */
+const SILENCE_MS = 2_000
+/** How long the command waits for a node's reason why nothing is granted, in ms. */
+const ANSWER_MS = 1_000
+
+const SILENCE = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
+
+export interface LockRequest {
+  readonly name: string
+  /** The name of the holder in lists of locks. */
+  readonly holder: string
+  readonly options: RunOptions
+  readonly access: Access
+  readonly terminal: Terminal
+  /** Ends the wait. */
+  readonly signal: AbortSignal
+}
+
+export interface LockOfRun {
+  readonly cluster: Cluster
+  readonly lock: Lock
+  readonly hasBackup: boolean
+}
+
+/**
+ * Waits for the lock. Rejects with the errors of `connect` and `acquire`, and with `ExitError` when the time is
+ * over. The wait goes on while a node restarts: only the first search for a node ends after a few seconds.
+ */
+export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
+  const { noWait, waitMs = noWait ? PATIENCE_MS : undefined } = request.options
+  const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
+  for (let patienceMs = waitMs ?? PATIENCE_MS; ; patienceMs = endsAt - performance.now()) {
+    const cluster = await openPatiently(request, patienceMs)
+    try {
+      const lock = await acquire(cluster, request, endsAt)
+      // With its backup the command survives the death of the node from its first moment on.
+      const hasBackup = await lock.backUp()
+      request.signal.throwIfAborted()
+      return { cluster, lock, hasBackup }
+    } catch (error) {
+      await cluster.close()
+      if (!isOutage(error) || performance.now() >= endsAt) throw error
+    }
+  }
+}
+
+/** True for an error that another session may not meet. A revocation is the will of an operator. */
+function isOutage(error: unknown): boolean {
+  if (LockLostError.is(error)) return error.reason !== 'revoked'
+  return ConnectError.is(error) || SessionClosedError.is(error)
+}
+
+async function openPatiently(
+  { holder, access, terminal, signal }: LockRequest,
+  patienceMs: number,
+): Promise<Cluster> {
+  const silence = after(SILENCE_MS, () =>
+    terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
+  )
+  try {
+    return await openCluster(access, { name: holder, patienceMs, signal })
+  } finally {
+    silence()
+  }
+}
+
+async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): Promise<Lock> {
+  const waiting = new AbortController()
+  // A free lock is taken, however little time is left.
+  const leftMs = endsAt - performance.now()
+  const stopWaiting = after(Math.max(leftMs, ANSWER_MS), () => waiting.abort(new TimeOver()))
+  void tellTrouble(cluster, request, waiting.signal).catch(() => undefined)
+  try {
+    const signal = AbortSignal.any([request.signal, waiting.signal])
+    if (leftMs >= ANSWER_MS) return await askFor(cluster, request, signal)
+    return await askBriefly(cluster, request, signal, endsAt)
+  } catch (error) {
+    const isOver = error instanceof TimeOver
+    if (!isOver && !isBusy(error)) throw error
+    const trouble = isOver ? await troubleError(cluster, request) : undefined
+    throw (
+      trouble ??
+      new NotHad(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
+    )
+  } finally {
+    stopWaiting()
+    waiting.abort()
+  }
+}
+
+/** Asks without waiting first, so that the end of the time cannot overtake the grant of a free lock. */
+async function askBriefly(
+  cluster: Cluster,
+  request: LockRequest,
+  signal: AbortSignal,
+  endsAt: number,
+): Promise<Lock> {
+  try {
+    return await askFor(
+      cluster,
+      { ...request, options: { ...request.options, noWait: true } },
+      signal,
+    )
+  } catch (error) {
+    if (!isBusy(error) || request.options.noWait) throw error
+  }
+  const over = new AbortController()
+  const stop = after(endsAt - performance.now(), () => over.abort(new TimeOver()))
+  return await askFor(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
+}
+
+function isBusy(error: unknown): boolean {
+  return LockDeniedError.is(error) || error instanceof Busy
+}
+
+async function askFor(
+  cluster: Cluster,
+  { name, options }: LockRequest,
+  signal: AbortSignal,
+): Promise<Lock> {
+  const { space, mode, range, slots, noWait } = options
+  const lockspace = cluster.lockspace(space)
+  if (slots === undefined) {
+    const part = range === undefined ? {} : { range }
+    return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part })
+  }
+  const places = semaphore(lockspace, name, { slots })
+  if (!noWait) return places.acquire({ signal })
+  const free = await Promise.race([places.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
+  if (free) return free
+  throw new Busy()
+}
+
+/** All slots are taken. */
+class Busy extends Error {
+  override readonly name = 'Busy'
+}
+
+/** Another program has the lock. */
+export class NotHad extends Error {
+  override readonly name = 'NotHad'
+
+  constructor(
+    isOver: boolean,
+    { mode, slots }: RunOptions,
+    holder: string | undefined,
+    options: ErrorOptions,
+  ) {
+    const asked = slots === undefined ? mode : `one of ${slots} slots`
+    const words = `${isOver ? 'was not granted in time' : 'is busy'}: you asked for ${asked}`
+    super(holder === undefined ? words : `${words}; ${holder}`, options)
+  }
+}
+
+/** Describes the holder; `undefined` when the cluster does not answer soon. */
+async function whoHasIt(
+  cluster: Cluster,
+  { name, options }: LockRequest,
+): Promise<string | undefined> {
+  const { space, slots, mode, range } = options
+  const wanted = range === undefined ? { mode } : { mode, range }
+  // The holder of the first slot stands for all of them.
+  const answer = cluster.lockspace(space).whoHas(slots === undefined ? name : `${name}/1`, wanted)
+  return await answerSoon(answer)
+}
+
+/** The answer, or `undefined` when it fails or is late. The timer ends with the answer, so that the command can exit. */
+function answerSoon<Answer>(asking: Promise<Answer>): Promise<Answer | undefined> {
+  const { promise: late, resolve } = Promise.withResolvers<undefined>()
+  const stop = after(ANSWER_MS, () => resolve(undefined))
+  return Promise.race([asking.catch(() => undefined), late]).finally(stop)
+}
+
+/** The wait has reached the limit that the user set. */
+class TimeOver extends Error {
+  override readonly name = 'TimeOver'
+}
+
+/** Tells the user why nothing is granted, and again when the reason changes. */
+async function tellTrouble(
+  cluster: Cluster,
+  { name, terminal }: LockRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let told = ''; ; ) {
+    await delay(SILENCE_MS, signal)
+    const trouble = troubleIn(await cluster.status())
+    const why = trouble?.why ?? ''
+    if (trouble !== undefined && why !== told && !signal.aborted) {
+      terminal.tell(`${name} cannot be granted at the moment: ${why}`, {
+        event: 'trouble',
+        ...trouble,
+      })
+    }
+    told = why
+  }
+}
+
+/** After the loss of a lock, tells what is wrong with the cluster. The error only knows the end of a session. */
+export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Terminal): Promise<void> {
+  const { reason } = lock.signal
+  if (!LockLostError.is(reason) || !isOutage(reason)) return
+  const trouble = (await statusSoon(cluster))?.trouble
+  if (trouble === undefined) return
+  terminal.tell(`no lock can be granted now: ${wordsOfTrouble(trouble)}`, {
+    event: 'trouble',
+    ...trouble,
+  })
+}
+
+function statusSoon(cluster: Cluster): Promise<NodeStatus | undefined> {
+  return answerSoon(cluster.status())
+}
+
+/** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
+async function troubleError(
+  cluster: Cluster,
+  request: LockRequest,
+): Promise<ExitError | undefined> {
+  const { name, options } = request
+  const status = await statusSoon(cluster)
+  const gone = { why: 'no node answers', help: 'start a node, or check its address' }
+  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
+  const isSilent =
+    (status === undefined || options.noWait) && (await whoHasIt(cluster, request)) === undefined
+  const known = cluster.node === undefined ? gone : status && troubleIn(status)
+  const trouble = known ?? (isSilent ? SILENCE : undefined)
+  if (trouble === undefined) return undefined
+  const sentence = `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
+  return new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+/** Only a program without the address of another node waits at a drained one. */
+function troubleIn({ trouble, node, members }: NodeStatus): NodeStatus['trouble'] {
+  const isDrained = members.some((member) => member.node === node && member.state === 'drained')
+  if (trouble !== undefined || !isDrained) return trouble
+  return {
+    why: `${node} is drained, and grants no new locks`,
+    help: `give the address of another node too, or end the draining: holdfast resume ${node}`,
+  }
+}

@@ -1,0 +1,115 @@
+/** Reads the flags of `holdfast run`. A wrong flag ends the command before it takes a lock. */
+
+import type { LockMode, RangeLike } from '@holdfast/client'
+import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/script'
+import { parseDuration } from '../../io/duration.ts'
+import { EXIT, usageError } from '../../io/exit-code.ts'
+import { assertName, shortName } from '../../io/given-name.ts'
+import { wholeNumber } from '../../io/whole-number.ts'
+import { realPathOf } from './run-file.ts'
+
+/** The flags as text. */
+export interface RunFlags {
+  readonly file?: boolean
+  readonly space: string
+  readonly mode?: string
+  readonly shared?: boolean
+  readonly exclusive?: boolean
+  readonly range?: string
+  readonly slots?: string
+  readonly atLeast?: string
+  readonly wait?: string
+  readonly nonblock?: boolean
+  readonly conflictExitCode?: string
+  readonly grace: string
+  readonly leaveRunning?: boolean
+  readonly verbose?: boolean
+}
+
+export interface RunOptions {
+  /** The name of the lock, shortened if it is long. */
+  readonly name: string
+  readonly wholeName: string
+  readonly space: string
+  readonly mode: LockMode
+  readonly range: RangeLike | undefined
+  /** How many commands may run at a time. `undefined`: one. */
+  readonly slots: number | undefined
+  /** For how long after its grant the lock is kept, even if the command ends earlier. */
+  readonly atLeastMs: number
+  readonly noWait: boolean
+  /** How long the command waits for the lock and its cluster. `undefined`: for ever. */
+  readonly waitMs: number | undefined
+  /** The exit code when another program has the lock. */
+  readonly busyCode: number
+  readonly graceMs: number
+  readonly leavesRunning: boolean
+  readonly isVerbose: boolean
+}
+
+export function readRunFlags(given: string, flags: RunFlags): RunOptions {
+  assertName('--space', flags.space)
+  const { wait, range, conflictExitCode: busyCode } = flags
+  const options = {
+    space: flags.space,
+    mode: readMode(flags),
+    range: range === undefined ? undefined : readPart(range),
+    slots: readSlots(flags),
+    atLeastMs: parseDuration('--at-least', flags.atLeast ?? '0'),
+    noWait: flags.nonblock === true,
+    waitMs: wait === undefined ? undefined : readWait(wait),
+    busyCode:
+      busyCode === undefined
+        ? EXIT.busy
+        : wholeNumber('--conflict-exit-code', busyCode.replace(/^\s*\+?/, ''), 0, 255),
+    graceMs: parseDuration('--grace', flags.grace),
+    leavesRunning: flags.leaveRunning === true,
+    isVerbose: flags.verbose === true,
+  }
+  // This comes last, so that a wrong call creates no file.
+  const wholeName = flags.file === true ? realPathOf(given) : given
+  const name = shortName(wholeName, options.slots === undefined ? 0 : SLOT_BYTES)
+  assertName('the lock', name)
+  return { ...options, name, wholeName }
+}
+
+/** The recipe for slots adds at most so many bytes to a name. */
+const SLOT_BYTES = '/1000'.length
+
+/** `flock` takes seconds in each form of a number, such as `5.`, `+5` and `5e-1`. */
+function readWait(text: string): number {
+  const seconds = text.trim() === '' ? Number.NaN : Number(text)
+  return seconds >= 0 ? seconds * 1_000 : parseDuration('--wait', text)
+}
+
+const modes: readonly LockMode[] = ['NL', 'CR', 'CW', 'PR', 'PW', 'EX']
+
+function readMode({ mode: text, shared = false, exclusive }: RunFlags): LockMode {
+  if (exclusive === true && text !== undefined) {
+    throw usageError('--exclusive and --mode do not go together: give one of them')
+  }
+  if (text === undefined) return shared ? 'PR' : 'EX'
+  if (shared) throw usageError('--shared and --mode do not go together: give one of them')
+  const mode = modes.find((one) => one === text.toUpperCase())
+  if (mode !== undefined) return mode
+  throw usageError(`--mode ${text} must be one of ${modes.join(', ')}`)
+}
+
+function readPart(text: string): RangeLike {
+  try {
+    const range = readRange(text)
+    if (range.start <= range.end) return range
+  } catch (error) {
+    if (!Fault.is(error)) throw error
+  }
+  throw usageError(`--range ${text} is no range: ${rangeKind.hint}`)
+}
+
+/** The recipe for slots takes locks of its own, which are exclusive and have no range. */
+function readSlots({ slots: text, mode, shared, range }: RunFlags): number | undefined {
+  if (text === undefined) return undefined
+  if (mode !== undefined || shared === true || range !== undefined) {
+    throw usageError('--slots does not go together with --mode, --shared and --range')
+  }
+  return wholeNumber('--slots', text, 1, 1_000)
+}

@@ -1,0 +1,78 @@
+/** Lets `holdfast run` take its flags in each spelling that `flock` of util-linux takes. */
+import { Command, type Option, type ParseOptionsResult } from 'commander'
+import { usageError } from '../../io/exit-code.ts'
+
+/** The flags of `flock`, each with its name here. Any beginning that only one long flag has stands for it. */
+const FLOCK: ReadonlyMap<string, string> = new Map([
+  ['-e', '--exclusive'],
+  ['-F', '--no-fork'],
+  ['-u', '--unlock'],
+  ['-V', '--version'],
+  ['--close', '--leave-running'],
+  ['--nb', '--nonblock'],
+  ['--nonblocking', '--nonblock'],
+  ['--timeout', '--wait'],
+  ...['--conflict-exit-code', '--exclusive', '--fcntl', '--help', '--length', '--no-fork']
+    .concat('--shared', '--start', '--unlock', '--verbose', '--version', '--wait')
+    .map((flag) => [flag, flag] as const),
+])
+
+/** Commander would keep `--no-wait` as a value of `--wait`, and `--timeout` beside it. */
+const SAME: ReadonlyMap<string, string> = new Map([
+  ['--no-wait', '--nonblock'],
+  ['--timeout', '--wait'],
+])
+
+const NO_FCNTL = 'holdfast locks names, not open files: for a part of a name, write --range 0-99'
+
+/** What `flock` can do and a lock of a cluster cannot, each with the way that works. */
+const IMPOSSIBLE: ReadonlyMap<string, string> = new Map([
+  ['--no-fork', 'holdfast must stay beside the command to keep the lock: leave the flag out'],
+  ['--unlock', 'a lock ends with its command: to take it earlier, write holdfast release NAME'],
+  ['--fcntl', NO_FCNTL],
+  ['--start', NO_FCNTL],
+  ['--length', NO_FCNTL],
+])
+
+/** A command that reads its flags one by one, each in the spelling of its option. */
+export class FlockCommand extends Command {
+  override parseOptions(given: string[]): ParseOptionsResult {
+    const words = [...given]
+    while (/^-(?!-?$|\d*\.?\d+$)/.test(words[0] ?? '')) {
+      const { unknown } = super.parseOptions(takeFlag(words, this.options))
+      // `args` is empty until the name is read. Behind the name, no flag may end with 0 in place of the command.
+      if (unknown[0] === '--version' && this.args.length === 0) this.parent?.parseOptions(unknown)
+      // With the later words, Commander would take the `-h` of the command as its own, and exit with 0.
+      if (unknown.length > 0) return { operands: [], unknown }
+    }
+    return super.parseOptions(words)
+  }
+}
+
+/** Takes the first flag from the words. Returns it with its value. An unknown flag loses its value, which may be a secret. */
+function takeFlag(words: string[], options: readonly Option[]): string[] {
+  const word = words.shift() ?? ''
+  const isLong = word.startsWith('--')
+  const typed = isLong ? word.replace(/=.*/s, '') : word.slice(0, 2)
+  const rest = word.slice(typed.length)
+  const named = (flag: string): Option | undefined =>
+    options.find(({ long, short }) => flag === long || flag === short)
+  const flag = named(typed) === undefined ? meantBy(typed) : (SAME.get(typed) ?? typed)
+  const option = named(flag)
+  if (option === undefined) return [flag]
+  if (option.required) return [flag, ...(rest === '' ? words.splice(0, 1) : [rest.slice(+isLong)])]
+  if (rest !== '' && isLong) throw usageError(`${typed} takes no value`)
+  if (rest !== '') words.unshift(`-${rest}`)
+  return [flag]
+}
+
+function meantBy(typed: string): string {
+  const begun = [...FLOCK].filter(([flag]) => flag.startsWith(typed))
+  const [meant = typed, other] = new Set(begun.map(([, flag]) => flag))
+  if (other !== undefined) {
+    throw usageError(`${typed} may mean ${begun.map(([flag]) => flag).join(' or ')}: write it out`)
+  }
+  const way = IMPOSSIBLE.get(meant)
+  if (way !== undefined) throw usageError(`${typed} does not exist, because ${way}`)
+  return meant
+}

@@ -1,0 +1,197 @@
+/** `holdfast run`: takes a lock, runs the command, and unlocks. */
+
+import { constants } from 'node:os'
+import {
+  ConnectError,
+  type Lock,
+  LockDeadlockError,
+  type LockLostError,
+  LockRefusedError,
+  nameOfText,
+  SessionClosedError,
+} from '@holdfast/client'
+import { visible } from '@holdfast/session'
+import type { Access } from '../../access/access.ts'
+import { EXIT, ExitError } from '../../io/exit-code.ts'
+import { typedName } from '../../io/lock-words.ts'
+import type { Terminal } from '../../io/terminal.ts'
+import { delay } from '../../io/timer.ts'
+import { withExactBytes } from '../../processes/exact-bytes.ts'
+import type { Launch } from '../../processes/root.ts'
+import { runChild } from './run-child.ts'
+import { pathWarning } from './run-file.ts'
+import { NotHad, tellWhyLost, waitForLock } from './run-lock.ts'
+import { holderName } from './run-name.ts'
+import { type RunFlags, type RunOptions, readRunFlags } from './run-options.ts'
+
+export interface RunRequest {
+  readonly name: string
+  readonly command: readonly string[]
+  readonly flags: RunFlags
+  readonly access: Access
+  readonly terminal: Terminal
+}
+
+/** Resolves with the exit code. */
+export async function run(request: RunRequest): Promise<number> {
+  const { command, flags, access, terminal } = request
+  const launch = withExactBytes(command)
+  const options = readRunFlags(request.name, flags)
+  const { name, isVerbose } = options
+  const isWatched = isVerbose || terminal.isLive
+  const warning = flags.file === true ? undefined : pathWarning(request.name, isWatched)
+  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
+  // Without a handler, SIGUSR1 would open the debugger of Node.js.
+  const interruption = interruptible('SIGUSR1')
+  const { signal } = interruption
+  try {
+    const wish = { name, holder: holderName(command), options, access, terminal, signal }
+    const { cluster, lock, hasBackup } = await waitForLock(wish)
+    interruption.end()
+    if (isVerbose) tellGranted(terminal, lock, hasBackup)
+    try {
+      return await runUnder(lock, { launch, options, terminal })
+    } finally {
+      await tellWhyLost(cluster, lock, terminal)
+      // A lost lock cannot be given back, and the exit code reports it.
+      await lock.unlock().catch(() => undefined)
+      await cluster.close()
+    }
+  } catch (error) {
+    // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
+    const isQuiet = options.busyCode === EXIT.ok && !isVerbose && !terminal.json
+    if (error instanceof NotHad && isQuiet) return EXIT.ok
+    throw signal.aborted ? signal.reason : explain(error, name, options)
+  } finally {
+    interruption.end()
+  }
+}
+
+interface Job {
+  readonly launch: Launch
+  readonly options: RunOptions
+  readonly terminal: Terminal
+}
+
+async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise<number> {
+  const { command } = launch
+  const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
+  const since = performance.now()
+  // From now on, so that a signal counts that comes while the command runs or ends.
+  const interruption = interruptible()
+  const code = await runChild({
+    command,
+    environment: childEnvironment(launch, wholeName, lock),
+    lock,
+    graceMs,
+    leavesRunning,
+    onNotStarted: (error) => tellNotStarted(terminal, error, command),
+    onLost: () => tellLost(terminal, name, lock),
+    onLeftBehind: (processes) =>
+      terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
+  })
+  const end = AbortSignal.any([interruption.signal, lock.signal])
+  await keepOn(atLeastMs - (performance.now() - since), end)
+  interruption.end()
+  if (isVerbose) {
+    const heldMs = Math.round(performance.now() - since)
+    terminal.tell(`held for ${heldMs} ms`, { event: 'ended', code })
+  }
+  return code
+}
+
+/**
+ * Keeps the lock for a while, so that a short job which starts on all machines runs on one of them. A signal or
+ * the loss of the lock ends that early.
+ */
+async function keepOn(ms: number, end: AbortSignal): Promise<void> {
+  if (ms > 0) await delay(ms, end).catch(() => undefined)
+}
+
+function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
+  const shown = token === undefined ? '' : ` with token ${token}`
+  const backup = hasBackup ? '; it has a backup' : ''
+  terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
+}
+
+function tellLost(terminal: Terminal, name: string, { signal }: Lock): void {
+  const { message, reason } = signal.reason as LockLostError
+  terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
+}
+
+/** Has the form of the errors of `main.ts`. */
+function tellNotStarted(
+  terminal: Terminal,
+  error: NodeJS.ErrnoException,
+  command: readonly string[],
+): void {
+  const lead = terminal.json ? '' : 'holdfast: '
+  const exitCode = error.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
+  terminal.tell(lead + notStarted(error, command), { event: 'error', exitCode })
+}
+
+function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {
+  const [file = ''] = command
+  if (code !== 'ENOENT') return `the command cannot be started: ${message}`
+  const hint = /\s/.test(file) ? `; for a line of the shell, write: sh -c '${file}'` : ''
+  return `there is no command "${file}"${hint}`
+}
+
+function leftBehind(name: string, processes: readonly number[], { held }: Lock): string {
+  const which = processes.length === 0 ? 'a process of it' : `process ${processes.join(', ')}`
+  const lock = held
+    ? `${name} stays locked until then (-o gives it back at once)`
+    : 'the lock is lost, so holdfast tries to kill it after the time of --grace'
+  return `the command has ended, but ${which} still runs: ${lock}`
+}
+
+/** The command keeps the caller's own variables, also a client token, because it may take locks itself. */
+function childEnvironment(launch: Launch, name: string, lock: Lock): NodeJS.ProcessEnv {
+  const environment: NodeJS.ProcessEnv = { ...launch.environment, HOLDFAST_LOCK: name }
+  delete environment['HOLDFAST_TOKEN']
+  if (lock.token !== undefined) environment['HOLDFAST_TOKEN'] = String(lock.token)
+  return environment
+}
+
+/** Lets a signal end the wait for the lock, and the command with it. */
+function interruptible(...more: readonly NodeJS.Signals[]): {
+  readonly signal: AbortSignal
+  end(): void
+} {
+  const controller = new AbortController()
+  const handlers = (['SIGINT', 'SIGTERM', 'SIGHUP', ...more] as const).map((name) => {
+    const code = EXIT.signalled + constants.signals[name]
+    const handler = (): void =>
+      controller.abort(new ExitError(`ended by ${name}`, { exitCode: code }))
+    process.on(name, handler)
+    return { name, handler }
+  })
+  return {
+    signal: controller.signal,
+    end() {
+      for (const { name, handler } of handlers) process.off(name, handler)
+    },
+  }
+}
+
+/** Turns an error into a sentence and an exit code. */
+function explain(error: unknown, name: string, options: RunOptions): unknown {
+  const { space, busyCode, slots } = options
+  const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)
+  const because = (sentence: string, exitCode: number): ExitError =>
+    new ExitError(sentence, { exitCode, cause: error })
+  if (error instanceof NotHad) {
+    return because(`${name} ${error.message}; ${whereToLook}`, busyCode)
+  }
+  if (LockDeadlockError.is(error)) return because(error.message, EXIT.deadlock)
+  if (LockRefusedError.is(error)) return because(error.message, EXIT.usage)
+  if (ConnectError.is(error) || SessionClosedError.is(error)) {
+    return because(error.message, EXIT.unavailable)
+  }
+  return error
+}
+
+function lookAt(name: string, space: string): string {
+  const resource = { space: nameOfText(space), name: nameOfText(name) }
+  return `see \`holdfast why ${typedName(resource)}\``
+}

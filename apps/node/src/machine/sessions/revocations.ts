@@ -1,0 +1,84 @@
+/**
+ * Takes a session, or some of its locks, from its program. The node notifies the program at once, and frees single
+ * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
+ * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it in its turn.
+ */
+import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
+import type { Instant } from '@holdfast/primitives'
+import { REVOKED_MAX, type SessionCall } from '@holdfast/session'
+import type { SessionNumber } from '../inputs.ts'
+import type { Question } from '../operators/questions.ts'
+import type { Outbox } from '../outbox.ts'
+
+export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
+export type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
+export type OrphanRevoked = Extract<EngineInput, { readonly kind: 'orphan-revoked' }>
+
+const NOT_CONNECTED =
+  'the session has no connection any more, and its program may trust its locks for some seconds'
+
+/** The parts of the session desk that a revocation uses. */
+export interface RevocationsContext {
+  readonly engine: LockEngine
+  readonly outbox: Outbox
+  /** True while the disk writes the locks for the next start. */
+  isSaving(): boolean
+  isOpen(session: SessionNumber): boolean
+  /** Ends the session, and keeps its locks for as long as its program may trust them. */
+  end(session: SessionNumber, detail: string, now: Instant): void
+  /** Gives the input to the engine when that may get it. */
+  inTurn(input: OrphanRevoked): void
+}
+
+export class Revocations {
+  readonly #desk: RevocationsContext
+
+  constructor(desk: RevocationsContext) {
+    this.#desk = desk
+  }
+
+  /** Returns the reason in words when the revocation is impossible. */
+  begin({ session, lock, detail }: Revocation, now: Instant): string | undefined {
+    const { engine, outbox, isOpen, isSaving } = this.#desk
+    if (isSaving()) return 'its node stops: try again after the next start'
+    if (lock !== undefined && engine.isOrphan(session, lock)) {
+      this.#desk.inTurn({ kind: 'orphan-revoked', session, lock })
+      return undefined
+    }
+    if (!isOpen(session))
+      return engine.holds(session) ? NOT_CONNECTED : 'there is no such session any more'
+    if (lock === undefined) {
+      this.#takeSession(session, detail, now)
+      return undefined
+    }
+    const locks = engine.subtreeOf(session, lock)
+    if (locks.length === 0) return 'the session has no such lock any more'
+    if (locks.length > REVOKED_MAX)
+      return 'too many locks are below this one: take the whole session'
+    outbox.tell(session, { kind: 'revoking', locks, detail })
+    outbox.observe({ kind: 'locks-lost', why: 'revoked', count: locks.length })
+    return undefined
+  }
+
+  /** Frees the locks, unless the program may not have heard of one that was granted below them in the meantime. */
+  onGivenUp(session: SessionNumber, { locks, lost = [] }: GiveUp, now: Instant): void {
+    const { engine, outbox, isOpen } = this.#desk
+    const all = new Set<number>()
+    for (const lock of locks) {
+      if (!all.has(lock)) for (const one of engine.subtreeOf(session, lock)) all.add(one)
+    }
+    // While the session leaves a lockspace, a request below these locks may still wait in the engine.
+    const isWhole = [...all].every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
+    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks, lost }, now)
+    if (isWhole || !isOpen(session)) return
+    const detail = 'taken with the lock above it'
+    if (all.size > REVOKED_MAX) this.#takeSession(session, detail, now)
+    else outbox.tell(session, { kind: 'revoking', locks: [...all], detail })
+  }
+
+  /** Without its ticket no other session can continue this one. */
+  #takeSession(session: SessionNumber, detail: string, now: Instant): void {
+    this.#desk.engine.handle({ kind: 'session-ticket', session }, now)
+    this.#desk.end(session, detail, now)
+  }
+}

@@ -1,0 +1,415 @@
+/**
+ * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
+ * the lock engine can take them.
+ *
+ * Each pong promises a program that its locks stay for a stated time. So when the node ends a session, the locks stay
+ * until the program has confirmed the end, or the last promise has expired. A program that has not heard of the end
+ * stops trusting its locks before that, on any clock.
+ */
+import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { earliestOf, Inbox } from '@holdfast/primitives'
+import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
+import { refusalOf } from '@holdfast/session'
+import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { NodeLimits } from '../options.ts'
+import type { Outbox } from '../outbox.ts'
+import { countsAfterEnd, isForEngine, isForThoseWhoStay, statusFault } from './call-rules.ts'
+import { lengthForClients } from './client-clocks.ts'
+import { Endings } from './endings.ts'
+import { Promises } from './promises.ts'
+import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
+import { type KnownSession, Sessions } from './sessions.ts'
+
+export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
+/** The calls with which an operator changes something. */
+export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
+type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
+type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
+export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
+
+/** The parts of the node that the desk uses. */
+export interface SessionDeskContext {
+  readonly self: NodeName
+  readonly limits: NodeLimits
+  readonly engine: LockEngine
+  readonly outbox: Outbox
+  /** True when the lock engine may get a call now. */
+  takesCalls(): boolean
+  /** How long the node may still act, in ms; 0 when it may not. `isMoving`: for a session whose locks move. */
+  authorityMs(now: Instant, isMoving?: boolean): number
+  /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
+  rho(): number
+  /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
+  leavesIn(now: Instant): Millis | undefined
+  /** True when the node leaves, and means to save its sessions for its next start. */
+  willSave(): boolean
+  /** True for a node that may save locks for its next start. */
+  readonly saves: boolean
+  save(session: SessionNumber, call: Extract<SessionCall, { readonly kind: 'save' }>): void
+  /** True while the disk writes the locks of a leaving node. */
+  isSaving(): boolean
+  /** True after that write. The next start would undo each later change of a lock. */
+  hasSaved(): boolean
+  answer(session: SessionNumber, query: SessionQuery, now: Instant): void
+  /** Carries out an operator's order, and answers the session. */
+  order(session: SessionNumber, order: SessionOrder, now: Instant): void
+}
+
+/** A drained node keeps the locks of its sessions for as long as their programs want them. */
+const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
+
+/** A call for the lock engine, or the end of its session. */
+interface HeldCall {
+  readonly session: SessionNumber
+  readonly call: EngineCall | GiveUp | OrphanRevoked | undefined
+}
+
+type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
+
+export class SessionDesk {
+  readonly revocations: Revocations
+  readonly #context: SessionDeskContext
+  readonly #sessions: Sessions
+  readonly #endings = new Endings((session) =>
+    this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' }),
+  )
+  /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
+  readonly #held: Inbox<HeldCall> = new Inbox<HeldCall>({
+    // The end of a session goes first if it can, because its program may have told others already.
+    laneOf: ({ session, call }) =>
+      call === undefined && !this.#held.has(session) ? undefined : session,
+    overtakes: () => false,
+  })
+  readonly #promises = new Promises()
+  #isDrained = false
+
+  constructor(context: SessionDeskContext) {
+    this.#context = context
+    this.#sessions = new Sessions(context.limits.sessionLeaseMs, (one) => context.engine.knows(one))
+    this.revocations = new Revocations({
+      ...context,
+      isOpen: (session) => this.#sessions.has(session),
+      end: (session, detail, now) => this.#endByNode(session, 'revoked', now, detail),
+      inTurn: (call) => this.#held.put({ session: call.session, call }),
+    })
+  }
+
+  open({ session, label, from, isEmbedded = false }: Opening, now: Instant): void {
+    const { self, limits, engine, outbox } = this.#context
+    const isFull = this.#sessions.size + this.#endings.size >= limits.sessionsMax
+    const full = `node ${self} serves ${limits.sessionsMax} sessions already`
+    const detail = isFull ? full : engine.memoryFault
+    if (detail !== undefined) {
+      outbox.tell(session, { kind: 'closed', reason: 'refused', detail })
+      return
+    }
+    // A connection may claim any name, and other nodes get it, so it is cut.
+    const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }) }
+    this.#sessions.open({ session, program, isEmbedded }, now)
+    engine.handle({ kind: 'session-opened', session, label }, now)
+    const leaseMs = limits.sessionLeaseMs
+    const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
+    outbox.tell(session, this.#context.saves && !isEmbedded ? { ...opened, saves: true } : opened)
+    const forMs = this.#leavesIn(now)
+    if (forMs !== undefined) outbox.tell(session, { kind: 'leaving', forMs })
+  }
+
+  /** Tells all sessions that the node leaves. */
+  leave(forMs: Millis): void {
+    const { outbox, willSave } = this.#context
+    for (const { session, isEmbedded } of this.#sessions.known()) {
+      const saves = willSave() && !isEmbedded ? { saves: true } : {}
+      outbox.tell(session, { kind: 'leaving', forMs, ...saves })
+    }
+  }
+
+  /** True while an operator keeps new work from this node. */
+  get isDrained(): boolean {
+    return this.#isDrained
+  }
+
+  /**
+   * Starts or ends the draining. A drained node grants its sessions no new locks, so their programs use other
+   * nodes.
+   */
+  setDrained(isDrained: boolean, now: Instant): void {
+    if (isDrained === this.#isDrained) return
+    this.#isDrained = isDrained
+    if (isDrained) this.leave(DRAINED_FOR_MS)
+    else this.#comeBack(now)
+  }
+
+  /**
+   * Ends the sessions without locks that were told to use another node, so that their programs can connect again.
+   */
+  #comeBack(now: Instant): void {
+    const { engine } = this.#context
+    for (const session of [...this.#sessions.all()]) {
+      const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
+      const detail = 'the node takes new locks again: connect anew'
+      if (isIdle) this.#endByNode(session, 'node-stopped', now, detail)
+    }
+  }
+
+  #leavesIn(now: Instant): Millis | undefined {
+    return this.#context.leavesIn(now) ?? (this.#isDrained ? DRAINED_FOR_MS : undefined)
+  }
+
+  call(session: SessionNumber, call: SessionCall, now: Instant): void {
+    const isOpen = this.#sessions.heard(session, now)
+    if (!isOpen && call.kind === 'close') this.#endings.closed(session)
+    if (!isOpen && call.kind !== 'ping') return
+    switch (call.kind) {
+      case 'ping':
+        this.#pong(session, call, now)
+        break
+      case 'close':
+        this.#close(session, now)
+        break
+      case 'ticket':
+        this.#sessions.outlive(session, call.outliveMs)
+        this.#context.engine.handle({ kind: 'session-ticket', session, ticket: call.ticket }, now)
+        break
+      case 'introduce':
+        this.#introduce(session, call)
+        break
+      case 'query':
+        this.#query(session, call, now)
+        break
+      case 'order':
+      case 'revoke':
+        this.#context.order(session, call, now)
+        break
+      case 'save':
+        this.#context.save(session, call)
+        break
+      case 'give-up':
+        this.#held.put({ session, call })
+        break
+      default:
+        this.#lockCall(session, call, now)
+    }
+  }
+
+  #pong(session: SessionNumber, { call, sent }: Ping, now: Instant): void {
+    const { limits, outbox } = this.#context
+    const outliveMs = this.#sessions.outlivesFor(session) || Number.POSITIVE_INFINITY
+    const isOpen = this.#sessions.has(session)
+    const mayActMs = this.#context.authorityMs(now, !isOpen)
+    const trustedMs = Math.min(mayActMs, outliveMs, limits.sessionLeaseMs)
+    if (!isOpen && !this.#endings.prolong(session, trustedMs, now)) return
+    if (isOpen && trustedMs > 0) this.#promises.make(session, now + trustedMs)
+    const authorityMs = this.forClients(trustedMs)
+    outbox.tell(session, { kind: 'pong', call, sent, authorityMs })
+  }
+
+  /**
+   * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
+   * Or the program may live on and continue the session. Then the locks are kept for as long as it may trust
+   * them.
+   */
+  gone(session: SessionNumber, now: Instant): void {
+    const outlives = this.#sessions.outlivesFor(session) > 0
+    const until = outlives ? this.#promises.until(session) : now
+    if (this.#sessions.end(session)) this.#free(session, until ?? now, outlives)
+    this.#endings.gone(session)
+  }
+
+  /** Another session continues this one, and takes its locks one by one. Only pings get an answer meanwhile. */
+  continued(session: SessionNumber, now: Instant): void {
+    if (!this.#sessions.end(session)) return
+    this.#free(session, this.#promises.until(session) ?? now, true)
+    this.#endings.beginMove(session, now)
+    this.#context.outbox.tell(session, { kind: 'moving' })
+  }
+
+  /** True while locks move to sessions that continue those of this node. */
+  get hasMovingLocks(): boolean {
+    return this.#endings.isAnyMoving
+  }
+
+  /** The other session has all locks of this one. */
+  taken(session: SessionNumber): void {
+    this.#endings.taken(session)
+  }
+
+  /** The open sessions, by rising number. */
+  known(): Iterable<KnownSession> {
+    return this.#sessions.known()
+  }
+
+  get(session: SessionNumber): KnownSession | undefined {
+    return this.#sessions.get(session)
+  }
+
+  programOf(session: SessionNumber): Program | undefined {
+    return this.#sessions.programOf(session)
+  }
+
+  closeAll(reason: CloseReason, now: Instant): void {
+    for (const session of [...this.#sessions.all()]) this.#endByNode(session, reason, now)
+    this.#endings.endMoves()
+  }
+
+  /**
+   * Ends the sessions of a node that is alone. The next start keeps the `saved` ones for `forMs`. The node waits only
+   * for the promises to other holders, so that it stops soon.
+   */
+  closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
+    const { engine, outbox } = this.#context
+    const end = (session: SessionNumber, until: Instant, more = {}): void => {
+      if (!this.#sessions.end(session)) return
+      outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
+      this.#free(session, until, true)
+    }
+    const kept = { keptMs: this.forClients(forMs) }
+    for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
+    this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
+    for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
+    this.closeAll('node-stopped', now)
+  }
+
+  /** Keeps the locks of a session that an earlier start has saved, so that its program can continue it. */
+  keep(session: SessionNumber, until: Instant): void {
+    this.#free(session, until, true)
+  }
+
+  forClients(length: Millis): Millis {
+    return lengthForClients(length, this.#context.rho())
+  }
+
+  /** Keeps the locks of a session for longer than its pongs have promised. */
+  promise(session: SessionNumber, until: Instant): void {
+    if (this.#sessions.has(session)) this.#promises.make(session, until)
+    else this.#endings.keep(session, until)
+  }
+
+  /** Notes the program of a session that was on an earlier start, or on a node that has left. */
+  remember(session: SessionNumber, program: Program): void {
+    this.#sessions.remember(session, program)
+  }
+
+  expire(now: Instant): void {
+    this.#endings.pass(now)
+    for (const session of this.#promises.pass(now)) this.#endIfHolding(session, now)
+    for (const session of this.#sessions.expired(now)) {
+      this.#endByNode(session, 'session-expired', now)
+    }
+  }
+
+  /** The program does not trust these locks any more, and will report that as soon as it can. */
+  #endIfHolding(session: SessionNumber, now: Instant): void {
+    if (!this.#context.engine.holds(session) || !this.#sessions.has(session)) return
+    this.#endByNode(session, 'session-expired', now)
+  }
+
+  tell(session: SessionNumber, event: SessionEvent, now: Instant): void {
+    if (!this.#sessions.has(session)) return
+    this.#context.outbox.tell(session, event)
+    const isGrant = event.kind === 'completion' && event.outcome === 'granted'
+    if (isGrant && this.#promises.isOver(session) && this.#isSilent(session, now)) {
+      this.#endIfHolding(session, now)
+    }
+  }
+
+  /** True after a quarter of the lease without a call. A living client pings more often. */
+  #isSilent(session: SessionNumber, now: Instant): boolean {
+    return now - (this.#sessions.get(session)?.at ?? now) > this.#context.limits.sessionLeaseMs / 4
+  }
+
+  /** True when no call and no end of a session waits for the lock engine. */
+  isBacklogEmpty(now: Instant): boolean {
+    this.#endings.pass(now)
+    for (const session of this.#endings.takeDue()) this.#held.put({ session, call: undefined })
+    return this.#held.size === 0
+  }
+
+  /** Gives the lock engine the next call that had to wait. Returns false when there is none. */
+  giveNext(now: Instant): boolean {
+    const next = this.isBacklogEmpty(now) ? undefined : this.#held.take()
+    if (next === undefined) return false
+    const { session, call } = next
+    const { engine } = this.#context
+    if (call === undefined) engine.handle({ kind: 'session-closed', session }, now)
+    else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
+    else if (call.kind === 'orphan-revoked') engine.handle(call, now)
+    else if (this.#sessions.has(session) || countsAfterEnd(call))
+      engine.handle({ kind: 'call', session, call }, now)
+    return true
+  }
+
+  get quiet(): boolean {
+    return this.#endings.size === 0 && this.#held.size === 0
+  }
+
+  get count(): number {
+    return this.#sessions.size
+  }
+
+  deadline(): Instant | undefined {
+    return earliestOf(
+      this.#sessions.deadline(),
+      this.#promises.deadline(),
+      this.#endings.deadline(),
+    )
+  }
+
+  #close(session: SessionNumber, now: Instant): void {
+    if (!this.#sessions.end(session)) return
+    this.#context.outbox.tell(session, { kind: 'closed', reason: 'asked' })
+    this.#free(session, now, false)
+  }
+
+  #endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
+    const outlives = this.#sessions.outlivesFor(session) > 0
+    const words = detail === undefined ? {} : { detail }
+    const { held: count } = this.#context.engine.countsOf(session)
+    if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why: reason, count })
+    this.#sessions.end(session)
+    this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
+    this.#free(session, this.#promises.until(session) ?? now, outlives)
+  }
+
+  #free(session: SessionNumber, at: Instant, outlives: boolean): void {
+    this.#promises.forget(session)
+    this.#endings.add(session, at, outlives)
+  }
+
+  /** A program that does not name its host keeps the facts of its connection. */
+  #introduce(session: SessionNumber, { kind: _, call: __, ...program }: Introduction): void {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) known.program = { ...known.program, ...program }
+  }
+
+  #query(session: SessionNumber, query: SessionQuery, now: Instant): void {
+    const fault = statusFault(query)
+    const mayAct = this.#context.authorityMs(now) > 0
+    if (fault !== undefined) this.#context.outbox.tell(session, refusalOf(query, fault))
+    else if (isForEngine(query, mayAct)) this.#lockCall(session, query, now)
+    else this.#context.answer(session, query, now)
+  }
+
+  #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
+    const { self, engine, outbox } = this.#context
+    const isTooLate = this.#context.hasSaved() && call.kind !== 'query'
+    if (isTooLate || (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined)) {
+      const state = this.#isDrained ? 'drained' : 'leaving the cluster'
+      const reason = `node ${self} is ${state}: connect to another node`
+      outbox.tell(session, refusalOf(call, reason, 'leaving'))
+    } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
+      engine.handle({ kind: 'call', session, call }, now)
+    } else this.#hold({ session, call }, now)
+  }
+
+  /** A node that may act will soon take the calls, so only its memory limits them. */
+  #hold(held: HeldCall & { readonly call: EngineCall }, now: Instant): void {
+    const { self, limits, engine, outbox } = this.#context
+    const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
+    if (!isLimited || this.#held.size < limits.heldCallsMax) this.#held.put(held)
+    else {
+      const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
+      outbox.tell(held.session, refusalOf(held.call, reason))
+    }
+  }
+}

@@ -1,0 +1,139 @@
+/**
+ * The open sessions of one node, and until when each may be silent.
+ *
+ * A session ends when its program closes it, when its connection ends, or when its lease ends in silence. A
+ * session also ends when its program can no longer trust its locks, or when the node may not act any more.
+ * Sessions need no timer of their own. They are in the order in which the node last heard them, so the first
+ * one expires next.
+ */
+import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primitives'
+import type { Program } from '@holdfast/session'
+import type { SessionNumber } from '../inputs.ts'
+
+/** The facts about an open session. */
+export interface KnownSession {
+  readonly session: SessionNumber
+  /** The program that has the session. At first the facts of its connection, then its own description. */
+  program: Program
+  readonly openedAt: Instant
+  readonly isEmbedded: boolean
+  /** The instant at which the node last heard the session. */
+  readonly at: Instant
+  /** How long the locks may outlive the connection. */
+  readonly outliveMs: Millis
+}
+
+interface Heard extends KnownSession, Queued<Heard> {
+  at: Instant
+  outliveMs: Millis
+}
+
+/** The node keeps the programs of so many ended sessions before it looks for those that it may forget. */
+const ENDED_MIN = 100
+
+export class Sessions {
+  readonly #leaseMs: Millis
+  readonly #sessions = new Map<SessionNumber, Heard>()
+  readonly #byAge = new Queue<Heard>()
+  /** The programs of ended sessions. The node sweeps this map when it has doubled. */
+  readonly #ended = new Map<SessionNumber, Program>()
+  #sweepAt = ENDED_MIN
+  readonly #mayHaveLocks: (session: SessionNumber) => boolean
+
+  constructor(leaseMs: Millis, mayHaveLocks: (session: SessionNumber) => boolean) {
+    this.#mayHaveLocks = mayHaveLocks
+    this.#leaseMs = leaseMs
+  }
+
+  get size(): number {
+    return this.#sessions.size
+  }
+
+  open(known: Pick<KnownSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
+    const { session } = known
+    this.end(session)
+    const links = { before: undefined, behind: undefined }
+    const heard: Heard = { ...known, openedAt: now, at: now, outliveMs: 0, ...links }
+    this.#sessions.set(session, heard)
+    this.#byAge.addLast(heard)
+  }
+
+  get(session: SessionNumber): KnownSession | undefined {
+    return this.#sessions.get(session)
+  }
+
+  has(session: SessionNumber): boolean {
+    return this.#sessions.has(session)
+  }
+
+  /** The open sessions, by rising number. */
+  known(): Iterable<KnownSession> {
+    return this.#sessions.values()
+  }
+
+  all(): Iterable<SessionNumber> {
+    return this.#sessions.keys()
+  }
+
+  /** Begins the lease of the session anew. Returns false when the session is not open. */
+  heard(session: SessionNumber, now: Instant): boolean {
+    const known = this.#sessions.get(session)
+    if (known === undefined) return false
+    known.at = now
+    if (known.behind === undefined) return true
+    this.#byAge.remove(known)
+    this.#byAge.addLast(known)
+    return true
+  }
+
+  /** Sets how long the locks of the session are kept after its connection has broken. */
+  outlive(session: SessionNumber, outliveMs: Millis): void {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) known.outliveMs = outliveMs
+  }
+
+  /** How long the locks outlive the connection. 0: the program ends with its connection. */
+  outlivesFor(session: SessionNumber): Millis {
+    return this.#sessions.get(session)?.outliveMs ?? 0
+  }
+
+  end(session: SessionNumber): boolean {
+    const known = this.#sessions.get(session)
+    if (known === undefined) return false
+    this.#byAge.remove(known)
+    if (this.#ended.size >= this.#sweepAt) this.#sweep()
+    this.#ended.set(session, known.program)
+    return this.#sessions.delete(session)
+  }
+
+  remember(session: SessionNumber, program: Program): void {
+    this.#ended.set(session, program)
+  }
+
+  #sweep(): void {
+    for (const session of this.#ended.keys()) {
+      if (!this.#mayHaveLocks(session)) this.#ended.delete(session)
+    }
+    this.#sweepAt = ENDED_MIN + 2 * this.#ended.size
+  }
+
+  /** The program of an open session, or of an ended one whose locks are still there. */
+  programOf(session: SessionNumber): Program | undefined {
+    return this.#sessions.get(session)?.program ?? this.#ended.get(session)
+  }
+
+  /** The sessions whose leases have ended. */
+  expired(now: Instant): readonly SessionNumber[] {
+    const expired: SessionNumber[] = []
+    for (const { session, at } of this.#byAge) {
+      if (at + this.#leaseMs > now) break
+      expired.push(session)
+    }
+    return expired
+  }
+
+  deadline(): Instant | undefined {
+    const { first } = this.#byAge
+    return first === undefined ? undefined : first.at + this.#leaseMs
+  }
+}

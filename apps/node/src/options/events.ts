@@ -1,0 +1,50 @@
+import type { PeerFact } from '@holdfast/driver'
+import type { Incarnation } from '@holdfast/primitives'
+import type { PeerNews } from '../gateway/peer-news.ts'
+import type { SessionNews } from '../gateway/session-news.ts'
+import type { NodeFact } from '../machine/index.ts'
+
+/**
+ * An event of a node, for the program around it and for logs. No part of the node depends on a reader of
+ * events.
+ */
+export type NodeEvent =
+  /** A start of the node listens, and looks for its cluster. */
+  | { readonly kind: 'started'; readonly address: string; readonly incarnation: Incarnation }
+  /** Health and metrics are served at that address. */
+  | { readonly kind: 'http-started'; readonly address: string }
+  /** How many locks and clients this node accepts. The memory and the open files of its process decide. */
+  | { readonly kind: 'limits'; readonly locksMax: number; readonly clientsMax: number }
+  /** `memory-short`: the node refuses new locks and clients. `memory-free`: it accepts them again. */
+  | {
+      readonly kind: 'memory-short' | 'memory-free'
+      readonly usedMiB: number
+      readonly ofMiB: number
+    }
+  /**
+   * The cluster has voters that this node's options do not list. With an empty folder, this node could found a second
+   * cluster.
+   */
+  | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
+  /** A fact of the machine. */
+  | NodeFact
+  /** A peer cannot be reached, or can be reached again. Each comes once. */
+  | PeerNews
+  /** An event of a connection to another node. With each attempt to connect, several may come in a second. */
+  | { readonly kind: 'peer'; readonly fact: PeerFact }
+  /** A client on a connection has opened a session, or its session has ended. */
+  | SessionNews
+  | { readonly kind: 'client-turned-away'; readonly client: string; readonly reason: string }
+  /**
+   * Programs of the same user cannot find the client token by themselves, so they need the token as an option.
+   */
+  | { readonly kind: 'token-not-published'; readonly reason: string }
+  /** The record of this node could not be written. The node does not vote until a write succeeds. */
+  | { readonly kind: 'store-failed'; readonly reason: string }
+  /** One of the two copies of the record was damaged, and has been repaired from the other one. */
+  | { readonly kind: 'store-repaired'; readonly reason: string }
+  /** The external fence failed. */
+  | { readonly kind: 'fence-failed'; readonly node: string; readonly reason: string }
+  /** This start has ended, and a new one with a new incarnation follows. */
+  | { readonly kind: 'restarting'; readonly reason: string }
+  | { readonly kind: 'stopped'; readonly why: string; readonly reason: string }

@@ -1,0 +1,131 @@
+import type { MembershipTiming } from '@holdfast/membership'
+import type { Incarnation, NodeName } from '@holdfast/primitives'
+import type { ClientLimits } from '@holdfast/session'
+import type { PeerIdentity, Transport } from '@holdfast/transport'
+import type { GatewayLimits } from '../gateway/gateway.ts'
+import type { HttpOptions } from '../http/http-server.ts'
+import type { NodeLimits } from '../machine/index.ts'
+import type { NodeEvent } from './events.ts'
+
+/** Another node of the cluster. */
+export interface NodePeer {
+  readonly node: NodeName
+  /** The address of the node, in the transport's own form. */
+  readonly address: string
+  /** The node's votes as one of the first voters. Default 1. */
+  readonly votes?: number
+}
+
+/** The options that count when a node founds a cluster, or joins one. */
+export interface NodeEntryOptions {
+  /** The votes of this node. A member with 0 votes has no part in decisions. Default 1. */
+  readonly votes?: number
+  /**
+   * This node's share of the resources relative to the others, 0 to 10. A node with 2 keeps twice as many
+   * directory entries as a node with 1. It also becomes the master of a tree after half as much use. A node with 0
+   * masters nothing that another node could. Default 1.
+   */
+  readonly weight?: number
+  /**
+   * True when the cluster exists already and this node joins it. With false, the default, this node and `peers`
+   * are the first voters. All of them must name the same ones.
+   */
+  readonly join?: boolean
+  /**
+   * True lets a new cluster begin after half a second instead of 10 s. For tests and development. In the 10 s,
+   * all locks of an earlier cluster run out whose folders were lost. With `quickStart`, a hung node or a cut-off
+   * client of that cluster can still hold a lock that the new cluster grants. A node that has
+   * its folder never waits, nor does a node without `peerToken`, `tls` and `transport`. Default false.
+   */
+  readonly quickStart?: boolean
+  /**
+   * True for a node that only votes. It has no locks and no clients. With it, two other nodes survive the death
+   * of one of them. Default false.
+   */
+  readonly witness?: boolean
+  /**
+   * The node that wins an even split of the votes, the same on every first voter. Only a new cluster uses this
+   * option: later `holdfast tie-breaker` changes it.
+   */
+  readonly tieBreaker?: NodeName
+  /**
+   * How many voters the cluster chooses at most, 1 to 32, best an odd number. The same on every first voter.
+   * Only a new cluster uses this option: later `holdfast voters` changes it. Default 5.
+   */
+  readonly votersMax?: number
+  /**
+   * The timing of a new cluster, the same on all its first nodes. An existing cluster has a timing already: a
+   * node that was given another one stops. Default `default`.
+   */
+  readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
+}
+
+/** The options that count when a client or another node connects. */
+export interface NodeCredentials {
+  /**
+   * The token that clients need. Default: a random one. The node keeps it in `dataDir` if there is one, and
+   * leaves it where programs of the same user on this machine find it.
+   */
+  readonly clientToken?: string
+  /** The token that nodes need to connect to each other. Required with `peers`. */
+  readonly peerToken?: string
+  /** A second token that the node accepts from clients, while an operator changes `clientToken`. Default: none. */
+  readonly spareClientToken?: string
+  /** The same for `peerToken`. The node shows only `peerToken` to others. */
+  readonly sparePeerToken?: string
+  /** The certificates, in PEM form. Required to listen on any other address than loopback. */
+  readonly tls?: NodeTls
+}
+
+/** How `createNode` starts a node. Only `name` is required. */
+export interface NodeOptions extends NodeEntryOptions, NodeCredentials {
+  /** The name of this node: 1 to 64 characters of `a-z A-Z 0-9 . _ -`, unique in the cluster. */
+  readonly name: NodeName
+  /** The name of the cluster. Two clusters never mix, even if they share addresses. Default `holdfast`. */
+  readonly cluster?: string
+  /** The host and port to listen on. Port 0 means any free port. Default 127.0.0.1 and port 7400. */
+  readonly listen?: { readonly host?: string; readonly port?: number }
+  /** The address that others dial, if it is not the one that the node listens on. */
+  readonly advertise?: string
+  /** The other nodes. Default: none, for a cluster of one. */
+  readonly peers?: readonly NodePeer[]
+  /** The data folder, for this node alone. Default: none, and then a restart counts as a lost disk. */
+  readonly dataDir?: string
+  /** What the node keeps at most. Each limit has its default. */
+  readonly limits?: Partial<NodeLimits & GatewayLimits>
+  /** Limits of the sessions that `connect()` opens. */
+  readonly clientLimits?: Partial<ClientLimits>
+  /** Creates the transport for each start of this node. Default: WebSocket. */
+  readonly transport?: (identity: PeerIdentity) => Transport
+  /**
+   * Stops another node for certain, for example with a power switch, and resolves with what it has stopped.
+   *
+   * - `'node'`: the cluster still waits until the promises to that node have run out, because its remote
+   *   clients trust their locks until then.
+   * - `'node-and-clients'`: the cluster grants the locks again at once. Use it only if every client of that
+   *   node is stopped, on whatever machine.
+   *
+   * After a rejection it is called again, with pauses that grow to 30 s. Until it settles, the dead node's
+   * locks block others, and no node can join. So set a time limit of your own. The leader calls it, so give it
+   * to every node. It may be called more than once for the same start.
+   */
+  readonly fence?: (
+    node: NodeName,
+    incarnation: Incarnation,
+    // biome-ignore lint/suspicious/noConfusingVoidType: a fence that returns nothing has stopped the node
+  ) => Promise<'node' | 'node-and-clients' | void>
+  /** Serves `/livez`, `/readyz` and `/metrics` over HTTP, for monitoring. Default: no port is opened. */
+  readonly http?: HttpOptions
+  /** Called for each event. Exceptions are not caught. */
+  readonly onEvent?: (event: NodeEvent) => void
+}
+
+/** Texts in the format PEM. */
+export interface NodeTls {
+  /** The certificate of this node. */
+  readonly cert: string
+  /** The private key of the certificate. */
+  readonly key: string
+  /** The authority that signs the certificates. With it, each other node needs a certificate of this authority. */
+  readonly ca?: string
+}

@@ -1,0 +1,238 @@
+/**
+ * Runs a whole node in this process: the machine on a real clock, over a real transport, with its record on a
+ * real disk. One `Node` has several starts: after an eviction it begins again by itself, with a new
+ * incarnation.
+ */
+import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
+import { checkNodeVersion, defined, type NodeName } from '@holdfast/primitives'
+import type { NodeStatus } from '@holdfast/session'
+import { admissionLimits } from '@holdfast/transport-ws'
+import { createLocalPort } from '../gateway/local-port.ts'
+import { keepClientToken } from '../host/client-token.ts'
+import { locksForHeap } from '../host/memory.ts'
+import { openRecordStore, type RecordStore } from '../host/record-store.ts'
+import { type HttpServer, startHttpServer } from '../http/http-server.ts'
+import { Tally } from '../http/tally.ts'
+import { checkOptions, checkTls } from '../options/check-options.ts'
+import { NodeError } from '../options/errors.ts'
+import type { NodeOptions, NodeTls } from '../options/options.ts'
+import { beginStart, type Start, type StartEnd } from './start.ts'
+import { renewTls, type StartOptions } from './way-in.ts'
+
+export interface Node extends AsyncDisposable {
+  readonly name: NodeName
+  /** The address that others dial. */
+  readonly address: string
+  /** The address of its health and metrics; `undefined` without the option `http`. */
+  readonly httpAddress: string | undefined
+  /**
+   * Opens a session in this process. The cluster has the same calls as that of `connect()` in
+   * `@holdfast/client`.
+   */
+  connect(options?: LocalConnectOptions): Promise<Cluster>
+  /** The state of this node and of its cluster, as this node sees it. */
+  status(): Promise<NodeStatus>
+  /**
+   * Hands over all work and leaves the cluster. Resolves when that is done. With `permanent` (default false)
+   * the node also gives up its vote: use it for a node that will not come back. Leaving needs a quorum, so it
+   * may take for ever. Set a time limit, and call `close` after it.
+   */
+  leave(options?: { readonly permanent?: boolean }): Promise<void>
+  /**
+   * Uses these certificates for new connections. Sessions and locks stay. Rejects with `NodeError` (`bad-options`),
+   * and then keeps the old ones.
+   */
+  renewTls(tls: NodeTls): Promise<void>
+  /** Stops this node at once, like a crash, but notifies its sessions. Idempotent. */
+  close(): Promise<void>
+  /** Resolves when the node has ended for good: after `leave`, `close` or a fatal fault. */
+  readonly stopped: Promise<StartEnd>
+}
+
+export interface LocalConnectOptions
+  extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError'> {}
+
+/**
+ * Starts a node. Resolves when it listens. The node may have to wait for others before it can grant. Rejects
+ * with `NodeError`: `bad-options`, `store-unusable`, `listen-failed`.
+ */
+export async function createNode(options: NodeOptions): Promise<Node> {
+  checkNodeVersion(process.versions.node)
+  checkOptions(options)
+  const store = await openRecordStore(options.dataDir)
+  try {
+    const clientToken = options.clientToken ?? (await keepClientToken(options.dataDir))
+    const limits = { locksMax: locksForHeap(), ...defined(options.limits ?? {}) }
+    const { clientsMax } = admissionLimits()
+    options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
+    const node = new RunningNode({ ...withTally(options), limits, clientToken }, store)
+    await node.openHttp()
+    try {
+      await node.begin()
+    } catch (error) {
+      await node.closeHttp()
+      throw error
+    }
+    return node
+  } catch (error) {
+    await store.close()
+    throw error
+  }
+}
+
+/** Without the option `http` the node counts nothing for metrics. */
+function withTally(options: NodeOptions): NodeOptions & { readonly tally?: Tally } {
+  if (options.http === undefined) return options
+  const tally = new Tally()
+  const { onEvent } = options
+  return {
+    ...options,
+    tally,
+    onEvent(event) {
+      tally.onNodeEvent(event)
+      onEvent?.(event)
+    },
+  }
+}
+
+class RunningNode implements Node {
+  readonly name: NodeName
+  #options: StartOptions
+  readonly #store: RecordStore
+  readonly #over = Promise.withResolvers<StartEnd>()
+  #start: Start | undefined
+  #beginning: Promise<Start> | undefined
+  #address = ''
+  #http: HttpServer | undefined
+  #isOver = false
+  #closing: Promise<void> | undefined
+
+  constructor(options: StartOptions, store: RecordStore) {
+    this.name = options.name
+    this.#options = options
+    this.#store = store
+  }
+
+  get address(): string {
+    return this.#address
+  }
+
+  get httpAddress(): string | undefined {
+    return this.#http?.address
+  }
+
+  get stopped(): Promise<StartEnd> {
+    return this.#over.promise
+  }
+
+  async openHttp(): Promise<void> {
+    const { http, tally, listen, onEvent } = this.#options
+    if (http === undefined || tally === undefined) return
+    void this.stopped.then(() => {
+      this.#isOver = true
+    })
+    this.#http = await startHttpServer(http, listen?.port ?? 7_400, {
+      tally,
+      isOver: () => this.#isOver,
+      status: () => this.status(),
+      running: () => this.#start?.running,
+    })
+    onEvent?.({ kind: 'http-started', address: this.#http.address })
+  }
+
+  async closeHttp(): Promise<void> {
+    await this.#http?.close()
+  }
+
+  async begin(): Promise<Start> {
+    this.#beginning ??= beginStart(this.#options, this.#store)
+    const start = await this.#beginning
+    this.#beginning = undefined
+    this.#start = start
+    this.#address = start.address
+    void start.ended.then((end) => this.#onEnded(end))
+    return start
+  }
+
+  connect(options: LocalConnectOptions = {}): Promise<Cluster> {
+    const { clientLimits } = this.#options
+    return createCluster({
+      ...options,
+      openPort: async () => {
+        const { desk, engineNow } = await this.#running()
+        return createLocalPort(desk, engineNow)
+      },
+      ...(clientLimits === undefined ? {} : { limits: clientLimits }),
+    })
+  }
+
+  async status(): Promise<NodeStatus> {
+    return (await this.#running()).status()
+  }
+
+  async renewTls(tls: NodeTls): Promise<void> {
+    checkTls(tls)
+    renewTls((await this.#running()).transport, tls)
+    this.#options = { ...this.#options, tls }
+  }
+
+  async leave({ permanent = false } = {}): Promise<void> {
+    const start = this.#start
+    if (start === undefined) throw new NodeError(`${this.name} does not run`, { code: 'stopped' })
+    start.leave(permanent)
+    const { why, reason } = await this.stopped
+    if (why !== 'left')
+      throw new NodeError(`${this.name} did not leave: ${reason}`, { code: 'stopped' })
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #running(): Promise<Start> {
+    for (;;) {
+      const start = this.#start ?? (await this.#beginning)
+      if (start === undefined) throw new NodeError(`${this.name} has stopped`, { code: 'stopped' })
+      if (!start.isOver) return start
+      // The node is between an eviction and its next start. Whether it goes on is known when the old start has
+      // ended.
+      await start.ended
+    }
+  }
+
+  async #close(): Promise<void> {
+    const start = this.#start ?? (await this.#beginning?.catch(() => undefined))
+    this.#over.resolve({ why: 'closed', reason: 'closed by this process' })
+    await start?.close()
+    await this.closeHttp()
+    await this.#store.close()
+  }
+
+  #onEnded(end: StartEnd): void {
+    this.#start = undefined
+    if (this.#closing !== undefined) return
+    const { onEvent } = this.#options
+    if (end.why === 'evicted') {
+      onEvent?.({ kind: 'restarting', reason: end.reason })
+      // The given timing was for the operator's start. An order may have changed that of the cluster since.
+      const { timing: _, ...options } = this.#options
+      this.#options = options
+      this.begin().catch((error: unknown) => this.#giveUp(error))
+      return
+    }
+    onEvent?.({ kind: 'stopped', ...end })
+    this.#over.resolve(end)
+  }
+
+  #giveUp(error: unknown): void {
+    const reason = error instanceof Error ? error.message : String(error)
+    this.#beginning = undefined
+    this.#options.onEvent?.({ kind: 'stopped', why: 'halted', reason })
+    this.#over.resolve({ why: 'halted', reason })
+  }
+}

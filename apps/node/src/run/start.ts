@@ -1,0 +1,401 @@
+/**
+ * One start of a node, from its first message to its last. It connects the machine with the world: it carries
+ * out the outputs, and turns events into inputs.
+ */
+import { randomBytes } from 'node:crypto'
+import { getHeapStatistics } from 'node:v8'
+import {
+  createPeerDirectory,
+  createSystemClock,
+  type Driver,
+  drive,
+  PEER_LIMITS,
+  type PeerDirectory,
+  type PeerFact,
+} from '@holdfast/driver'
+import { type MembershipOptions, TIMINGS } from '@holdfast/membership'
+import {
+  createRandom,
+  defined,
+  type Incarnation,
+  type Millis,
+  unreachable,
+} from '@holdfast/primitives'
+import type { NodeStatus, SessionEvent } from '@holdfast/session'
+import {
+  type Channel,
+  createPacketCodec,
+  type PeerIdentity,
+  SHARED_FRAME_BYTES,
+  type Transport,
+} from '@holdfast/transport'
+import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
+import { createFrontDesk, type FrontDesk } from '../gateway/front-desk.ts'
+import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
+import { hotMessages } from '../gateway/hot-messages.ts'
+import type { EngineNow } from '../gateway/local-port.ts'
+import { PeerWatch } from '../gateway/peer-news.ts'
+import { foundingTime } from '../host/founding-time.ts'
+import { watchMemory } from '../host/memory.ts'
+import type { RecordStore } from '../host/record-store.ts'
+import { releaseOfNode } from '../host/release.ts'
+import { markSaved, timeOfMark } from '../host/saved-mark.ts'
+import type { Running } from '../http/metrics.ts'
+import {
+  createNodeMachine,
+  type NodeInput,
+  type NodeMachine,
+  type NodeOutput,
+  nodeLanes,
+  type Packet,
+  type PacketSource,
+} from '../machine/index.ts'
+import { timingOf } from '../options/check-options.ts'
+import type { NodeEvent } from '../options/events.ts'
+import { listenMsOf, unlistedVoters } from './listen-first.ts'
+import { defaultTransport, listen, publishToken, type StartOptions } from './way-in.ts'
+
+/** Why a node is over. `reason` is a sentence for people. */
+export interface StartEnd {
+  readonly why: 'left' | 'evicted' | 'halted' | 'closed'
+  readonly reason: string
+}
+
+/** Begins a start. Rejects with `NodeError`: `listen-failed`, `store-unusable`. */
+export async function beginStart(options: StartOptions, store: RecordStore): Promise<Start> {
+  const incarnation = randomBytes(8).toString('hex')
+  const cluster = options.cluster ?? 'holdfast'
+  const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
+  const transport = options.transport?.(identity) ?? defaultTransport(options, identity)
+  const arrivals = new Arrivals()
+  transport.onChannel((channel) => arrivals.take(channel))
+  const listened = await listen(transport)
+  try {
+    const address = options.advertise ?? listened
+    const withdrawToken = await publishToken(options, listened)
+    const start = new Start({
+      options,
+      store,
+      transport,
+      incarnation,
+      address,
+      listened,
+      markedAt: await timeOfMark(listened),
+      withdrawToken,
+      listenMs: await listenMsOf(options),
+    })
+    start.run()
+    arrivals.handTo((channel) => start.accept(channel))
+    options.onEvent?.({ kind: 'started', address, incarnation })
+    return start
+  } catch (error) {
+    await transport.close()
+    throw error
+  }
+}
+
+/** Keeps channels that come before the machine exists: the machine needs its own address first. */
+class Arrivals {
+  #accept: ((channel: Channel) => void) | undefined
+  #early: Channel[] = []
+
+  take(channel: Channel): void {
+    if (this.#accept === undefined) this.#early.push(channel)
+    else this.#accept(channel)
+  }
+
+  handTo(accept: (channel: Channel) => void): void {
+    this.#accept = accept
+    for (const channel of this.#early) accept(channel)
+    this.#early = []
+  }
+}
+
+interface Parts {
+  readonly options: StartOptions
+  readonly store: RecordStore
+  readonly transport: Transport
+  readonly incarnation: Incarnation
+  readonly address: string
+  /** The address on this machine. */
+  readonly listened: string
+  readonly markedAt: number | undefined
+  readonly withdrawToken: () => Promise<void>
+  readonly listenMs: Millis
+}
+
+/** One start of a node: its machine, with the clock, the sockets and the disk. */
+export class Start {
+  /** The address that others dial. */
+  readonly address: string
+  readonly desk: FrontDesk
+  readonly #parts: Parts
+  readonly #gateway: Gateway
+  readonly #peers: PeerDirectory
+  readonly #over = Promise.withResolvers<StartEnd>()
+  readonly #clock = createSystemClock()
+  readonly #peerWatch = new PeerWatch((news) => this.#tell(news), this.#clock.now)
+  #driver: Driver<NodeInput> | undefined
+  #machine: NodeMachine | undefined
+  #closing: Promise<void> | undefined
+  #takesPackets = true
+  #isOutgrown = false
+  #endWatch: (() => void) | undefined
+
+  constructor(parts: Parts) {
+    const { options, transport } = parts
+    this.address = parts.address
+    this.#parts = parts
+    this.desk = createFrontDesk((input) => this.put(input))
+    this.#gateway = createGateway({
+      desk: this.desk,
+      frameBytesMax: Math.min(transport.limits.frameBytesMax, SHARED_FRAME_BYTES),
+      limits: { ...GATEWAY_LIMITS, allUnreadMax: memoryForUnread(), ...options.limits },
+      onTurnedAway: (client, reason) => this.#tell({ kind: 'client-turned-away', client, reason }),
+      onSession: (news) => this.#tell(news),
+    })
+    const { frameBytesMax } = transport.limits
+    const codec = createPacketCodec({ limits: { frameBytesMax }, hot: hotMessages })
+    this.#peers = createPeerDirectory({
+      transport,
+      clock: this.#clock,
+      codec: options.tally?.counting(codec) ?? codec,
+      onPacket: (from, packet) => this.#onPacket(from, packet),
+      onUp: (peer) => this.put({ kind: 'peer-up', peer }),
+      observe: (fact) => this.#onPeerFact(fact),
+    })
+  }
+
+  readonly engineNow: EngineNow = (now) => {
+    const isAllowed =
+      this.#driver?.isIdle(now) === true && this.#machine?.allowsDirectCalls(now) === true
+    return isAllowed ? this.#machine?.engine : undefined
+  }
+
+  /** True as soon as this start answers nothing more. */
+  get isOver(): boolean {
+    return this.#closing !== undefined
+  }
+
+  /** Resolves when this incarnation has ended and all its parts are closed. */
+  get ended(): Promise<StartEnd> {
+    return this.#over.promise
+  }
+
+  get transport(): Transport {
+    return this.#parts.transport
+  }
+
+  run(): void {
+    const { options, store, incarnation, address } = this.#parts
+    const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
+    const voters = peers.map(({ node, votes: theirs = 1 }) => ({ node, votes: theirs }))
+    const { value: record, notice } = store
+    if (notice !== undefined) this.#tell({ kind: 'store-repaired', reason: notice })
+    const machine = createNodeMachine({
+      membership: defined<MembershipOptions>({
+        cluster,
+        self: { node: name, incarnation, address, votes, weight },
+        genesis: join ? voters : [...voters, { node: name, votes }].sort(byNode),
+        seeds: peers.map(({ node, address: at }) => ({ node, address: at })),
+        listenMs: this.#parts.listenMs,
+        inMemory: options.dataDir === undefined,
+        founded: foundingTime(),
+        random: createRandom(randomBytes(16).toString('hex')),
+        fencing: options.fence !== undefined,
+        timing: timingOf(options),
+        tieBreaker: options.tieBreaker,
+        votersMax: options.votersMax,
+        joinAs: options.witness === true ? 'witness' : 'member',
+        record,
+      }),
+      markedAt: this.#parts.markedAt,
+      timeOfDay: timeOfDay(),
+      release: releaseOfNode(),
+      ...(options.limits === undefined ? {} : { limits: options.limits }),
+    })
+    this.#machine = machine
+    this.#keepTiming()
+    this.#driver = drive<NodeInput, NodeOutput>({
+      machine,
+      clock: this.#clock,
+      execute: (outputs) => this.#execute(outputs),
+      clockJumped: () => ({ kind: 'clock-jumped' }),
+      lanes: { ...nodeLanes, hasRoom: (lane) => this.#hasRoom(lane) },
+    })
+    this.#endWatch = watchMemory({
+      put: (input) => this.put(input),
+      tell: (event) => this.#tell(event),
+    })
+  }
+
+  accept(channel: Channel): void {
+    if (channel.remote.role === 'client') this.#gateway.accept(channel)
+    else this.#peers.accept(channel)
+  }
+
+  put(input: NodeInput): boolean {
+    this.#parts.options.tally?.onInput(input)
+    return this.#driver === undefined || this.#closing !== undefined || this.#driver.push(input)
+  }
+
+  /**
+   * Drops a packet when too many inputs wait, as if the network had lost it. The link sends important messages
+   * again.
+   */
+  #onPacket(from: PacketSource, packet: Packet): void {
+    if (this.#takesPackets) this.#takesPackets = this.put({ kind: 'packet', from, packet })
+  }
+
+  #hasRoom(session: number | undefined): void {
+    if (session === undefined) this.#takesPackets = true
+    else this.desk.hasRoom(session)
+  }
+
+  /** The state of this node and of its cluster, as this start sees it. */
+  status(): NodeStatus {
+    if (this.#machine === undefined) throw new Error('a start runs before anybody has it')
+    return this.#machine.status(this.#clock.now())
+  }
+
+  /** The machine and its clock, for metrics. */
+  get running(): Running | undefined {
+    return this.#machine && { machine: this.#machine, now: this.#clock.now }
+  }
+
+  /** Begins to hand over. `ended` reports the end. */
+  leave(permanent: boolean): void {
+    this.put({ kind: 'leave', permanent, timeOfDay: timeOfDay() })
+  }
+
+  /** Stops this start at once. Idempotent. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close({ why: 'closed', reason: 'closed by this process' })
+    return this.#closing
+  }
+
+  /** Delivers consecutive events of a session together, because the client reads its clocks once for each delivery. */
+  #execute(outputs: readonly NodeOutput[]): void {
+    let events: SessionEvent[] = []
+    for (let at = 0; at < outputs.length; at += 1) {
+      const output = outputs[at] as NodeOutput
+      if (output.kind !== 'session') {
+        this.#carryOut(output)
+        continue
+      }
+      this.#parts.options.tally?.onSessionEvent(output.session, output.event)
+      events.push(output.event)
+      const next = outputs[at + 1]
+      if (next?.kind === 'session' && next.session === output.session) continue
+      this.desk.deliver(output.session, events)
+      events = []
+    }
+  }
+
+  #carryOut(output: Exclude<NodeOutput, { readonly kind: 'session' }>): void {
+    switch (output.kind) {
+      case 'send':
+        this.#peers.send(output.to, output.packet)
+        break
+      case 'store':
+        void this.#store(output)
+        break
+      case 'fence':
+        void this.#fence(output.node, output.incarnation)
+        break
+      case 'observed':
+        if (output.fact.kind === 'membership') this.#peerWatch.onFact(output.fact.fact)
+        if (output.fact.kind === 'installed') this.#onInstalled()
+        this.#tell(output.fact)
+        break
+      case 'stopped':
+        this.#closing ??= this.#close({ why: output.why, reason: output.reason })
+        break
+      default:
+        unreachable(output)
+    }
+  }
+
+  #onInstalled(): void {
+    this.#keepTiming()
+    this.#peerWatch.onMembers((this.#machine?.view?.members ?? []).map(({ node }) => node))
+    if (this.#isOutgrown) return
+    const voters = unlistedVoters(this.#parts.options, this.#machine?.view)
+    this.#isOutgrown = voters.length > 0
+    if (this.#isOutgrown) this.#tell({ kind: 'outgrown', voters })
+  }
+
+  /**
+   * Adapts the limits for peers to the agreed timing. The time between heartbeats also tells how distant nodes
+   * may be. A peer is silent when two heartbeats are missing. A dial takes four round trips: for TCP, for TLS or the
+   * proof of the token, for the upgrade and for the greeting. They may fill half of `suspectMs`. Before its first view the
+   * node must expect a cluster that is far away.
+   */
+  #keepTiming(): void {
+    const { heartbeatMs, suspectMs } =
+      this.#machine?.view?.timing ?? timingOf(this.#parts.options) ?? TIMINGS.wan
+    this.#peers.adjust({
+      silenceMs: Math.max(PEER_LIMITS.silenceMs, 2 * heartbeatMs),
+      dialMs: Math.max(PEER_LIMITS.dialMs, suspectMs / 2),
+    })
+  }
+
+  async #store({ write, record, hasSaved }: Extract<NodeOutput, { kind: 'store' }>): Promise<void> {
+    try {
+      await this.#parts.store.write(record)
+      if (hasSaved !== undefined) await markSaved(this.#parts.listened, hasSaved)
+      this.put({ kind: 'stored', write, timeOfDay: timeOfDay() })
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      this.#tell({ kind: 'store-failed', reason })
+      this.put({ kind: 'store-failed', write, reason })
+    }
+  }
+
+  async #fence(node: string, incarnation: Incarnation): Promise<void> {
+    try {
+      const fenced = await this.#parts.options.fence?.(node, incarnation)
+      this.put({ kind: 'fenced', node, incarnation, withClients: fenced === 'node-and-clients' })
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      this.#tell({ kind: 'fence-failed', node, reason })
+      this.put({ kind: 'fence-failed', node, incarnation })
+    }
+  }
+
+  async #close(end: StartEnd): Promise<void> {
+    this.#endWatch?.()
+    this.#driver?.stop()
+    // The last messages to sessions and peers were sent in this turn, and need a turn of the event loop to
+    // leave.
+    await new Promise((resolve) => setImmediate(resolve))
+    this.desk.closeAll()
+    await new Promise((resolve) => setImmediate(resolve))
+    this.#peers.close()
+    await this.#parts.transport.close()
+    await this.#parts.withdrawToken()
+    this.#over.resolve(end)
+  }
+
+  #onPeerFact(fact: PeerFact): void {
+    if (fact.kind === 'dropped') return
+    this.#peerWatch.onFact(fact)
+    if (fact.kind === 'dial-failed') {
+      this.put({ kind: 'peer-down', node: fact.node, reason: fact.reason })
+    }
+    this.#tell({ kind: 'peer', fact })
+  }
+
+  #tell(event: NodeEvent): void {
+    this.#parts.options.onEvent?.(event)
+  }
+}
+
+/** How many bytes of unread answers this process may keep: 268 MB where Node.js has a heap of 4.3 GB. */
+function memoryForUnread(): number {
+  return getHeapStatistics().heap_size_limit / 16
+}
+
+function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
+  return a.node < b.node ? -1 : 1
+}

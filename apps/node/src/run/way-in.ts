@@ -1,0 +1,72 @@
+/** Lets peers and clients reach one start of a node. */
+import { randomBytes } from 'node:crypto'
+import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
+import {
+  loopbackPort,
+  publishLoopbackToken,
+  type RenewableTransport,
+  webSocketTransport,
+} from '@holdfast/transport-ws'
+import type { Tally } from '../http/tally.ts'
+import { NodeError } from '../options/errors.ts'
+import type { NodeOptions, NodeTls } from '../options/options.ts'
+
+export type StartOptions = NodeOptions & { readonly clientToken: string; readonly tally?: Tally }
+
+/** The WebSocket transport, with the address and the secrets of the options. */
+export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
+  const { host = '127.0.0.1', port = 7400 } = options.listen ?? {}
+  const { peerToken, clientToken, tls, advertise, onEvent } = options
+  return webSocketTransport({
+    identity,
+    listen: { host, port },
+    // A node without peers gets a random token for them, which no other process knows.
+    tokens: {
+      peer: peerToken ?? randomBytes(24).toString('base64url'),
+      client: clientToken,
+      sparePeer: options.sparePeerToken,
+      spareClient: options.spareClientToken,
+    },
+    ...(tls === undefined ? {} : { tls }),
+    ...(advertise === undefined ? {} : { advertise }),
+    onRefusal: ({ from, reason }) =>
+      onEvent?.({ kind: 'client-turned-away', client: from, reason }),
+  })
+}
+
+/** Resolves with the address. Rejects with `NodeError`: `listen-failed`. */
+export async function listen(transport: Transport): Promise<string> {
+  try {
+    return await transport.listen()
+  } catch (cause) {
+    if (!TransportError.is(cause)) throw cause
+    throw new NodeError(cause.message, { code: 'listen-failed', cause })
+  }
+}
+
+/** Throws `NodeError`: `bad-options`. */
+export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls): void {
+  try {
+    if (!('renewTls' in transport)) throw new TypeError('the transport cannot renew certificates')
+    transport.renewTls(tls)
+  } catch (cause) {
+    throw new NodeError(`tls: ${(cause as Error).message}`, { code: 'bad-options', cause })
+  }
+}
+
+/** Lets programs of the same user on this machine find the client token. */
+export async function publishToken(
+  { transport, clientToken, onEvent }: StartOptions,
+  address: string,
+): Promise<() => Promise<void>> {
+  const port = loopbackPort(address)
+  if (transport !== undefined || port === undefined) return async () => undefined
+  try {
+    return await publishLoopbackToken(port, clientToken)
+  } catch (error) {
+    // Clients can still get the token as an option, so the node goes on.
+    const reason = error instanceof Error ? error.message : String(error)
+    onEvent?.({ kind: 'token-not-published', reason })
+    return async () => undefined
+  }
+}

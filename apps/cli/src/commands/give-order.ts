@@ -1,8 +1,8 @@
 import { CallRefusedError, type Cluster } from '@holdfast/client'
 import { usageError } from '../io/exit-code.ts'
+import { adviceOf } from '../io/format-status.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { assertActing } from '../io/trouble.ts'
-import { adviceOf } from './members.ts'
 
 /** After this time the command tells the operator why the order waits, in ms. */
 const SLOW_MS = 4_000

@@ -1,8 +1,9 @@
 import { hostname } from 'node:os'
 import type { Cluster, NodeStatus } from '@holdfast/client'
 import { EXIT } from '../io/exit-code.ts'
+import { adviceOf } from '../io/format-status.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
-import { adviceOf, isGranting } from './members.ts'
+import { isGranting } from './members.ts'
 
 interface Use {
   /** How many programs are connected, without this command. Some have a second session, for backups of their locks. */

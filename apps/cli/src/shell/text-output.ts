@@ -7,7 +7,7 @@ import {
   writeName,
 } from '@holdfast/lock-engine/script'
 import type { LockReport } from '@holdfast/session'
-import { formatStatus } from '../commands/members.ts'
+import { formatStatus } from '../io/format-status.ts'
 import { writeModes, writeQueue, writeRanges, writeResource } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'

@@ -2,17 +2,8 @@
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { NodeError } from '../options/errors.ts'
+import type { HttpOptions } from '../options/options.ts'
 import type { Measured, Page } from './metrics.ts'
-
-export interface HttpOptions {
-  /** The host to listen on. Default 127.0.0.1. The answers are no secret, and are not encrypted. */
-  readonly host?: string
-  /**
-   * The port to listen on; 0 means any free port. Default: 100 above the port of the node, or a free port when
-   * that one is taken.
-   */
-  readonly port?: number
-}
 
 export interface HttpServer {
   /** The address, such as `http://127.0.0.1:7500`. */

@@ -3,7 +3,6 @@ import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { ClientLimits } from '@holdfast/session'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import type { GatewayLimits } from '../gateway/gateway.ts'
-import type { HttpOptions } from '../http/http-server.ts'
 import type { NodeLimits } from '../machine/index.ts'
 import type { NodeEvent } from './events.ts'
 
@@ -128,4 +127,13 @@ export interface NodeTls {
   readonly key: string
   /** The authority that signs the certificates. With it, each other node needs a certificate of this authority. */
   readonly ca?: string
+}
+export interface HttpOptions {
+  /** The host to listen on. Default 127.0.0.1. The answers are no secret, and are not encrypted. */
+  readonly host?: string
+  /**
+   * The port to listen on; 0 means any free port. Default: 100 above the port of the node, or a free port when
+   * that one is taken.
+   */
+  readonly port?: number
 }

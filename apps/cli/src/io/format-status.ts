@@ -1,0 +1,97 @@
+import type { NodeStatus } from '@holdfast/client'
+import { formatMillis, formatTable } from './table.ts'
+import type { Paint } from './terminal.ts'
+
+/** The members, the missing nodes and some advice, for people. */
+export function formatStatus(status: NodeStatus, paint: Paint): string {
+  const headings = ['NODE', 'ID', 'STATE', 'VOTES', 'ADDRESS', 'RELEASE']
+  const table = formatTable(
+    headings,
+    [...memberRows(status), ...witnessRows(status), ...awayRows(status)],
+    paint.bold,
+  )
+  const answers = (status.missing ?? []).map(({ node, answer }) => `${node}: ${answer}`)
+  return [table, paint.dim(summaryOf(status)), ...answers, ...adviceOf(status, paint)].join('\n')
+}
+
+type Rows = readonly (readonly string[])[]
+
+function memberRows({ members: all, leader }: NodeStatus): Rows {
+  return all.map(({ node, joined, id, state, silentMs, votes, address, release = '' }) => {
+    const silence = silentMs === undefined ? '' : `, silent for ${formatMillis(silentMs)}`
+    const lead = node === leader ? ', leads' : ''
+    const words = `${state}${silence}${lead}`
+    return [`${node}#${joined}`, String(id), words, String(votes), address, release]
+  })
+}
+
+function witnessRows({ witnesses = [], leader }: NodeStatus): Rows {
+  return witnesses.map(({ node, votes, address }) => [
+    node,
+    '',
+    node === leader ? 'witness, leads' : 'witness',
+    String(votes),
+    address,
+  ])
+}
+
+/** The missing nodes that are in no view: voters that have gone, and nodes that have never come. */
+function awayRows({ members: all, missing = [] }: NodeStatus): Rows {
+  return missing
+    .filter(({ node }) => !all.some((member) => member.node === node))
+    .map(({ node, votes, address }) => [node, '', 'away', String(votes), address])
+}
+
+function summaryOf({ node, state, epoch, active, votes, release }: NodeStatus): string {
+  const view =
+    epoch === 0 ? 'no view yet' : `view ${epoch}, ${active ? 'active' : 'not active yet'}`
+  const runs = release === undefined ? '' : ` and runs release ${release}`
+  const asked = `asked ${node}, which is ${state}${runs}`
+  return [view, ...(votes === undefined ? [] : wordsOf(votes)), asked].join('; ')
+}
+
+function wordsOf({
+  heard,
+  total,
+  needed,
+  votersMax,
+  tieBreaker,
+}: NonNullable<NodeStatus['votes']>): readonly string[] {
+  const most = votersMax === undefined ? [] : [`at most ${votersMax} nodes vote`]
+  const ties = tieBreaker === undefined ? [] : [`ties go to ${tieBreaker}`]
+  return [`${heard} of ${total} votes heard, ${needed} needed`, ...most, ...ties]
+}
+
+/** The trouble of the cluster and some advice; empty when all is well. */
+export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
+  const { trouble, members: all } = status
+  if (trouble !== undefined) {
+    return [`${paint.red('Nothing is granted here:')} ${trouble.why}.`, `To help: ${trouble.help}.`]
+  }
+  const drained = all.filter(({ state }) => state === 'drained')
+  const resume = drained.map(
+    ({ node }) =>
+      `${node} is drained, and grants no new locks. To end that: holdfast resume ${node}`,
+  )
+  // No order is carried out before the fence has answered, so advice on votes would not help yet.
+  const { unfenced } = status
+  return [...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)), ...resume]
+}
+
+function adviceOnFence(unfenced: readonly string[], paint: Paint): readonly string[] {
+  const warning = paint.yellow(`The cluster waits for the fence to stop ${unfenced.join(' and ')}.`)
+  return [
+    `${warning} Until then their locks stay blocked, no node joins, and orders wait.`,
+    'If this lasts for more than a few seconds, repair the fence. The log of the leader has its errors.',
+  ]
+}
+
+function adviceOnVotes({ votes, missing = [] }: NodeStatus, paint: Paint): readonly string[] {
+  const away = missing.filter((node) => node.votes > 0).map(({ node }) => node)
+  if (away.length === 0 || votes?.spare !== false) return []
+  const warning = paint.yellow('No other voter can be spared:')
+  return [
+    `${warning} when one more goes, nothing is granted. Start ${away.join(' or ')} again.`,
+    `If it is gone for good, start a new node in its place, or take its vote: holdfast remove ${away[0]}`,
+  ]
+}

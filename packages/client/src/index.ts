@@ -32,16 +32,8 @@ export type {
   ValueBlock,
 } from '@holdfast/session'
 export { CLIENT_LIMITS, nameOfBytes, nameOfText, textOfName } from '@holdfast/session'
-export { readAddresses } from './addresses.ts'
-export type { BackUpOptions } from './back-up.ts'
-export type { Cluster } from './cluster.ts'
-export { createCluster } from './cluster.ts'
-export type { ClusterOptions, LeavingNode } from './cluster-options.ts'
-export { connect } from './connect.ts'
-export type { ConnectOptions } from './connect-options.ts'
-export type { ValueCopy } from './deprecated.ts'
-export { createPortOpener } from './dial.ts'
-export type { ConnectAttempt, LockSubject } from './errors.ts'
+export type { ValueCopy } from './base/deprecated.ts'
+export type { ConnectAttempt, LockSubject } from './base/errors.ts'
 export {
   CallRefusedError,
   ConnectError,
@@ -59,39 +51,47 @@ export {
   OrphanNotFoundError,
   SessionClosedError,
   ValueFormatError,
-} from './errors.ts'
-export type { OtherNodes } from './follow.ts'
-export type { Lock } from './lock.ts'
-export type { Completion, LockHandle } from './lock-handle.ts'
-export type { LockQuery, LockQueryFilter } from './lock-list.ts'
-export type { LockBody, Lockspace, PurgeOptions } from './lockspace.ts'
-export type { Name, RangeLike, ResourceAddress } from './name.ts'
-export type {
-  LeaveOptions,
-  OpenLockspace,
-  OpenLockspaceOptions,
-  RecoveryNews,
-} from './open-lockspace.ts'
+} from './base/errors.ts'
+export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
+export type { Cluster } from './cluster/cluster.ts'
+export { createCluster } from './cluster/cluster.ts'
+export { connect } from './cluster/connect.ts'
+export type { ConnectOptions } from './cluster/connect-options.ts'
+export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
+export { readAddresses } from './connection/addresses.ts'
+export { createPortOpener } from './connection/dial.ts'
+export type { BackUpOptions } from './lock/back-up.ts'
+export type { Lock } from './lock/lock.ts'
+export type { Completion, LockHandle } from './lock/lock-handle.ts'
 export type {
   CancelFlags,
   ConvertFlags,
   ConvertOptions,
   UnlockFlags,
   UnlockOptions,
-} from './options.ts'
-export type {
-  NumberlessCall,
-  RawEvent,
-  RawSession,
-  RawSessionOptions,
-} from './raw-session.ts'
-export { openRawSession } from './raw-session.ts'
+} from './lock/options.ts'
 export type {
   AcquireOptions,
   AcquireOrphanOptions,
   AdoptOptions,
   EnqueueOptions,
-} from './request-options.ts'
+} from './lock/request-options.ts'
+export type { ValueReading, ValueType } from './lock/values.ts'
+export { bytes, counter, json } from './lock/values.ts'
+export type { LockBody, Lockspace, PurgeOptions } from './lockspace/lockspace.ts'
+export type {
+  LeaveOptions,
+  OpenLockspace,
+  OpenLockspaceOptions,
+  RecoveryNews,
+} from './lockspace/open-lockspace.ts'
+export type { ClusterOptions, LeavingNode } from './session/cluster-options.ts'
+export type { OtherNodes } from './session/follow.ts'
+export type {
+  NumberlessCall,
+  RawEvent,
+  RawSession,
+  RawSessionOptions,
+} from './session/raw-session.ts'
+export { openRawSession } from './session/raw-session.ts'
 export type { SessionClock } from './session/session-driver.ts'
-export type { ValueReading, ValueType } from './values.ts'
-export { bytes, counter, json } from './values.ts'

@@ -10,7 +10,7 @@ import {
   LockQuotaError,
   LockTimeoutError,
   OrphanNotFoundError,
-} from '../src/errors.ts'
+} from '../src/base/errors.ts'
 import { granted, setting } from './setting.ts'
 
 describe('whose lock it is', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { readAddresses } from '../src/addresses.ts'
-import { otherAddresses } from '../src/follow.ts'
+import { readAddresses } from '../src/connection/addresses.ts'
+import { otherAddresses } from '../src/session/follow.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],

@@ -1,10 +1,10 @@
 /** `lock.backUp()`: a young lock gets its backup at once. */
 import { expect, test } from 'vitest'
-import type { Cluster } from '../src/cluster.ts'
-import type { ClusterOptions } from '../src/cluster-options.ts'
-import { LockDeniedError, LockLostError, LockUnlockedError } from '../src/errors.ts'
-import type { Lockspace } from '../src/lockspace.ts'
+import { LockDeniedError, LockLostError, LockUnlockedError } from '../src/base/errors.ts'
+import type { Cluster } from '../src/cluster/cluster.ts'
+import type { Lockspace } from '../src/lockspace/lockspace.ts'
 import { leaderElection } from '../src/recipes/leader-election.ts'
+import type { ClusterOptions } from '../src/session/cluster-options.ts'
 import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
 const patient = { timeoutMs: Number.POSITIVE_INFINITY }

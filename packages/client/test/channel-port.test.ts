@@ -2,7 +2,7 @@ import type { SessionCall } from '@holdfast/session'
 import { createCallReader } from '@holdfast/session/wire'
 import type { Channel, ChannelEvents, SendResult } from '@holdfast/transport'
 import { expect, test } from 'vitest'
-import { createChannelPort } from '../src/channel-port.ts'
+import { createChannelPort } from '../src/connection/channel-port.ts'
 import { turn } from './setting.ts'
 
 const frameBytesMax = 65_536

@@ -3,14 +3,14 @@ import { EventEmitter } from 'node:events'
 import { workerData } from 'node:worker_threads'
 import type { SessionCall, SessionPortEvents } from '@holdfast/session'
 import { afterEach, expect, test, vi } from 'vitest'
-import '../src/thread/connection-thread.ts'
+import '../src/connection/thread/connection-thread.ts'
 
 const node = vi.hoisted(() => ({
   send: vi.fn<(call: SessionCall) => void>(),
   receive: vi.fn<(events: SessionPortEvents) => void>(),
 }))
 
-vi.mock('../src/dial.ts', () => ({ dialOnce: async () => ({ port: node, at: 0 }) }))
+vi.mock('../src/connection/dial.ts', () => ({ dialOnce: async () => ({ port: node, at: 0 }) }))
 vi.mock('node:worker_threads', async () => ({
   workerData: new (await import('node:events')).EventEmitter(),
 }))

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { createPortOpener, type Dial, dialOnce } from '../src/dial.ts'
+import { createPortOpener, type Dial, dialOnce } from '../src/connection/dial.ts'
 
 const delay = vi.hoisted(() => vi.fn<(ms: number) => Promise<void>>())
 vi.mock('@holdfast/transport/timers', async (original) => ({

@@ -13,7 +13,7 @@ import {
   webSocketTransport,
 } from '@holdfast/transport-ws'
 import { afterEach, expect, test, vi } from 'vitest'
-import { createPortOpener, type DialOptions } from '../src/dial.ts'
+import { createPortOpener, type DialOptions } from '../src/connection/dial.ts'
 
 const token = 'the-token-of-all-clients'
 const open: { close(): unknown }[] = []

@@ -6,8 +6,8 @@ import { once } from 'node:events'
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
 import { createRandom } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
-import { type Cluster, createCluster } from '../src/cluster.ts'
-import { ConnectError } from '../src/errors.ts'
+import { ConnectError } from '../src/base/errors.ts'
+import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
 
 export interface EngineNode {
   /** A program of its own. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { LockLostError } from '../src/errors.ts'
-import type { Completion, LockHandle } from '../src/lock-handle.ts'
-import type { EnqueueOptions } from '../src/request-options.ts'
+import { LockLostError } from '../src/base/errors.ts'
+import type { Completion, LockHandle } from '../src/lock/lock-handle.ts'
+import type { EnqueueOptions } from '../src/lock/request-options.ts'
 import { type Setting, setting, turn } from './setting.ts'
 
 const asked = { name: 'o/1', mode: 'EX' } as const

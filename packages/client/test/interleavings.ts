@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createRandom, type Random } from '@holdfast/primitives'
-import type { Cluster } from '../src/cluster.ts'
+import type { Cluster } from '../src/cluster/cluster.ts'
 import { createEngineNode } from './engine-node.ts'
 import { turn } from './setting.ts'
 

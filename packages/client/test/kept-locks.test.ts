@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { AcquireOptions } from '../src/request-options.ts'
+import type { AcquireOptions } from '../src/lock/request-options.ts'
 import { type Setting, setting, turn } from './setting.ts'
 
 const keep = { keep: true } as const

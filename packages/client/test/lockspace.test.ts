@@ -1,6 +1,5 @@
 import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { createCluster } from '../src/cluster.ts'
 import {
   LockDeadlockError,
   LockDeniedError,
@@ -8,7 +7,8 @@ import {
   LockRefusedError,
   LockUnlockedError,
   SessionClosedError,
-} from '../src/errors.ts'
+} from '../src/base/errors.ts'
+import { createCluster } from '../src/cluster/cluster.ts'
 import { createFakeNode, type FakeNode } from './fake-node.ts'
 import { granted, setting, turn } from './setting.ts'
 

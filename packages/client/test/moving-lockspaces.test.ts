@@ -1,6 +1,6 @@
 /** A lockspace is opened or left while the program changes its session. */
 import { describe, expect, test } from 'vitest'
-import { CallRefusedError } from '../src/errors.ts'
+import { CallRefusedError } from '../src/base/errors.ts'
 import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
 async function start({ hasBackups = false } = {}) {

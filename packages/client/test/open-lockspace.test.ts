@@ -1,7 +1,7 @@
 import type { SpaceAttributes } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
-import type { Lock } from '../src/lock.ts'
-import type { OpenLockspace, OpenLockspaceOptions } from '../src/open-lockspace.ts'
+import type { Lock } from '../src/lock/lock.ts'
+import type { OpenLockspace, OpenLockspaceOptions } from '../src/lockspace/open-lockspace.ts'
 import type { FakeNode } from './fake-node.ts'
 import { type Setting, setting, turn } from './setting.ts'
 

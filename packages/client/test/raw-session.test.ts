@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { openRawSession, type RawEvent, type RawSession } from '../src/raw-session.ts'
+import { openRawSession, type RawEvent, type RawSession } from '../src/session/raw-session.ts'
 import { createFakeNode, type FakeNode } from './fake-node.ts'
 import { turn } from './setting.ts'
 

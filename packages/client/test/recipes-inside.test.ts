@@ -1,7 +1,7 @@
 /** A recipe that is called from its own function. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import type { Lockspace } from '../src/lockspace.ts'
+import type { Lockspace } from '../src/lockspace/lockspace.ts'
 import {
   leaderElection,
   readWriteLock,

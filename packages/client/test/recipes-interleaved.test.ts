@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Lock } from '../src/lock.ts'
+import type { Lock } from '../src/lock/lock.ts'
 import {
   leaderElection,
   readWriteLock,

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import type { Cluster } from '../src/cluster.ts'
-import type { Lockspace } from '../src/lockspace.ts'
+import type { Cluster } from '../src/cluster/cluster.ts'
+import type { Lockspace } from '../src/lockspace/lockspace.ts'
 import {
   acquireAll,
   type Leader,

@@ -1,8 +1,8 @@
 /** The second session of a program: when it opens, ends and takes over. */
 import { describe, expect, test } from 'vitest'
-import type { Cluster } from '../src/cluster.ts'
-import type { ClusterOptions } from '../src/cluster-options.ts'
-import type { Lock } from '../src/lock.ts'
+import type { Cluster } from '../src/cluster/cluster.ts'
+import type { Lock } from '../src/lock/lock.ts'
+import type { ClusterOptions } from '../src/session/cluster-options.ts'
 import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
 interface Play {

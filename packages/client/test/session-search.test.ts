@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { SessionSearch } from '../src/keeper/session-search.ts'
 import type { Session } from '../src/session/session.ts'
-import { SessionSearch } from '../src/session-search.ts'
 
 /** A session on a node that cannot grant, which the test ends. */
 function poorSession(): { readonly session: Session; end(): void; drift(): void } {

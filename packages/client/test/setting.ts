@@ -1,6 +1,6 @@
-import { type Cluster, createCluster } from '../src/cluster.ts'
-import type { Lock } from '../src/lock.ts'
-import type { AcquireOptions } from '../src/request-options.ts'
+import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
+import type { Lock } from '../src/lock/lock.ts'
+import type { AcquireOptions } from '../src/lock/request-options.ts'
 import { createFakeNode, type FakeNode } from './fake-node.ts'
 
 export interface Setting {

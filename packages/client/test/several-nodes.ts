@@ -4,8 +4,8 @@
  */
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
 import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
-import { type Cluster, createCluster } from '../src/cluster.ts'
-import type { ClusterOptions } from '../src/cluster-options.ts'
+import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
+import type { ClusterOptions } from '../src/session/cluster-options.ts'
 
 export interface Line {
   readonly session: number

@@ -1,7 +1,7 @@
 /** A program connects while its node cannot grant yet. */
 
 import { expect, test } from 'vitest'
-import { createCluster } from '../src/cluster.ts'
+import { createCluster } from '../src/cluster/cluster.ts'
 import { createFakeNode } from './fake-node.ts'
 import { SeveralNodes } from './several-nodes.ts'
 

@@ -1,6 +1,6 @@
 /** Each lock that the unlock of a subtree frees counts as unlocked before that, and no other lock does. */
 import { expect, test } from 'vitest'
-import type { Lock } from '../src/lock.ts'
+import type { Lock } from '../src/lock/lock.ts'
 import { SeveralNodes, until } from './several-nodes.ts'
 
 async function family() {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { threadFlags } from '../src/thread/thread-flags.ts'
+import { threadFlags } from '../src/connection/thread/thread-flags.ts'
 
 test('the thread inherits the flags of a program without preloads', () => {
   const env = { NODE_OPTIONS: '--require /app/.pnp.cjs' }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createCluster } from '../src/cluster.ts'
+import { createCluster } from '../src/cluster/cluster.ts'
 import { createFakeNode } from './fake-node.ts'
 
 test("a program that never blocks still reads its thread's news, so that they do not pile up", async () => {

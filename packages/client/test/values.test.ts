@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { ValueFormatError } from '../src/errors.ts'
-import type { Lock } from '../src/lock.ts'
-import { bytes, counter, json, readValue, type ValueType } from '../src/values.ts'
+import { ValueFormatError } from '../src/base/errors.ts'
+import type { Lock } from '../src/lock/lock.ts'
+import { bytes, counter, json, readValue, type ValueType } from '../src/lock/values.ts'
 import { granted, setting } from './setting.ts'
 
 const valid = (given: Uint8Array) => ({ bytes: given, valid: true, sequence: 1 })

@@ -1,6 +1,6 @@
 import type { LockManager as NodeLockManager } from 'node:worker_threads'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import type { Cluster } from '../src/cluster.ts'
+import type { Cluster } from '../src/cluster/cluster.ts'
 import { type LockManager, webLocks } from '../src/web-locks/index.ts'
 import { createEngineNode, type EngineNode } from './engine-node.ts'
 import { SeveralNodes } from './several-nodes.ts'

@@ -1,6 +1,6 @@
 /** Each call can end while nodes answer and none can grant. */
 import { expect, test } from 'vitest'
-import { CallRefusedError, LockTimeoutError } from '../src/errors.ts'
+import { CallRefusedError, LockTimeoutError } from '../src/base/errors.ts'
 import { requestAll, runOnce } from '../src/recipes/index.ts'
 import { webLocks } from '../src/web-locks/index.ts'
 import { inTime, SeveralNodes } from './several-nodes.ts'

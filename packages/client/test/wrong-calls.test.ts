@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { connect } from '../src/connect.ts'
+import { connect } from '../src/cluster/connect.ts'
+import { counter } from '../src/lock/values.ts'
 import { leaderElection, requestAll, runOnce, semaphore } from '../src/recipes/index.ts'
-import { counter } from '../src/values.ts'
 import { granted, setting } from './setting.ts'
 
 describe('a wrong call ends refused, and costs nothing else', () => {

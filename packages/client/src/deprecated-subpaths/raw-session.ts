@@ -17,13 +17,13 @@ export type {
   SessionEvent,
   SpaceAttributes,
 } from '@holdfast/session'
-export type { ValueCopy } from '../deprecated.ts'
-export { createPortOpener } from '../dial.ts'
+export type { ValueCopy } from '../base/deprecated.ts'
+export { createPortOpener } from '../connection/dial.ts'
 export type {
   NumberlessCall,
   RawCall,
   RawEvent,
   RawSession,
   RawSessionOptions,
-} from '../raw-session.ts'
-export { openRawSession } from '../raw-session.ts'
+} from '../session/raw-session.ts'
+export { openRawSession } from '../session/raw-session.ts'

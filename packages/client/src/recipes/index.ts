@@ -1,7 +1,8 @@
 /** Common patterns made from locks. */
+
+export type { WaitOptions } from '../base/deadline.ts'
 export type { AcquireAllOptions, LockSet } from './acquire-all.ts'
 export { acquireAll, requestAll } from './acquire-all.ts'
-export type { WaitOptions } from './deadline.ts'
 export type { Election, FollowOptions, Leader, LeadOptions, Term } from './leader-election.ts'
 export { leaderElection } from './leader-election.ts'
 export type { ReadWriteLock } from './read-write-lock.ts'

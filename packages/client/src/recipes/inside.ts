@@ -8,11 +8,11 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { isCompatible } from '@holdfast/lock-engine/rules'
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { LockDeadlockError } from '../errors.ts'
-import type { Lock } from '../lock.ts'
-import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace.ts'
-import { type Name, nameOf } from '../name.ts'
-import type { AcquireOptions } from '../request-options.ts'
+import { LockDeadlockError } from '../base/errors.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 
 /** A function of the program that runs under locks. It has none when it has ended. */
 interface Visit {

@@ -10,13 +10,13 @@
  */
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
-import { assertOptions, assertWork, isSignal, isTimeLeft } from '../check-options.ts'
-import type { Lock } from '../lock.ts'
-import type { Lockspace } from '../lockspace.ts'
-import type { Name } from '../name.ts'
-import { abortingWith, offAbort, onAbort, untilAbort } from '../on-abort.ts'
-import { json } from '../values.ts'
-import { isWaitOptions, type WaitOptions } from './deadline.ts'
+import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
+import type { Name } from '../base/name.ts'
+import { abortingWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
+import type { Lock } from '../lock/lock.ts'
+import { json } from '../lock/values.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
 import { acquireInside, runInsideRecipe } from './inside.ts'
 
 /** The program that leads at present. */

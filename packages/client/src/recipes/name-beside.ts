@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { Name } from '../name.ts'
+import type { Name } from '../base/name.ts'
 
 const NAME_BYTES_MAX = 255
 

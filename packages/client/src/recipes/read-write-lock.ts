@@ -10,10 +10,10 @@
  * behind the writer.
  */
 
-import { assertOptions, assertWork } from '../check-options.ts'
-import type { LockBody, Lockspace } from '../lockspace.ts'
-import type { Name } from '../name.ts'
-import { isWaitOptions, type WaitOptions } from './deadline.ts'
+import { assertOptions, assertWork } from '../base/check-options.ts'
+import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
+import type { Name } from '../base/name.ts'
+import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { acquireInside, runAndUnlock } from './inside.ts'
 
 /** A lock for many readers or one writer. */

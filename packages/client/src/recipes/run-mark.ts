@@ -5,11 +5,12 @@
  *
  * Each machine takes the time from its own clock, by which its timer fires, too. So the clocks may differ.
  */
-import { backupWait } from '../back-up-first.ts'
-import type { Lock } from '../lock.ts'
-import type { Lockspace } from '../lockspace.ts'
-import type { Name, RangeLike } from '../name.ts'
-import type { WaitOptions } from './deadline.ts'
+
+import type { WaitOptions } from '../base/deadline.ts'
+import type { Name, RangeLike } from '../base/name.ts'
+import { backupWait } from '../lock/back-up-first.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
 import { nameBeside } from './name-beside.ts'
 
 export class RunMark implements AsyncDisposable {

@@ -9,12 +9,12 @@
  * served in the order in which they came. Each size has its own turn, so no caller waits behind one that knows fewer slots.
  */
 import { isShape, option } from '@holdfast/primitives'
-import { assertOptions, assertWork } from '../check-options.ts'
-import { LockTimeoutError } from '../errors.ts'
-import type { Lock } from '../lock.ts'
-import type { LockBody, Lockspace } from '../lockspace.ts'
-import { nameOf } from '../name.ts'
-import { deadline, isWaitOptions, TIME_IS_UP, type WaitOptions } from './deadline.ts'
+import { assertOptions, assertWork } from '../base/check-options.ts'
+import { deadline, isWaitOptions, TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
+import { LockTimeoutError } from '../base/errors.ts'
+import { nameOf } from '../base/name.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { runAndUnlock, unlessCircular } from './inside.ts'
 import { nameBeside } from './name-beside.ts'
 

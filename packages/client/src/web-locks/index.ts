@@ -8,8 +8,9 @@
  * A browser ends a page together with its locks. A program here goes on when its session is lost. So a `Lock`
  * has two more fields than in the specification: `signal` and `token`.
  */
-import type { Cluster } from '../cluster.ts'
-import { type Name, nameOf } from '../name.ts'
+
+import { type Name, nameOf } from '../base/name.ts'
+import type { Cluster } from '../cluster/cluster.ts'
 import { ClusterLocks } from './cluster-locks.ts'
 import type { LockManager } from './web-locks-api.ts'
 

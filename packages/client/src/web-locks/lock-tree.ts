@@ -13,19 +13,19 @@
  */
 import type { LockReport } from '@holdfast/session'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
-import type { Cluster } from '../cluster.ts'
 import {
   CallRefusedError,
   ConnectError,
   LockDeniedError,
   LockTimeoutError,
   SessionClosedError,
-} from '../errors.ts'
-import type { Lock } from '../lock.ts'
-import type { Lockspace } from '../lockspace.ts'
-import { type Name, nameOf } from '../name.ts'
-import type { AcquireOptions } from '../request-options.ts'
-import { UNREAD } from '../who-has.ts'
+} from '../base/errors.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
+import { UNREAD } from '../session/who-has.ts'
 import type { LockRequest } from './arguments.ts'
 import { LongNames } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'

@@ -5,8 +5,8 @@
  *     -piece:   the hash, 32 bytes   the piece's number, 2 bytes   up to 214 bytes of the name
  */
 import { createHash } from 'node:crypto'
-import type { Lock } from '../lock.ts'
-import type { Lockspace } from '../lockspace.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
 import type { LockRequest } from './arguments.ts'
 import { bytesOf, hashedName, NAME_BYTES_MAX } from './resource-name.ts'
 

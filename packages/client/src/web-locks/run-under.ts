@@ -1,5 +1,5 @@
-import type { Lock } from '../lock.ts'
-import { abortingWith } from '../on-abort.ts'
+import { abortingWith } from '../base/on-abort.ts'
+import type { Lock } from '../lock/lock.ts'
 import type { LockMode, LockRequest } from './arguments.ts'
 import { asInterface } from './web-idl.ts'
 

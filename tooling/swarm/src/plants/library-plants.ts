@@ -1,17 +1,17 @@
 import type { Bug } from './plant.ts'
 
-const keeper = 'packages/client/src/session-keeper.ts'
+const keeper = 'packages/client/src/keeper/session-keeper.ts'
 const backedLocks = 'packages/session/src/machine/backed-locks.ts'
 
 const bugs: readonly Bug[] = [
   {
     name: 'aborted-child-stays',
-    file: 'packages/client/src/acquire.ts',
+    file: 'packages/client/src/lockspace/acquire.ts',
     find: 'this.#lock?.parentNumber !== undefined',
     replace: 'false',
     also: [
       {
-        file: 'packages/client/src/acquire.ts',
+        file: 'packages/client/src/lockspace/acquire.ts',
         find: 'lock.parentNumber === undefined',
         replace: 'true',
       },
@@ -27,7 +27,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-hears-late',
-    file: 'packages/client/src/handle.ts',
+    file: 'packages/client/src/lock/handle.ts',
     find: "call.kind === 'unlock' && call.subtree !== undefined",
     replace: 'false',
     note: 'a lock counts as held until the unlock of its subtree has its answer, and another program has it by then',
@@ -49,7 +49,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'question-meets-a-view',
-    file: 'packages/client/src/ask-any.ts',
+    file: 'packages/client/src/session/ask-any.ts',
     find: "error.refusal === 'changed'",
     replace: 'false',
     note: 'a question of a program fails because a node joins or leaves',
@@ -95,7 +95,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'backup-promised-unasked',
-    file: 'packages/client/src/second-session.ts',
+    file: 'packages/client/src/keeper/second-session.ts',
     find: 'await this.#hurry(lock)',
     replace: 'if (lock > 0) return true',
     note: '`backUp` resolves with true although the lock has no backup',
@@ -150,7 +150,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'silent-signal',
-    file: 'packages/client/src/handle.ts',
+    file: 'packages/client/src/lock/handle.ts',
     find: '    this.abort()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
     note: 'the signal of a lost lock aborts only when the program reads it',
@@ -172,7 +172,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    file: 'packages/client/src/thread/threaded-port.ts',
+    file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - news.at)',
     replace: 'now',
     note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',

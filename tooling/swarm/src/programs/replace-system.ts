@@ -26,5 +26,5 @@ export function replaceSystem(): void {
 
 /** Loads the file that the client library would start in a thread. Call this before the first program connects. */
 export async function loadConnectionThread(): Promise<void> {
-  await import(`${client}thread/connection-thread.ts`)
+  await import(`${client}connection/thread/connection-thread.ts`)
 }

@@ -1,0 +1,26 @@
+import { type Check, isShape } from '@holdfast/primitives'
+import { performance } from '@holdfast/transport/timers'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import { isSignal, isTimeLeft } from './check-options.ts'
+
+/** Limits the whole time of a call that waits several times. */
+export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
+
+/** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
+export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(
+  {},
+  { signal: isSignal, timeoutMs: isTimeLeft },
+)
+
+/** The `timeoutMs` of a step when the time is up. A free lock is still granted. */
+export const TIME_IS_UP = 1
+
+/** Returns a function that gives the options for the next step of a call, with the remaining time. */
+export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
+  const start = performance.now()
+  const signals = signal === undefined ? {} : { signal }
+  return () => {
+    if (timeoutMs === undefined) return signals
+    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (performance.now() - start)) }
+  }
+}

@@ -1,0 +1,212 @@
+import { inspect } from 'node:util'
+import { checkNodeVersion, type NodeName } from '@holdfast/primitives'
+import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
+import { SessionClosedError } from '../base/errors.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import { inContext } from '../base/tell-callback.ts'
+import { SessionKeeper } from '../keeper/session-keeper.ts'
+import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
+import {
+  type OpenLockspace,
+  type OpenLockspaceOptions,
+  openLockspace,
+} from '../lockspace/open-lockspace.ts'
+import { askAny } from '../session/ask-any.ts'
+import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
+import { type LockQuery, listLocks } from './lock-list.ts'
+
+/** A program's access to the cluster: a session on one node, and another one when that is lost. */
+export interface Cluster extends AsyncDisposable {
+  /**
+   * The lockspace of that name. The same name gives the same lockspace on every node, and needs no agreement.
+   * Throws `TypeError` for a wrong name.
+   */
+  lockspace(name: Name): Lockspace
+  /**
+   * Opens a lockspace whose attributes are the same for all programs that have it open. Rejects with
+   * `CallRefusedError` when the attributes differ, or when `create` does not allow it.
+   */
+  openLockspace(name: Name, options?: OpenLockspaceOptions): Promise<OpenLockspace>
+  /** The node that has the present session; `undefined` while there is none. */
+  readonly node: NodeName | undefined
+  /**
+   * True when that node can grant locks. A node cannot while it leaves, or before it is a member of a cluster
+   * with a quorum. While no node can, calls wait, and `status` tells why.
+   */
+  readonly canGrant: boolean
+  /**
+   * Resolves when there is a session on a node that can grant. Opens one when the last was lost. Rejects like
+   * `connect`.
+   */
+  ready(signal?: AbortSignal): Promise<void>
+  /** The state of that node and of its cluster, as the node sees it. */
+  status(): Promise<NodeStatus>
+  /**
+   * All locks that this node masters. (The locks of a cluster are spread over its members.) Rejects with
+   * `CallRefusedError` when the members of the cluster change meanwhile.
+   */
+  locks(): Promise<readonly LockReport[]>
+  /** The locks of the whole cluster, page by page: `for await (const lock of cluster.locks({}))`. */
+  locks(query: LockQuery): AsyncIterable<LockReport>
+  /** The sessions of the whole cluster with their programs, page by page. */
+  sessions(): AsyncIterable<SessionReport>
+  /**
+   * Takes the session `n1/3` from its program, or only its lock `n1/3#5`. Rejects with `CallRefusedError`.
+   *
+   * The program is notified at once by `lock.signal`. Others are granted the locks when the program can no
+   * longer trust them. The log of the node has the name of your program, and `why`.
+   *
+   * The persistent locks of a session stay as orphans. To free one orphan and the orphans below it, name that lock.
+   */
+  revoke(target: string, why?: string): Promise<void>
+  /** Frees the orphans of all lockspaces. See `Lockspace.purge`. */
+  purge(options?: PurgeOptions): Promise<number>
+  /**
+   * Orders a change of the cluster, such as `remove n3`, as the `holdfast` command does. Resolves when the
+   * nodes have agreed on it. Rejects with `CallRefusedError`, which has the reason.
+   */
+  order(order: string): Promise<void>
+  /**
+   * Sets a callback for the news that the node leaves the cluster. Calls and locks move to another node by
+   * themselves. When no other node can be reached, the locks are lost after `forMs`. Returns a function that
+   * removes the callback.
+   */
+  onLeaving(callback: (leaving: LeavingNode) => unknown): () => void
+  /**
+   * Sets a callback for the end of a session that no other one continues. The locks of that session are lost by
+   * then. Returns a function that removes the callback.
+   */
+  onClosed(callback: (end: SessionEnd) => unknown): () => void
+  /** Ends the session and frees its locks. Later calls reject with `SessionClosedError`. Idempotent. */
+  close(): Promise<void>
+}
+
+/**
+ * Opens the first session. Resolves with the cluster. Rejects with the error of `openPort` or of the session.
+ */
+export async function createCluster(
+  options: ClusterOptions,
+  signal?: AbortSignal,
+): Promise<Cluster> {
+  checkNodeVersion(process.versions.node)
+  const { onCallbackError } = options
+  const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
+  const keeper = new SessionKeeper({ ...options, ...bound }, signal)
+  await keeper.openFirst(signal)
+  return new KeptCluster(keeper)
+}
+
+class KeptCluster implements Cluster {
+  readonly #keeper: SessionKeeper
+  readonly #leaving: Removers = new Map()
+  readonly #closed: Removers = new Map()
+
+  constructor(keeper: SessionKeeper) {
+    this.#keeper = keeper
+  }
+
+  get node(): NodeName | undefined {
+    return this.#keeper.node
+  }
+
+  get canGrant(): boolean {
+    return this.#keeper.current !== undefined
+  }
+
+  lockspace(name: Name): Lockspace {
+    return new NamedLockspace({ keeper: this.#keeper, space: nameOf(name) })
+  }
+
+  async openLockspace(name: Name, options: OpenLockspaceOptions = {}): Promise<OpenLockspace> {
+    return openLockspace(this.#keeper, nameOf(name), options)
+  }
+
+  async ready(signal?: AbortSignal): Promise<void> {
+    await this.#keeper.next(signal)
+  }
+
+  async status(): Promise<NodeStatus> {
+    const query = { kind: 'query', what: 'status' } as const
+    const { status } = (await askAny(() => this.#keeper.any(undefined), query)).report
+    if (status !== undefined) return status
+    throw new SessionClosedError({ reason: 'refused', detail: 'the node told no status' })
+  }
+
+  locks(): Promise<readonly LockReport[]>
+  locks(query: LockQuery): AsyncIterable<LockReport>
+  locks(query?: LockQuery): Promise<readonly LockReport[]> | AsyncIterable<LockReport> {
+    const any = (): ReturnType<SessionKeeper['any']> => this.#keeper.any(undefined)
+    return query === undefined ? allOf(listLocks(any, { scope: 'node' })) : listLocks(any, query)
+  }
+
+  async *sessions(): AsyncGenerator<SessionReport, void, undefined> {
+    const query = { kind: 'query', what: 'sessions' } as const
+    const answered = await askAny(() => this.#keeper.any(undefined), query)
+    for (let { report } = answered; ; ) {
+      const { sessions = [], next: after } = report
+      yield* sessions
+      if (after === undefined) return
+      report = await answered.session.ask({ ...query, after })
+    }
+  }
+
+  async revoke(target: string, why?: string): Promise<void> {
+    const session = await this.#keeper.any(undefined)
+    await session.ask({ kind: 'revoke', target, ...(why === undefined ? {} : { why }) })
+  }
+
+  async purge(options: PurgeOptions = {}): Promise<number> {
+    const session = await this.#keeper.next(undefined)
+    const { count } = await session.ask({ ...options, kind: 'purge' })
+    return count
+  }
+
+  async order(order: string): Promise<void> {
+    const session = await this.#keeper.any(undefined)
+    await session.ask({ kind: 'order', order })
+  }
+
+  onLeaving(callback: (leaving: LeavingNode) => unknown): () => void {
+    return listen(this.#leaving, callback, (bound) => this.#keeper.onLeaving(bound))
+  }
+
+  onClosed(callback: (end: SessionEnd) => void): () => void {
+    return listen(this.#closed, callback, (bound) => this.#keeper.onClosed(bound))
+  }
+
+  close(): Promise<void> {
+    return this.#keeper.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** For `console.log`. */
+  [inspect.custom](): object {
+    const { node, canGrant } = this
+    return { node, canGrant }
+  }
+}
+
+/** The callbacks of one kind, each with the function that removes it. */
+type Removers = Map<unknown, () => void>
+
+/** Sets a callback in the context of the present call. A callback that is set twice runs once. */
+function listen<News>(
+  removers: Removers,
+  callback: (news: News) => unknown,
+  add: (bound: (news: News) => unknown) => () => void,
+): () => void {
+  if (!removers.has(callback)) removers.set(callback, add(inContext(callback)))
+  return () => {
+    removers.get(callback)?.()
+    removers.delete(callback)
+  }
+}
+
+async function allOf<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
+  const all: Item[] = []
+  for await (const item of items) all.push(item)
+  return all
+}

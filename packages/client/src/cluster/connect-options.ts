@@ -1,0 +1,54 @@
+/** The options of `connect`, and their check. */
+import {
+  type Check,
+  isShape,
+  isWord,
+  type Millis,
+  option,
+  secret,
+  worded,
+} from '@holdfast/primitives'
+import { isClientLimits } from '@holdfast/session'
+import type { TlsSettings } from '@holdfast/transport-ws'
+import { isSignal } from '../base/check-options.ts'
+import type { DialOptions } from '../connection/dial.ts'
+import type { ClusterOptions } from '../session/cluster-options.ts'
+
+/** How `connect` finds a node, and how the sessions behave. */
+export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'others'>, DialOptions {
+  /** Aborts the attempt to connect. It does not end an open session. */
+  readonly signal?: AbortSignal
+  /**
+   * How long this program may block its event loop without losing its locks, ms. Above 0 the connection gets a
+   * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
+   * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
+   */
+  readonly mayBlockMs?: Millis
+  /**
+   * For a program with one address. The program asks that node for the others. It takes backups of its locks there,
+   * and moves there when its node leaves or dies. Default true.
+   */
+  readonly follow?: boolean
+}
+
+export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
+  {},
+  {
+    cluster: option.text,
+    token: secret(option.text),
+    order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
+    tls: secret(isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem })),
+    patienceMs: option.millis,
+    outliveMs: option.millis,
+    signal: isSignal,
+    follow: option.flag,
+    mayBlockMs: option.millis,
+    name: option.text,
+    portsMax: option.limit,
+    reconnect: option.flag,
+    backUpFirst: option.flag,
+    onCallbackError: option.callback,
+    limits: isClientLimits,
+    clock: worded('a clock', (value) => typeof value === 'object' && value !== null),
+  },
+)

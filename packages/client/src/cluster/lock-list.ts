@@ -1,0 +1,70 @@
+import type { LockFilter, LockReport } from '@holdfast/session'
+import { type ResourceAddress, resourceOf } from '../base/name.ts'
+import { askAny, type Query } from '../session/ask-any.ts'
+import type { Session } from '../session/session.ts'
+
+/** Selects the locks to list. */
+export interface LockQuery {
+  /**
+   * `cluster`: the locks of all nodes. `node`: those that the node of the session masters. Default `cluster`.
+   */
+  readonly scope?: 'node' | 'cluster'
+  /** Only for `cluster`. A lock must match every given field. */
+  readonly filter?: LockQueryFilter
+  /** The largest number of locks in one page, 1 to 1,000. Default 1,000. A page also ends at about 64 KiB. */
+  readonly pageSize?: number
+  /**
+   * Called when locks may be missing, at most once for each page. That happens when a node may not act now, or
+   * when it has not yet heard of all locks that it took over.
+   */
+  readonly onPartial?: () => void
+}
+
+/** What a listed lock must match: its resource, its session, its node and more. */
+export interface LockQueryFilter extends Omit<LockFilter, 'resource'> {
+  readonly resource?: ResourceAddress
+}
+
+/**
+ * Lists locks page by page, as far as the caller reads. A lock that exists all the time comes exactly once. A
+ * lock that comes or goes meanwhile may be missing.
+ *
+ * All pages come from one session. After the first page, rejects with `SessionClosedError` when that session ends, and
+ * with `CallRefusedError` when the members of the cluster change.
+ */
+export async function* listLocks(
+  openSession: () => Promise<Session>,
+  query: LockQuery,
+): AsyncGenerator<LockReport, void, undefined> {
+  const first = queryOf(query)
+  const answered = await askAny(openSession, first)
+  for (let { report } = answered; ; ) {
+    const { locks = [], next: after, partial } = report
+    if (partial === true) query.onPartial?.()
+    yield* locks
+    if (after === undefined) return
+    report = await answered.session.ask({ ...first, after })
+  }
+}
+
+function queryOf({
+  scope = 'cluster',
+  filter,
+  pageSize,
+  onPartial: _,
+  ...others
+}: LockQuery): Query {
+  return {
+    // Unknown options are sent along, so that the node refuses them by their names.
+    ...others,
+    kind: 'query',
+    what: 'locks',
+    scope,
+    ...(pageSize === undefined ? {} : { limit: pageSize }),
+    ...(filter === undefined ? {} : { filter: filterOf(filter) }),
+  }
+}
+
+function filterOf({ resource, ...others }: LockQueryFilter): LockFilter {
+  return resource === undefined ? others : { ...others, resource: resourceOf(resource) }
+}

@@ -1,0 +1,137 @@
+import type { Millis } from '@holdfast/primitives'
+import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
+import { createCallWriter, createEventReader } from '@holdfast/session/wire'
+import type { Channel } from '@holdfast/transport'
+import { queueMicrotask } from '@holdfast/transport/timers'
+import { tellEvents } from '../base/deprecated.ts'
+
+/** How many calls the port writes before it checks again whether the channel is full. */
+const CALLS_AT_ONCE = 1_024
+/**
+ * A program that makes more calls than this in one turn sends the first ones early. The node then works while
+ * the program makes the others. Each further portion of the turn is twice as long, because each costs a write.
+ */
+const FIRST_PORTION = 64
+
+/** The port of a session over a channel. */
+export function createChannelPort(
+  channel: Channel,
+  frameBytesMax: number,
+  outliveMs: Millis = 0,
+): SessionPort {
+  const reader = createEventReader({ frameBytesMax })
+  let events: SessionPortEvents | undefined
+  let closed = false
+
+  const fail = (reason: string): void => {
+    if (closed) return
+    closed = true
+    channel.close(reason)
+    events?.onClose(reason, true)
+  }
+  const calls = new CallQueue(channel, frameBytesMax, fail)
+
+  return {
+    outliveMs,
+    send(call) {
+      if (!closed) calls.add(call)
+    },
+    receive(given) {
+      events = given
+      channel.receive({
+        onFrame(frame) {
+          if (closed) return
+          const read = reader.decode(frame)
+          if (!read.ok) return fail(read.reason)
+          tellEvents(given, read.items)
+        },
+        onWritable: () => calls.resume(),
+        onDrain: () => calls.resume(),
+        onClose(reason) {
+          if (closed) return
+          closed = true
+          calls.drop()
+          given.onClose(reason)
+        },
+      })
+    },
+    close(reason) {
+      if (!closed) calls.writeAll()
+      if (closed) return
+      closed = true
+      channel.close(reason)
+    },
+  }
+}
+
+/**
+ * Sends the few calls of a usual turn in one frame. Calls wait while the channel is full. Pings do not wait,
+ * because they show the node that the client is alive.
+ */
+class CallQueue {
+  readonly #channel: Channel
+  readonly #writer: ReturnType<typeof createCallWriter>
+  readonly #fail: (reason: string) => void
+  #waiting: SessionCall[] = []
+  #portion = FIRST_PORTION
+  #isFull = false
+
+  constructor(channel: Channel, frameBytesMax: number, fail: (reason: string) => void) {
+    this.#channel = channel
+    this.#writer = createCallWriter({ frameBytesMax })
+    this.#fail = fail
+  }
+
+  add(call: SessionCall): void {
+    if (this.#isFull && call.kind === 'ping') {
+      this.#write([call])
+      return
+    }
+    const count = this.#waiting.push(call)
+    if (count === 1) queueMicrotask(this.#endTurn)
+    if (count !== this.#portion) return
+    this.#portion *= 2
+    this.#flush()
+  }
+
+  /** The channel takes frames again. */
+  resume(): void {
+    this.#isFull = false
+    this.#flush()
+  }
+
+  /** Writes the calls even when the channel is full, because no later chance comes. */
+  writeAll(): void {
+    this.#write(this.#waiting)
+    this.drop()
+  }
+
+  drop(): void {
+    this.#waiting = []
+  }
+
+  readonly #endTurn = (): void => {
+    this.#portion = FIRST_PORTION
+    this.#flush()
+  }
+
+  #flush(): void {
+    while (!this.#isFull && this.#waiting.length > 0) {
+      const all = this.#waiting
+      const calls = all.length > CALLS_AT_ONCE ? all.splice(0, CALLS_AT_ONCE) : all
+      if (calls === all) this.#waiting = []
+      this.#write(calls)
+    }
+  }
+
+  #write(calls: readonly SessionCall[]): void {
+    for (const frame of this.#writer.encode(calls)) {
+      const result = this.#channel.send(frame)
+      if (result === 'full') this.#isFull = true
+      if (result !== 'refused') continue
+      this.drop()
+      this.#fail('the connection takes nothing more')
+      return
+    }
+  }
+}

@@ -1,0 +1,282 @@
+/** Connects to an address, and makes a port for a session. */
+import { randomBytes, randomInt } from 'node:crypto'
+import { isNodeName, type Millis } from '@holdfast/primitives'
+import type { SessionPort } from '@holdfast/session'
+import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
+import { delay, performance } from '@holdfast/transport/timers'
+import {
+  isLoopback,
+  readLoopbackToken,
+  type TlsSettings,
+  tokenFolders,
+  webSocketTransport,
+} from '@holdfast/transport-ws'
+import type { DeprecatedDialOptions } from '../base/deprecated.ts'
+import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
+import { Turns } from '../base/turns.ts'
+import { createChannelPort } from './channel-port.ts'
+import { firstToAnswer } from './first-to-answer.ts'
+
+export interface DialOptions {
+  /** The name of the cluster. Default `holdfast`. */
+  readonly cluster?: string
+  /**
+   * The token that the nodes expect of clients. Default, on loopback only: the token that a node of the same
+   * user left.
+   */
+  readonly token?: string
+  /** The order in which several addresses are tried: as given, or shuffled. Default `given`. */
+  readonly order?: 'given' | 'random'
+  /** The authority of the nodes, if it is a private one, and a certificate of this program. */
+  readonly tls?: TlsSettings
+  /**
+   * How long the addresses are tried again while no node is up or each is full, in ms. With 0 each address is
+   * tried once. An error that cannot pass, such as a wrong token, rejects at once. Default 5,000.
+   */
+  readonly patienceMs?: Millis
+  /**
+   * How long the locks of this program outlive a broken connection, in ms, so that the program can go on with
+   * them over another one. Default 10,000, and 0 for a connection on loopback without a tunnel or a proxy.
+   *
+   * Locks never outlive the program's trust in them, which is 3 s with the default timing. A node cannot tell a
+   * broken connection from a killed program. So a killed program blocks others for that long, too. With 0 the
+   * node takes the end of the connection for the end of the program, and frees the locks at once.
+   * After `lock.backUp()` at a node that is alone, the trust lasts up to 10 s, unless this is below 10,000.
+   */
+  readonly outliveMs?: Millis
+}
+
+const PATIENCE_MS = 5_000
+export const OUTLIVE_MS = 10_000
+
+/**
+ * Returns a function that opens a port on the first node that answers. That function rejects with
+ * `ConnectError` or with the signal's reason. Its next call begins with another node, because the last session
+ * was lost or refused. `others` are further addresses, which a node has named, with their tokens.
+ */
+export function createPortOpener(
+  addresses: readonly string[],
+  options: DialOptions & DeprecatedDialOptions = {},
+  dial: Dial = dialOnce,
+): (
+  signal: AbortSignal | undefined,
+  others?: ReadonlyMap<string, string>,
+  onFailed?: (error: ConnectError) => void,
+) => Promise<SessionPort> {
+  const dialing = {
+    ...options,
+    cluster: options.cluster ?? 'holdfast',
+  }
+  const { patienceMs = PATIENCE_MS } = options
+  let turn = options.order === 'random' ? shuffled(addresses) : addresses
+  let hasConnected = false
+  return async (signal, tokens = new Map(), onFailed = undefined) => {
+    const others = [...tokens.keys()]
+    const known = new Set([...addresses, ...others])
+    turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
+    const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
+    const { port, at } = await patiently(() => dial(turn, { ...dialing, tokens }, signal), patience)
+    hasConnected = true
+    turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
+    return port
+  }
+}
+
+/**
+ * Limits how many dials of this process are under way to one address. A thousand at once would slow each other
+ * down until all of them fail.
+ */
+const DIALS_MAX = 16
+const dials = new Map<string, Turns>()
+
+function dialsTo(address: string): Turns {
+  const turns = dials.get(address) ?? new Turns(DIALS_MAX)
+  dials.set(address, turns)
+  return turns
+}
+
+export interface Dialing extends DialOptions {
+  readonly cluster: string
+  /** The tokens of single addresses. */
+  readonly tokens: ReadonlyMap<string, string>
+}
+
+/** Advice for the caller, by what the transport has reported. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/token of a client is missing|not know the token/, 'is the token right, and meant for clients?'],
+  [
+    /self.signed|unable to (verify|get)/,
+    'name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`',
+  ],
+  [/wrong version number/, 'if the other side uses no TLS, write ws://'],
+  [/alert protocol version/, 'the other side must allow TLS 1.3'],
+  [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
+]
+
+function adviceOn({ code, message }: TransportError, cluster: string): string {
+  if (code === 'wrong-cluster') return `: the node is of another cluster than "${cluster}"`
+  const advice = ADVICE.find(([sign]) => sign.test(message))?.[1]
+  return advice === undefined ? '' : `: ${advice}`
+}
+
+export interface Dialed {
+  readonly port: SessionPort
+  /** The index of the address that answered. */
+  readonly at: number
+}
+
+/** Tries each address once. Rejects with `ConnectError` or with the signal's reason. */
+export type Dial = (
+  addresses: readonly string[],
+  dialing: Dialing,
+  signal: AbortSignal | undefined,
+) => Promise<Dialed>
+
+interface Patience {
+  readonly patienceMs: Millis
+  /** True when locks may depend on the next session, so that the first pauses must be short. */
+  readonly isUrgent: boolean
+  readonly signal: AbortSignal | undefined
+  readonly onFailed: ((error: ConnectError) => void) | undefined
+}
+
+/** Repeats the dial while waiting may help. */
+async function patiently(
+  dial: () => Promise<Dialed>,
+  { patienceMs, isUrgent, signal, onFailed }: Patience,
+): Promise<Dialed> {
+  const since = performance.now()
+  for (let round = 0; ; round += 1) {
+    const outcome = await dial().catch((error: unknown) => {
+      if (ConnectError.is(error)) return error
+      throw error
+    })
+    if (!ConnectError.is(outcome)) return outcome
+    onFailed?.(outcome)
+    const leftMs = since + patienceMs - performance.now()
+    if (leftMs <= 0 || !outcome.attempts.some(({ mayPass }) => mayPass)) throw outcome
+    const isHurried = isUrgent && performance.now() - since < HURRY_MS
+    const waitMs = Math.min(leftMs, pauseMs(isHurried ? Math.min(round, 2) : round))
+    // Only the signal ends the pause early, and the next line checks it.
+    await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
+    signal?.throwIfAborted()
+  }
+}
+
+/** A long pause within this time could outlast the program's trust in its locks, in ms. */
+const HURRY_MS = 3_000
+
+/** The pause is random, so that clients that were refused together do not come back together. */
+function pauseMs(round: number): Millis {
+  return randomInt(50, 100) * 2 ** Math.min(round, 4)
+}
+
+/** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
+const HEAD_START_MS = 1_000
+
+export const dialOnce: Dial = async (addresses, dialing, signal) => {
+  if (addresses.length === 0) throw new ConnectError([fault('', 'no address was given')])
+  const outcome = await firstToAnswer(
+    addresses.map((address) => (over) => dialOne(address, dialing, over)),
+    HEAD_START_MS,
+    signal,
+  )
+  if ('port' in outcome) return outcome
+  throw new ConnectError(outcome)
+}
+
+async function dialOne(
+  address: string,
+  { cluster, token: forAll, tokens, tls, outliveMs }: Dialing,
+  signal: AbortSignal | undefined,
+): Promise<SessionPort | ConnectAttempt> {
+  const wrong = faultIn(address, cluster)
+  if (wrong !== undefined) return fault(address, wrong)
+  const given = tokens.get(address) ?? forAll?.trim()
+  const token = given ?? (await readLoopbackToken(address))
+  if (token === undefined) return noToken(address)
+  if (!/^[\x21-\x7e]{16,}$/.test(token)) {
+    return fault(address, `${address}: the token must be 16 visible ASCII characters or more`)
+  }
+  const incarnation = randomBytes(8).toString('hex')
+  const transport = webSocketTransport({
+    identity: { cluster, node: `client-${incarnation}`, incarnation, role: 'client' },
+    tokens: { client: token },
+    ...(tls === undefined ? {} : { tls }),
+  })
+  try {
+    const channel = await dialsTo(address).run(
+      () => transport.dial({ address }, { ...(signal && { signal }) }),
+      signal,
+    )
+    const mayBreak = !endsWithProgram(address, channel)
+    const usualMs = mayBreak ? OUTLIVE_MS : 0
+    // Infinity cannot be sent.
+    const sentMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
+    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak }
+  } catch (error) {
+    await transport.close()
+    if (signal?.aborted === true) throw signal.reason
+    if (!TransportError.is(error)) throw error
+    const detail = error.message + adviceOn(error, cluster)
+    // A killed node leaves its old token behind, until the next node writes a new one.
+    const isOld = given === undefined && error.code === 'refused'
+    // An address that a node has named is only a guess, and must not end the wait for the given ones.
+    const isGuess = tokens.has(address)
+    return { address, code: error.code, detail, mayPass: isOld || isGuess || mayPass(error) }
+  }
+}
+
+/** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
+function endsWithProgram(address: string, { isDirect }: Channel): boolean {
+  return isDirect === true && isLoopback(new URL(address).hostname)
+}
+
+/** Errors of the system that can pass, because the node is not up yet or is full. */
+const PASSING = new Set([
+  'EADDRNOTAVAIL',
+  'EAI_AGAIN',
+  'ECONNREFUSED',
+  'ECONNRESET',
+  'EHOSTUNREACH',
+  'EMFILE',
+  'ENETUNREACH',
+  'ENFILE',
+  'ENOTFOUND',
+  'EPIPE',
+  'ETIMEDOUT',
+])
+
+/** An untrusted certificate also makes a node unreachable, but waiting does not help. */
+function mayPass({ code, cause }: TransportError): boolean {
+  if (code !== 'unreachable') return code === 'handshake-timeout'
+  if (!(cause instanceof Error && 'code' in cause)) return true
+  return PASSING.has(String(cause.code))
+}
+
+function faultIn(address: string, cluster: string): string | undefined {
+  if (!isNodeName(cluster))
+    return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
+  const url = URL.parse(address)
+  const isOurs = url !== null && /^wss?:$/.test(url.protocol) && url.hash === ''
+  if (!isOurs || url.username !== '') return `${address}: an address looks like ws://127.0.0.1:7400`
+  return undefined
+}
+
+function noToken(address: string): ConnectAttempt {
+  const isHere = isLoopback(new URL(address).hostname)
+  const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give its token (the command has --token-file): it is in the file client-token of its data folder`
+  const detail = `${address}: ${isHere ? here : 'a node on another machine wants a token'}`
+  return { address, code: 'failed', detail, mayPass: isHere }
+}
+
+function fault(address: string, detail: string): ConnectAttempt {
+  return { address, code: 'failed', detail, mayPass: false }
+}
+
+function shuffled<Item>(items: readonly Item[]): readonly Item[] {
+  return items
+    .map((item) => ({ item, key: randomInt(2 ** 32) }))
+    .sort((a, b) => a.key - b.key)
+    .map(({ item }) => item)
+}

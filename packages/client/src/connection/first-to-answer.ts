@@ -1,0 +1,51 @@
+import type { Millis } from '@holdfast/primitives'
+import type { SessionPort } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import type { ConnectAttempt } from '../base/errors.ts'
+
+/** Dials one address. Rejects with the reason of the signal when that aborts. */
+type DialOne = (signal: AbortSignal) => Promise<SessionPort | ConnectAttempt>
+
+/**
+ * Begins each dial when the one before has failed, or has had its head start, as browsers do (RFC 8305). Resolves with
+ * the first port and its index, and ends the other dials. Resolves with the failures, in order, when all have failed.
+ */
+export async function firstToAnswer(
+  dials: readonly DialOne[],
+  headStartMs: Millis,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly port: SessionPort; readonly at: number } | readonly ConnectAttempt[]> {
+  const decided = new AbortController()
+  const over = signal === undefined ? decided.signal : AbortSignal.any([signal, decided.signal])
+  const failures: ConnectAttempt[] = []
+  let failed = 0
+  let begun = 0
+  let stopTimer: (() => void) | undefined
+  return await new Promise<Awaited<ReturnType<typeof firstToAnswer>>>((resolve, reject) => {
+    const take = (outcome: SessionPort | ConnectAttempt, at: number): void => {
+      if ('mayPass' in outcome) {
+        failures[at] = outcome
+        failed += 1
+        if (failed === dials.length) resolve(failures)
+        else beginNext()
+      } else if (decided.signal.aborted) outcome.close('another node has answered first')
+      else {
+        decided.abort()
+        resolve({ port: outcome, at })
+      }
+    }
+    const beginNext = (): void => {
+      const at = begun
+      const dial = dials[at]
+      if (dial === undefined || decided.signal.aborted) return
+      begun += 1
+      stopTimer?.()
+      stopTimer = waitByTimer(headStartMs, beginNext)
+      dial(over).then((outcome) => take(outcome, at), reject)
+    }
+    beginNext()
+  }).finally(() => {
+    stopTimer?.()
+    decided.abort()
+  })
+}

@@ -1,0 +1,92 @@
+/** Opens connections in a thread of their own, which goes on while the program blocks its event loop. */
+
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { defined } from '@holdfast/primitives'
+import type { StandInLimits } from '@holdfast/session'
+import { ConnectError } from '../../base/errors.ts'
+import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
+import { threadFlags } from './thread-flags.ts'
+import type { DialOrder, FirstWord } from './thread-words.ts'
+import { ThreadedPort } from './threaded-port.ts'
+
+/** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */
+let thread: MessagePort | undefined
+
+/** Returns the port for the thread's orders. Bun and Deno may lose a message to the `Worker` itself while that loads. */
+function startThread(): MessagePort {
+  const file = threadFile(import.meta)
+  if (file === undefined || !existsSync(file)) {
+    throw new Error(
+      'with `mayBlockMs`, the client starts a thread from a file of its package, and that file is not here: tell your bundler that @holdfast/client is external',
+    )
+  }
+  // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
+  const start = `import(${JSON.stringify(file.href)})`
+  const { port1: orders, port2: theirs } = new MessageChannel()
+  const started = new Worker(start, {
+    eval: true,
+    workerData: theirs,
+    transferList: [theirs],
+    name: 'holdfast connections',
+    ...threadFlags(process),
+  })
+  started.on('error', (error) => process.emitWarning(error, 'HoldfastThreadWarning'))
+  started.once('exit', () => {
+    thread = undefined
+  })
+  // Open connections keep the process alive, as sockets do; the thread alone does not.
+  started.unref()
+  return orders
+}
+
+/** `url` is absent in a CommonJS bundle. */
+function threadFile({ url }: { readonly url?: string }): URL | undefined {
+  // The tests run the sources.
+  const end = url?.endsWith('.ts') === true ? 'ts' : 'js'
+  return url === undefined ? undefined : new URL(`./connection-thread.${end}`, url)
+}
+
+/** Dials as `dialOnce` does. */
+export function createThreadDial(limits: StandInLimits): Dial {
+  return async (addresses, dialing, signal) => {
+    const calls = new MessageChannel()
+    const news = new MessageChannel()
+    const done = new Int32Array(new SharedArrayBuffer(4))
+    const theirs = { port: calls.port2, news: news.port2, done }
+    const order: DialOrder = { addresses, dialing: cloneable(dialing), limits, ...theirs }
+    thread ??= startThread()
+    thread.postMessage(order, [calls.port2, news.port2])
+    const { port1: port } = calls
+    try {
+      const first = await firstWord(port, signal)
+      if (first.kind === 'not-dialed') throw new ConnectError(first.attempts)
+      if (first.kind === 'failed') throw first.error
+      const ends = { port, news: news.port1, done }
+      return { port: new ThreadedPort(ends, first.outliveMs), at: first.at }
+    } catch (error) {
+      port.close()
+      news.port1.close()
+      throw error
+    }
+  }
+}
+
+async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Promise<FirstWord> {
+  const ended = new AbortController()
+  port.once('close', () => ended.abort(new Error('the thread of the connection has ended')))
+  const over = AbortSignal.any(signal === undefined ? [ended.signal] : [ended.signal, signal])
+  over.throwIfAborted()
+  const [first] = await once(port, 'message', { signal: over }).catch(() => {
+    throw over.reason
+  })
+  return first
+}
+
+/** Without what no other thread can have. */
+function cloneable(dialing: Dialing): Dialing {
+  const { cluster, token, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
+  // The thread could end, and the connection with it, while the program lives and trusts its locks.
+  return defined<Dialing>({ cluster, token, tokens, tls, outliveMs })
+}

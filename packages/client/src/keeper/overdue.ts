@@ -1,0 +1,62 @@
+/**
+ * Ends calls whose time limit has passed although no node has ended them. The client first asks a node for its status,
+ * so that the error can give a reason. 100,000 limits may pass at once. So the calls share one such question, and end
+ * in portions that leave time for pings.
+ */
+import type { NodeStatus } from '@holdfast/session'
+import { delay, setImmediate } from '@holdfast/transport/timers'
+import { askAny } from '../session/ask-any.ts'
+import type { SessionKeeper } from './session-keeper.ts'
+
+/** Ends one call. `reason` tells people why no node has granted the lock. */
+type EndCall = (reason: string) => void
+
+/** How long the client waits for the reason, in ms. */
+const REASON_MS = 150
+/** How many calls end in one turn of the event loop. */
+const PORTION = 500
+
+/** The calls that wait for the answer to the present question. */
+const waiting = new WeakMap<SessionKeeper, EndCall[]>()
+
+export function endOverdue(keeper: SessionKeeper, end: EndCall): void {
+  const calls = waiting.get(keeper)
+  if (calls === undefined) void endAll(keeper, [end])
+  else calls.push(end)
+}
+
+async function endAll(keeper: SessionKeeper, calls: EndCall[]): Promise<void> {
+  waiting.set(keeper, calls)
+  const reason = await findReason(keeper)
+  waiting.delete(keeper)
+  for (const [at, end] of calls.entries()) {
+    if (at % PORTION === PORTION - 1) await new Promise((resolve) => setImmediate(resolve))
+    end(reason)
+  }
+}
+
+async function findReason(keeper: SessionKeeper): Promise<string> {
+  const over = delay(REASON_MS, undefined)
+  const asking = askAny(() => keeper.any(undefined), { kind: 'query', what: 'status' })
+  const answered = await Promise.race([asking.catch(() => over), over])
+  const status = answered?.report.status
+  if (status === undefined) return refusalIn(keeper) ?? 'no node has answered'
+  const trouble = troubleIn(status)
+  if (trouble !== undefined) return trouble
+  // A node that is well may still end the call itself, and it knows who has the lock.
+  await over
+  return `${status.node} is busy with earlier calls, or with a change of the cluster`
+}
+
+/** A node that is up may turn the program away, as after a change of the token. */
+function refusalIn({ failure }: SessionKeeper): string | undefined {
+  return failure?.attempts.find(({ code, mayPass }) => code === 'refused' || !mayPass)?.detail
+}
+
+function troubleIn({ node, members, trouble, unfenced }: NodeStatus): string | undefined {
+  if (trouble !== undefined) return trouble.why
+  if (unfenced !== undefined)
+    return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
+  const isDrained = members.some((member) => member.node === node && member.state === 'drained')
+  return isDrained ? `${node} is drained, and grants no new locks` : undefined
+}

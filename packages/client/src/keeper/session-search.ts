@@ -1,0 +1,137 @@
+/**
+ * Looks for a node that can grant locks. A node cannot while it leaves, or before it is a member of a cluster
+ * with a quorum.
+ *
+ *     address ──► session ──► can its node grant? ── yes ──► found; the search is over
+ *                                    └── no ──► the spare: it answers questions, and may be found later
+ */
+import { randomInt } from 'node:crypto'
+import type { Millis } from '@holdfast/primitives'
+import { delay } from '@holdfast/transport/timers'
+import type { Session } from '../session/session.ts'
+
+const PAUSE_MS_MAX = 2_000
+
+/** How long a search waits for a node that cannot grant yet. Then the session is given out for questions. */
+const START_MS = 100
+
+export interface SessionSearchOptions {
+  /** Opens a session on the next address. */
+  readonly open: () => Promise<Session>
+  /** How many addresses there are. */
+  readonly addresses: number
+  /** Ends the pauses. The caller then lets `open` reject. */
+  readonly signal: AbortSignal
+}
+
+export class SessionSearch {
+  readonly #options: SessionSearchOptions
+  readonly #found = Promise.withResolvers<Session>()
+  #answer = newAnswer()
+  #isAnswered = false
+  #spare: Session | undefined
+  #isOver = false
+
+  constructor(options: SessionSearchOptions) {
+    this.#options = options
+    void this.#run()
+  }
+
+  /** A session on a node that can grant. Rejects when no node can be reached. */
+  get found(): Promise<Session> {
+    return this.#found.promise
+  }
+
+  /** The same session, or the spare when each address has been tried. */
+  get answer(): Promise<Session> {
+    return this.#answer.promise
+  }
+
+  /** An open session on a node that cannot grant yet. */
+  get spare(): Session | undefined {
+    return this.#isSpareOpen ? this.#spare : undefined
+  }
+
+  async #run(): Promise<void> {
+    const { addresses, signal } = this.#options
+    for (let tried = 1; !this.#isOver; tried += 1) {
+      try {
+        this.#take(await this.#options.open())
+      } catch (error) {
+        if (signal.aborted || !this.#isSpareOpen) this.#fail(error)
+      }
+      if (tried >= addresses && !this.#isOver) await this.#pause(tried - addresses)
+    }
+  }
+
+  #fail(error: unknown): void {
+    this.#isOver = true
+    this.#found.reject(error)
+    this.#answer.reject(error)
+  }
+
+  get #isSpareOpen(): boolean {
+    const spare = this.#spare
+    return spare !== undefined && spare.ended === undefined && !spare.asFormer.isAdrift
+  }
+
+  #take(session: Session): void {
+    if (session.canGrant) this.#end(session)
+    else if (this.#isSpareOpen) session.close()
+    else {
+      this.#spare = session
+      session.onEnd(() => this.#forgetAnswer(session))
+      session.onAdrift(() => this.#forgetAnswer(session))
+      void session.authorityOrEnd.then(() => {
+        if (session.canGrant) this.#end(session)
+      })
+    }
+  }
+
+  /** The spare has lost its connection. A caller that still waits for an answer gets the next spare. */
+  #forgetAnswer(spare: Session): void {
+    if (spare !== this.#spare || this.#isOver || !this.#isAnswered) return
+    this.#isAnswered = false
+    this.#answer = newAnswer()
+  }
+
+  #end(session: Session): void {
+    // The spare may have been found while another session was opened.
+    if (this.#isOver) session.close()
+    else {
+      this.#isOver = true
+      if (this.#spare !== session) this.spare?.close()
+      this.#found.resolve(session)
+      this.#answer.resolve(session)
+    }
+  }
+
+  async #pause(round: number): Promise<void> {
+    const { addresses, signal } = this.#options
+    const spare = this.#spare
+    if (spare === undefined) return
+    const end = spare.authorityOrEnd
+    // A node that has just started can grant within moments. The wait saves the program from hearing of both
+    // states.
+    if (round === 0) await Promise.race([end, delay(START_MS)])
+    if (this.#isOver || !this.#isSpareOpen) return
+    this.#isAnswered = true
+    this.#answer.resolve(spare)
+    // Another session on the only node would bring no news.
+    if (addresses === 1) await end
+    else
+      await Promise.race([end, delay(pauseMs(round), undefined, { signal }).catch(() => undefined)])
+  }
+}
+
+function newAnswer(): PromiseWithResolvers<Session> {
+  const answer = Promise.withResolvers<Session>()
+  // If no caller waits for the answer, its error is not needed: callers of `found` get it.
+  answer.promise.catch(() => undefined)
+  return answer
+}
+
+/** The pause is random, so that the clients of a cluster without a quorum do not all come at once. */
+function pauseMs(round: number): Millis {
+  return Math.min(PAUSE_MS_MAX, randomInt(50, 100) * 2 ** Math.min(round, 6))
+}

@@ -1,0 +1,25 @@
+/** Waits for the backup of one lock: see `Lock.backUp`. `second-session.ts` asks the second node for the backup. */
+import { isShape, type Millis } from '@holdfast/primitives'
+import { waitByTimer } from '@holdfast/transport'
+import { assertOptions, isTimeLeft } from '../base/check-options.ts'
+import type { EnqueuedLock } from './handle.ts'
+
+/** How long a program waits for the backup of a lock. */
+export interface BackUpOptions {
+  /** In ms. The client goes on trying after that. Default 1,000. */
+  readonly timeoutMs?: number
+}
+
+export const BACK_UP_MS: Millis = 1_000
+
+const isBackUpOptions = isShape<BackUpOptions>({}, { timeoutMs: isTimeLeft })
+
+export async function backUp(lock: EnqueuedLock, options: BackUpOptions): Promise<boolean> {
+  assertOptions(isBackUpOptions, options, 'a backup')
+  lock.assertHeld()
+  const late = Promise.withResolvers<false>()
+  const stop = waitByTimer(options.timeoutMs ?? BACK_UP_MS, () => late.resolve(false))
+  const hasBackup = await Promise.race([lock.home.backUp(lock.number), late.promise]).finally(stop)
+  lock.assertHeld()
+  return hasBackup
+}

@@ -1,0 +1,69 @@
+/**
+ * The conversions of one lock that have no answer yet.
+ *
+ * A node answers a down-conversion at once, so a program may send the next conversion right behind it. But if the lock
+ * moved to another session then, its state would tell the outcome of only one conversion. So the next conversion waits
+ * here for the answer to the down-conversion, and so do all calls behind it.
+ */
+import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/rules'
+import type { CompletionEvent, LockCall } from '@holdfast/session'
+import type { Session } from '../session/session.ts'
+
+type Settle = (completion: CompletionEvent) => void
+type Convert = Extract<LockCall, { readonly kind: 'convert' }>
+
+/** The lock that is converted. */
+export interface ConvertedLock {
+  home(): Session
+  /** The mode and the range by the last answer. */
+  claim(): Claim
+  send(call: LockCall, settle: Settle): void
+}
+
+export class Conversions {
+  readonly #lock: ConvertedLock
+  readonly #open = new Set<Convert>()
+  /** The calls behind a down-conversion without an answer. `undefined` while there is no such conversion. */
+  #behind: [LockCall, Settle][] | undefined
+
+  constructor(lock: ConvertedLock) {
+    this.#lock = lock
+  }
+
+  get size(): number {
+    return this.#open.size
+  }
+
+  /** What the lock has, however its conversions end. */
+  get certain(): Claim {
+    let certain = this.#lock.claim()
+    for (const conversion of this.#open) certain = whileConverting(certain, conversion)
+    return certain
+  }
+
+  /** Makes a call on the lock, now or in its turn. */
+  put(call: LockCall, settle: Settle): void {
+    const behind = this.#behind
+    if (call.kind === 'convert') this.#open.add(call)
+    if (behind !== undefined && (behind.length > 0 || call.kind === 'convert')) {
+      behind.push([call, settle])
+    } else if (call.kind === 'convert') this.#convert(call, settle)
+    else this.#lock.send(call, settle)
+  }
+
+  #convert(call: Convert, settle: Settle): void {
+    const [home, from] = [this.#lock.home(), this.#lock.claim()]
+    const to = { mode: call.mode, range: call.range ?? from.range }
+    const behind: [LockCall, Settle][] | undefined = isDown(from, to) ? [] : undefined
+    this.#behind = behind
+    this.#lock.send(call, (completion) => {
+      this.#open.delete(call)
+      // The lock may have been demoted in its former session, and the next one does not know that.
+      const mayBeDemoted = call.demote === true && this.#lock.home() !== home
+      settle(mayBeDemoted ? { ...completion, demoted: true } : completion)
+      if (behind === undefined) return
+      this.#behind = undefined
+      for (const waiting of behind) this.put(...waiting)
+    })
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * Keeps the limits of `Lock.convert` in real time, also while the node hangs or cannot grant.
+ *
+ *     `timeoutMs` has passed, or the signal aborts ──► cancel ──► no answer ──► the call ends ──► a late grant is undone
+ *
+ * The client can undo only a conversion that gives nothing up, writes no value, and is the only open one of its lock. Any
+ * other one ends with `LockInDoubtError`.
+ */
+import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
+import type { Instant } from '@holdfast/primitives'
+import type { LockMode, Outcome } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import { performance } from '@holdfast/transport/timers'
+import { LockInDoubtError } from '../base/errors.ts'
+import { rangeOf } from '../base/name.ts'
+import { untilAbort } from '../base/on-abort.ts'
+import type { EnqueuedLock } from './handle.ts'
+import type { Completion } from './lock-handle.ts'
+import type { ConvertFlags, ConvertOptions } from './options.ts'
+
+/** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
+const LATER_MS = 100
+/** How long the client waits for the answer to its cancel, in ms. */
+const ANSWER_MS = 150
+
+/** For each lock, the ends of the conversions that the program no longer waits for. */
+const abandoned = new WeakMap<EnqueuedLock, Set<Promise<boolean>>>()
+
+/** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
+export async function convertInTime(
+  lock: EnqueuedLock,
+  mode: LockMode,
+  { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
+): Promise<Completion | undefined> {
+  const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + LATER_MS
+  for (const earlier of abandoned.get(lock) ?? []) {
+    if ((await before(endsAt, earlier, signal)) === undefined) return
+    lock.assertHeld()
+  }
+  const converting = lock.convert(mode, flags)
+  const answer = await before(endsAt, converting, signal)
+  if (answer !== undefined) return answer
+  void lock.cancel()
+  const from = lock.claim
+  const range = flags.range === undefined ? from.range : rangeOf(flags.range)
+  const isHarmless =
+    lock.conversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
+  // Later conversions wait from now on, because the undoing would take their grants back, too.
+  const end = holdBackConversions(lock)
+  const late = await before(performance.now() + ANSWER_MS, converting)
+  if (late !== undefined) {
+    end()
+    const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
+    return isTimedOut ? { ...late, outcome: 'timed-out' } : late
+  }
+  const outcome = converting.then((completion) => completion.outcome)
+  // A conversion through the handle does not wait.
+  const canUndo = isHarmless && lock.conversions === 1
+  void finish(lock, outcome, canUndo ? from : undefined).then(end)
+  if (canUndo) return
+  throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
+}
+
+/** Returns the function that lets the conversions go on. */
+function holdBackConversions(lock: EnqueuedLock): () => void {
+  const ends = abandoned.get(lock) ?? new Set()
+  const { promise, resolve } = Promise.withResolvers<boolean>()
+  abandoned.set(lock, ends.add(promise))
+  return () => resolve(ends.delete(promise))
+}
+
+/** Waits for the late answer. After a grant, converts the lock back to `undo`. */
+async function finish(lock: EnqueuedLock, late: Promise<Outcome>, undo?: Claim): Promise<void> {
+  const isGranted = (await late) === 'granted'
+  // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
+  if (isGranted && undo !== undefined)
+    await lock.convert(undo.mode, undo.range && { range: undo.range })
+}
+
+/** The value of the promise, or `undefined` when that instant or the abort comes first. */
+function before<Value>(
+  endsAt: Instant,
+  promise: Promise<Value>,
+  signal?: AbortSignal,
+): Promise<Value | undefined> {
+  if (endsAt === Infinity && signal === undefined) return promise
+  const limit = untilAbort([signal], (end) => {
+    void promise.then(end)
+    return endsAt === Infinity ? () => undefined : waitByTimer(endsAt - performance.now(), end)
+  })
+  return Promise.race([promise, limit.then(() => undefined)])
+}

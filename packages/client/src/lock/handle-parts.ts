@@ -1,0 +1,56 @@
+/** The types and helpers of `handle.ts`, which has the client's record of one lock. */
+import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
+import type { LockLostError } from '../base/errors.ts'
+import type { MovableLockListener } from '../session/session.ts'
+import type { Conversions } from './conversions.ts'
+import type { Completion } from './lock-handle.ts'
+import type { TreePlace } from './tree-place.ts'
+
+/** The callbacks that a program gives to `enqueue`. */
+export interface HandleCallbacks {
+  readonly onCompletion?: ((completion: Completion) => unknown) | undefined
+  readonly onBlocking?: ((wanted: LockMode) => unknown) | undefined
+}
+
+/** The call that asks for a lock. */
+export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
+
+/** Fields that few locks need. They have an object of their own, because a program may have a million locks. */
+export interface Rare {
+  owner?: string | undefined
+  /** Absent while the lock has no parent and never had a child. */
+  place?: TreePlace
+  range?: LockRange | undefined
+  value?: ValueBlock | undefined
+  completion?: Promise<Completion>
+  onCompletion?: ((completion: Completion) => unknown) | undefined
+  /** Each callback, and the same one in the context of the call that gave it. */
+  onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
+  /** The mode that another session waits for because of this lock. */
+  blocked?: LockMode | undefined
+  /** Absent before the first conversion. */
+  conversions?: Conversions
+  controller?: AbortController
+  unlocking?: Promise<void> | undefined
+  /** How many unlocks have no answer yet. */
+  unlocksPending?: number
+}
+
+/** The keeper of a kept lock. It hears the lock's events, and passes them on to the present use. */
+export interface KeptBy extends MovableLockListener {
+  /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
+  endUse(): boolean
+  /** Stops keeping the lock. After the present use the program unlocks it like any other. */
+  leave(): void
+}
+
+/**
+ * The state of a lock. `taken`: a call on another lock unlocked this one. A `LockEnd` becomes an error only
+ * when the program asks for it.
+ */
+export type Phase = 'asked' | 'granted' | 'unlocked' | 'taken' | LockEnd | LockLostError
+
+/** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
+export function newerToken(own: bigint | undefined, told: bigint | undefined): bigint | undefined {
+  return own !== undefined && told !== undefined && own > told ? own : told
+}

@@ -1,0 +1,198 @@
+/**
+ * Kept locks: they stay with this program after their unlock, until another program wants them. The next use of
+ * a kept lock costs no message.
+ *
+ *     acquire ──► here, free, in that mode? ──► the next use, with the next token
+ *                        └─ no ─► an ordinary request; its grant is the first use
+ *     unlock ───► does another program want it? ─ no ─► it stays here, free
+ *                        └─ yes ─► an ordinary unlock
+ *
+ * While a kept lock is in use, another task of this program asks the node for it, like any other program. So
+ * all tasks and programs wait in one queue, and the present use becomes the last one.
+ *
+ * A kept lock with tokens is in PW or EX, and has the whole resource. So no other program gets a token of the
+ * resource meanwhile. `KeptUses` of the session counts the uses.
+ */
+
+import type { LockEnd, LockMode, ResourceName } from '@holdfast/session'
+import { KeptUses } from '@holdfast/session'
+import { type Name, nameOf } from '../base/name.ts'
+import { outcomeError } from '../base/outcome-error.ts'
+import type { Session } from '../session/session.ts'
+import { EnqueuedLock } from './handle.ts'
+import type { KeptBy } from './handle-parts.ts'
+import type { AcquireOptions } from './request-options.ts'
+
+/**
+ * How many locks a program keeps at a time. A program may use each name only once, and would fill the node with
+ * locks that it never needs again.
+ */
+const KEPT_MAX = 1_000
+
+/** The kept locks of a program, at most one for each name. */
+export class KeptLocks {
+  readonly #spaces = new Map<string, Map<string, KeptLock>>()
+  /** All kept locks. The one that was kept longest comes first. */
+  readonly #inOrder = new Set<KeptLock>()
+  #last: { readonly space: string; readonly name: string; readonly lock: KeptLock } | undefined
+
+  find(space: string, name: string): KeptLock | undefined {
+    return this.#spaces.get(space)?.get(name)
+  }
+
+  /** As `find`, for a name as the program gave it. A loop asks for one name, so the last answer is remembered. */
+  findAgain(space: string, name: Name): KeptLock | undefined {
+    const last = this.#last
+    if (last !== undefined && last.name === name && last.space === space) return last.lock
+    const lock = this.find(space, nameOf(name))
+    // A program may change the bytes of an array between two calls.
+    if (lock !== undefined && typeof name === 'string') this.#last = { space, name, lock }
+    return lock
+  }
+
+  /** Adds a kept lock. Returns false when the program keeps a lock of that name already. */
+  add({ space, name }: ResourceName, lock: KeptLock): boolean {
+    const names = this.#spaces.get(space) ?? new Map<string, KeptLock>()
+    if (names.has(name)) return false
+    this.#spaces.set(space, names)
+    names.set(name, lock)
+    this.#inOrder.add(lock)
+    if (this.#inOrder.size > KEPT_MAX) {
+      const [longest] = this.#inOrder
+      longest?.end()
+    }
+    return true
+  }
+
+  remove({ space, name }: ResourceName, lock: KeptLock): void {
+    this.#last = undefined
+    this.#inOrder.delete(lock)
+    const names = this.#spaces.get(space)
+    names?.delete(name)
+    if (names?.size === 0) this.#spaces.delete(space)
+  }
+
+  /** Unlocks all kept locks. Those in use are unlocked after their present use. */
+  end(): void {
+    for (const lock of [...this.#inOrder]) lock.end()
+  }
+
+  /** Unlocks the kept locks of a lockspace that no task uses. */
+  giveUp(space: string): void {
+    for (const lock of [...(this.#spaces.get(space)?.values() ?? [])]) lock.giveUp()
+  }
+}
+
+export class KeptLock implements KeptBy {
+  readonly resource: ResourceName
+  readonly #all: KeptLocks
+  #home: Session
+  readonly #number: number
+  readonly #mode: LockMode
+  /** The present use; `undefined` while no task uses the lock. */
+  #use: EnqueuedLock | undefined
+  /** `undefined` until the grant, and when the program keeps another lock of that name. */
+  #uses: KeptUses | undefined
+
+  /** `first` is the lock that the program is asking for. */
+  constructor(all: KeptLocks, first: EnqueuedLock) {
+    this.#all = all
+    this.#home = first.home
+    this.#number = first.number
+    this.resource = first.resource
+    this.#mode = first.subject.mode
+    this.#use = first
+  }
+
+  /**
+   * Notes the grant of the first use. The program keeps only one lock of each name, so this lock may not be
+   * kept.
+   */
+  granted(token: bigint | undefined): void {
+    if (this.#all.add(this.resource, this)) this.#uses = new KeptUses(token)
+  }
+
+  /** Begins the next use. `undefined` when it cannot begin now. */
+  next(mode: LockMode): EnqueuedLock | undefined {
+    const uses = this.#uses
+    if (uses?.isReady !== true || mode !== this.#mode) return undefined
+    // When the session may no longer be trusted, `trustedInTurn` calls `heardLost` before it returns.
+    if (!this.#home.trustedInTurn()) return undefined
+    this.#use = new EnqueuedLock(this.#home, this.resource, mode, this.#number)
+    this.#use.useKept(this, uses.next())
+    return this.#use
+  }
+
+  endUse(): boolean {
+    const stays = this.#uses?.endUse() === true
+    if (stays) this.#use = undefined
+    return stays
+  }
+
+  leave(): void {
+    if (this.#uses === undefined) return
+    this.#uses.end()
+    this.#uses = undefined
+    this.#all.remove(this.resource, this)
+  }
+
+  /** Unlocks the lock, unless it is in use. */
+  giveUp(): void {
+    if (this.#uses?.isIdle !== true) return
+    this.leave()
+    const home = this.#home
+    const call = { kind: 'unlock', call: home.nextNumber(), lock: this.#number } as const
+    home.call(call, this, (completion) => {
+      if (completion.outcome === 'unlocked' || completion.outcome === 'lost') return
+      const subject = { resource: this.resource, mode: this.#mode }
+      home.onCallbackError(outcomeError(subject, completion, home.ended))
+    })
+  }
+
+  /** Unlocks the lock now, or after the present use. */
+  end(): void {
+    this.giveUp()
+    this.leave()
+  }
+
+  heardBlocking(wanted: LockMode): void {
+    this.end()
+    this.#use?.heardBlocking(wanted)
+  }
+
+  heardMoved(home: Session): void {
+    this.#home = home
+    this.#use?.heardMoved(home)
+  }
+
+  heardUnlocked(): void {
+    this.leave()
+    this.#use?.heardUnlocked()
+  }
+
+  heardLost(end: LockEnd): void {
+    this.leave()
+    this.#use?.heardLost(end)
+  }
+}
+
+/** The options that a kept lock may have. Any other option would have to hold for all its uses. */
+const withKeep: ReadonlySet<string> = new Set<keyof AcquireOptions>([
+  'mode',
+  'signal',
+  'timeoutMs',
+  'noQueue',
+])
+
+/** Throws `TypeError` for options that a kept lock cannot have. */
+export function checkKeep(options: AcquireOptions, owner: string | undefined): void {
+  if (owner !== undefined) throw new TypeError('keep does not go with owner')
+  for (const option in options) {
+    if (option === 'keep' || withKeep.has(option)) continue
+    const isGiven = options[option as keyof AcquireOptions] !== undefined
+    if (isGiven) throw new TypeError(`keep does not go with ${option}`)
+  }
+  if (options.mode === 'CW') {
+    throw new TypeError('keep does not go with mode CW, in which others write at the same time')
+  }
+}

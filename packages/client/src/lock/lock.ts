@@ -1,0 +1,279 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
+/** The `Lock` that `acquire` returns. `handle.ts` keeps its state, and this file turns failed calls into errors. */
+import { inspect } from 'node:util'
+import type { LockCall, LockMode, LockRange, ResourceName, ValueBlock } from '@holdfast/session'
+import { assertCallback, assertSignal } from '../base/check-options.ts'
+import {
+  duringWrite,
+  LockLostError,
+  LockTimeoutError,
+  LockUnlockedError,
+  textOfResource,
+} from '../base/errors.ts'
+import { outcomeError } from '../base/outcome-error.ts'
+import { busyError } from '../session/who-has.ts'
+import { type BackUpOptions, backUp } from './back-up.ts'
+import { backupWait } from './back-up-first.ts'
+import { convertInTime } from './convert-in-time.ts'
+import type { EnqueuedLock } from './handle.ts'
+import type { LockHandle } from './lock-handle.ts'
+import type { ConvertOptions, UnlockOptions } from './options.ts'
+import { readValue, type ValueReading, type ValueType } from './values.ts'
+
+declare global {
+  /** Gives the names to a program that is compiled without the types of Node.js and of browsers. */
+  interface AbortSignal {}
+  interface AbortController {}
+}
+
+/** A granted lock. */
+export interface Lock extends AsyncDisposable {
+  readonly resource: ResourceName
+  /** The name of the resource, for people. */
+  readonly name: string
+  /**
+   * The mode that the program can rely on now: that of the last grant. While a conversion is pending, only the
+   * common part of the old mode and of every mode that may be granted.
+   */
+  readonly mode: LockMode
+  /**
+   * The fencing token. It rises from grant to grant of the resource, whatever happens to the cluster.
+   * `undefined` in NL, CR and PR, which do not allow writing.
+   */
+  readonly token: bigint | undefined
+  /**
+   * The part of the resource that the program can rely on now, as with `mode`. `undefined` for the whole
+   * resource.
+   */
+  readonly range: LockRange | undefined
+  /** The value block at the last grant. Present only with `useValue`. */
+  readonly value: ValueBlock | undefined
+  /** The same lock with every call that nodes know, and with outcomes as data. */
+  readonly handle: LockHandle
+  /** True while the lock may be trusted. Each read looks at the clock. */
+  readonly held: boolean
+  /**
+   * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
+   * `LockUnlockedError` when the program begins to unlock a subtree that has this lock below its top.
+   */
+  readonly signal: AbortSignal
+  /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */
+  assertHeld(): void
+  /**
+   * Reads the value block as it was at the last grant. Throws `TypeError` for a lock without `useValue`, and
+   * `ValueFormatError` when the bytes are not of that type.
+   */
+  read<Value>(type: ValueType<Value>): ValueReading<Value>
+  /**
+   * Changes the mode or the range. Rejects with `LockDeniedError`, `LockDeadlockError`, `LockLostError`, ...
+   * At its limit the call rejects with `LockTimeoutError`, or with `LockInDoubtError` when the node may still grant it.
+   * The lock gets a new backup when the conversion waits, and after its grant. With `backUpFirst` the call waits for the last one.
+   */
+  convert(mode: LockMode, options?: ConvertOptions): Promise<void>
+  /**
+   * Unlocks the lock, and resolves when others can have it. Does nothing when the lock is unlocked already,
+   * also together with one above it. Rejects with `LockHasChildrenError`, and with `LockLostError` when the
+   * lock was lost before.
+   */
+  unlock(options?: UnlockOptions): Promise<void>
+  /**
+   * Unlocks the lock and returns at once, without waiting for the node. An error that `unlock` would reject
+   * with goes to `onCallbackError`. A lost lock is no error here, because `signal` tells the program of it.
+   */
+  release(): void
+  /**
+   * Takes the backup of this lock on a second node now, and not 20 ms to a second after the grant. Resolves with true when
+   * the lock has it, and so survives the death of its node. A conversion ends a backup, and so does a move to another node.
+   *
+   * A node that is alone saves the lock on its disk instead. The lock then survives a crash
+   * when the node listens again within 5 s. The lock keeps its `token`, but the value of its resource is not valid then.
+   *
+   * Resolves with false when no backup comes in time, and at once when none is possible. The program
+   * still has the lock then. Rejects with `LockLostError` or `LockUnlockedError` when it does not.
+   */
+  backUp(options?: BackUpOptions): Promise<boolean>
+  /**
+   * Sets a callback that gets the wanted mode when this lock blocks another session. If it does already, the
+   * callback runs at once. Returns a function that removes the callback.
+   */
+  onBlocking(callback: (wanted: LockMode) => unknown): () => void
+}
+
+/** A granted lock for applications: every outcome but the requested one is an error. */
+export class GrantedLock implements Lock {
+  readonly handle: EnqueuedLock
+
+  constructor(handle: EnqueuedLock) {
+    this.handle = handle
+  }
+
+  get resource(): ResourceName {
+    return this.handle.resource
+  }
+
+  get name(): string {
+    return this.handle.name
+  }
+
+  get mode(): LockMode {
+    return this.handle.mode ?? this.handle.subject.mode
+  }
+
+  get token(): bigint | undefined {
+    return this.handle.token
+  }
+
+  get range(): LockRange | undefined {
+    return this.handle.range
+  }
+
+  get value(): ValueBlock | undefined {
+    return this.handle.value
+  }
+
+  get held(): boolean {
+    return this.handle.held
+  }
+
+  get signal(): AbortSignal {
+    return this.handle.signal
+  }
+
+  assertHeld(): void {
+    this.handle.assertHeld()
+  }
+
+  read<Value>(type: ValueType<Value>): ValueReading<Value> {
+    const { value } = this
+    if (value === undefined) throw new TypeError('to read the value, acquire with `useValue: true`')
+    return readValue(value, type)
+  }
+
+  async convert(mode: LockMode, options: ConvertOptions = {}): Promise<void> {
+    const { signal, value } = options
+    this.assertHeld()
+    assertSignal(signal)
+    signal?.throwIfAborted()
+    const wait = this.handle.home.backUpFirst ? backupWait(options) : undefined
+    const useValue =
+      value !== undefined || (this.value !== undefined && !writesValue(this.mode, mode))
+    const completion = await convertInTime(this.handle, mode, { ...options, useValue })
+    const { resource } = this
+    if (completion === undefined) {
+      signal?.throwIfAborted()
+      throw new LockTimeoutError({ resource, mode }, 'its node has not answered')
+    }
+    // A conversion that fails may have ended the backup, too.
+    if (wait !== undefined) await this.#afterBackup(wait(this), options)
+    if (completion.outcome === 'granted') return
+    if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
+    const { home, number, owner } = this.handle
+    if (completion.outcome === 'timed-out' || completion.outcome === 'denied') {
+      const late = { resource, mode, range: options.range ?? this.range, own: number, owner }
+      throw await busyError(home, completion.outcome, late)
+    }
+    throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, home.ended)
+  }
+
+  async #afterBackup(waiting: Promise<unknown>, options: ConvertOptions): Promise<void> {
+    await waiting
+    const lost = this.#lostDuring(options)
+    if (lost !== undefined) throw lost
+  }
+
+  unlock(options?: UnlockOptions): Promise<void> {
+    if (options === undefined && this.handle.freeNow()) return done
+    if (this.handle.unlocking !== undefined) return this.handle.unlocking
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    // An abort listener of a lock below may call this method again, before `#unlock` returns.
+    this.handle.unlocking = promise
+    try {
+      this.#unlock(options, (error) => (error === undefined ? resolve() : reject(error)))
+    } catch (error) {
+      this.handle.unlocking = undefined
+      reject(error)
+    }
+    return promise
+  }
+
+  /** Unlocks the lock. Calls `end` with the error, if there is one. */
+  #unlock(options: UnlockOptions | undefined, end: (error?: Error) => void): void {
+    const { handle } = this
+    const onGone = (): void => end(handle.lost ?? this.#unwritten(options))
+    if (handle.lost !== undefined || handle.isUnlocked) {
+      onGone()
+      return
+    }
+    const { home, number: lock } = handle
+    const call = { kind: 'unlock', call: home.nextNumber(), lock } as const
+    handle.call(options === undefined ? call : withOptions(call, options), (completion) => {
+      if (completion.outcome === 'unlocked') end()
+      // During the call the lock was lost, or unlocked together with one above it.
+      else if (handle.lost !== undefined) end(this.#lostDuring(options))
+      else if (handle.isUnlocked) onGone()
+      else {
+        // The node refused the call and changed nothing. The program still has the lock, and may try again.
+        handle.unlocking = undefined
+        end(outcomeError(handle.subject, completion, home.ended))
+      }
+    })
+  }
+
+  /** The error for a lock that was lost during a call. The node may have carried the call out before. */
+  #lostDuring({ value }: Pick<UnlockOptions, 'value'> = {}): LockLostError | undefined {
+    const { lost } = this.handle
+    return lost === undefined || value === undefined ? lost : duringWrite(lost)
+  }
+
+  /** The lock is gone already. That is an error only if there was a value to write. */
+  #unwritten({ value, invalidate = false }: UnlockOptions = {}): Error | undefined {
+    const isAll = value === undefined && !invalidate
+    return isAll ? undefined : new LockUnlockedError(this.handle.subject)
+  }
+
+  release(): void {
+    if (this.handle.unlocking !== undefined) return
+    const unlocking = this.unlock()
+    if (unlocking !== done) unlocking.catch((error: unknown) => this.#tellFailure(error))
+  }
+
+  backUp(options: BackUpOptions = {}): Promise<boolean> {
+    return backUp(this.handle, options)
+  }
+
+  onBlocking(callback: (wanted: LockMode) => unknown): () => void {
+    assertCallback('the callback', callback)
+    return this.handle.onBlocking(callback)
+  }
+
+  /** Never rejects, because its error would hide that of the block which it ends. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.unlock().catch((error: unknown) => this.#tellFailure(error))
+  }
+
+  #tellFailure(error: unknown): void {
+    if (!LockLostError.is(error)) this.handle.home.onCallbackError(error)
+  }
+}
+
+// For `console.log`. The class cannot have this name, because the compiler makes its declarations without inference.
+Object.defineProperty(GrantedLock.prototype, inspect.custom, {
+  value(this: GrantedLock): object {
+    const { resource, mode, token, held } = this
+    return { lock: `${mode} on ${textOfResource(resource)}`, token, held }
+  },
+})
+
+const done: Promise<void> = Promise.resolve()
+
+type UnlockCall = Extract<LockCall, { readonly kind: 'unlock' }>
+
+function withOptions(call: UnlockCall, { subtree = false, ...flags }: UnlockOptions): UnlockCall {
+  return { ...flags, ...call, ...(subtree ? { subtree: 'with' } : {}) }
+}
+
+/** True for the conversions that write the value block: the rows PW and EX of the value block table. */
+function writesValue(from: LockMode, to: LockMode): boolean {
+  return from === 'EX' || (from === 'PW' && to !== 'EX')
+}

@@ -1,0 +1,299 @@
+/**
+ * Gets the lock for `acquire`. The client takes the first of these ways that works:
+ *
+ * 1. The program keeps the lock from an earlier use (`keep`), so the client sends nothing.
+ * 2. The node runs in this process, and grants the lock within the call.
+ * 3. The client sends a request in the present session.
+ * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
+ */
+
+import { randomInt } from 'node:crypto'
+import { orphanNotReady } from '@holdfast/lock-engine/rules'
+import type { Millis } from '@holdfast/primitives'
+import type { CompletionEvent, SessionEnd } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import { delay } from '@holdfast/transport/timers'
+import { abortable } from '../base/abortable.ts'
+import { assertObject, assertSignal } from '../base/check-options.ts'
+import { ConnectError, LockDeniedError, LockTimeoutError } from '../base/errors.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import { offAbort, onAbort } from '../base/on-abort.ts'
+import { outcomeError } from '../base/outcome-error.ts'
+import { endOverdue } from '../keeper/overdue.ts'
+import { EnqueuedLock } from '../lock/handle.ts'
+import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
+import { GrantedLock, type Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import type { Session } from '../session/session.ts'
+import { busyError, UNREAD } from '../session/who-has.ts'
+import { firstCall, newLock, parentOf, type Wish } from './first-call.ts'
+import { type LockspaceContext, nextSession } from './lockspace-context.ts'
+
+interface AcquireWish extends Wish {
+  readonly options: AcquireOptions
+  /** How often an adoption has found its orphan not ready. */
+  readonly tries?: number
+}
+
+export function acquire(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): Promise<Lock> {
+  assertObject(options, 'a lock', 'mode: "PR"')
+  assertSignal(options.signal)
+  const { timeoutMs } = options
+  return timeoutMs === undefined
+    ? ask(context, name, options)
+    : askInTime(context, { name, options, timeoutMs }, ask)
+}
+
+/** An adoption never waits in a queue, so only the client counts its time limit. */
+export function acquireOrphan(
+  context: LockspaceContext,
+  name: Name,
+  given: AcquireOptions,
+): Promise<Lock> {
+  assertObject(given, 'a lock', 'mode: "PR"')
+  assertSignal(given.signal)
+  const { timeoutMs, persistent = true, ...terms } = given
+  const options = { ...terms, persistent }
+  return timeoutMs === undefined
+    ? adopt(context, name, options)
+    : askInTime(context, { name, options, timeoutMs }, adopt)
+}
+
+async function adopt(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): Promise<Lock> {
+  options.signal?.throwIfAborted()
+  return acquireLater(context, { kind: 'adopt', name, options, notify: true, alone: false })
+}
+
+/** Pauses for 5 to 10 ms at first, and for 160 to 320 ms at last. */
+async function adoptAgain(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
+  const { tries = 0, options } = wish
+  await abortable(delay(randomInt(5, 11) * 2 ** Math.min(tries, 5)), options.signal)
+  return acquireLater(context, { ...wish, tries: tries + 1 })
+}
+
+interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
+  readonly timeoutMs: Millis
+}
+
+/**
+ * The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder.
+ */
+const LATER_MS = 100
+
+/** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
+async function askInTime(
+  context: LockspaceContext,
+  { name, options, timeoutMs }: Limited,
+  get: typeof ask,
+): Promise<Lock> {
+  const { signal, mode = 'EX' } = options
+  const subject = { resource: { space: context.space, name: nameOf(name) }, mode }
+  const limit = new AbortController()
+  let isSettled = false
+  const endWait = (reason: string): void => {
+    if (!isSettled) limit.abort(new LockTimeoutError(subject, reason))
+  }
+  const passOn = (): void => limit.abort(signal?.reason)
+  signal?.throwIfAborted()
+  onAbort(signal, passOn)
+  const stop = waitByTimer(timeoutMs + LATER_MS, () => endOverdue(context.keeper, endWait))
+  try {
+    const asked = { ...options, signal: limit.signal }
+    // With `noQueue` there is no wait for the node to end.
+    if (options.noQueue === true) delete asked.timeoutMs
+    return await get(context, name, asked)
+  } finally {
+    isSettled = true
+    stop()
+    offAbort(signal, passOn)
+  }
+}
+
+function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Promise<Lock> {
+  try {
+    options.signal?.throwIfAborted()
+    context.assertOpen?.()
+    const lock =
+      options.keep === true ? useKept(context, name, options) : grant(context, name, options)
+    if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
+    const { current } = context.keeper
+    const wish: AcquireWish = { kind: 'request', name, options, notify: true, alone: true }
+    return current === undefined || options.parent !== undefined
+      ? acquireLater(context, wish)
+      : acquireIn(context, current, wish)
+  } catch (error) {
+    return Promise.reject(error)
+  }
+}
+
+function useKept(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): EnqueuedLock | undefined {
+  checkKeep(options, context.owner)
+  return context.keeper.kept.findAgain(context.space, name)?.next(options.mode ?? 'EX')
+}
+
+/** The options that a node can follow when it grants a lock within the call. */
+const whenGranted: ReadonlySet<string> = new Set<keyof AcquireOptions>([
+  'mode',
+  'notify',
+  'noQueue',
+  'signal',
+])
+
+function grant(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+): EnqueuedLock | undefined {
+  const { current } = context.keeper
+  if (current?.grantsNow !== true || context.owner !== undefined) return undefined
+  for (const option in options) if (!whenGranted.has(option)) return undefined
+  const resource = { space: context.space, name: nameOf(name) }
+  const lock = new EnqueuedLock(current, resource, options.mode ?? 'EX')
+  return lock.grantNow(options.notify ?? true) ? lock : undefined
+}
+
+/** Asks in the session of the parent, or otherwise in the next session. */
+async function acquireLater(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
+  const parent = parentOf(context, wish.options.parent)
+  // A lost parent takes the locks below it with it, so no lock can be granted there.
+  parent?.assertHeld()
+  return acquireIn(context, parent?.home ?? (await awaitNode(context, wish.options)), wish)
+}
+
+/** The pause between two searches for a node, in ms. Each search has pauses of its own. */
+const SEARCH_PAUSE_MS = 100
+
+/** Waits for a session until the caller's own limit, also while no node is up. */
+async function awaitNode(
+  context: LockspaceContext,
+  { signal, noQueue }: AcquireOptions,
+): Promise<Session> {
+  for (;;) {
+    try {
+      return await nextSession(context, signal)
+    } catch (error) {
+      const mayPass = ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
+      if (!mayPass || (noQueue === true && signal === undefined)) throw error
+    }
+    await delay(SEARCH_PAUSE_MS)
+    signal?.throwIfAborted()
+  }
+}
+
+function acquireIn(context: LockspaceContext, session: Session, wish: AcquireWish): Promise<Lock> {
+  return new Promise((resolve, reject) => {
+    session.inTurn(new Asking({ context, session, wish, resolve, reject }))
+  })
+}
+
+interface Asked {
+  readonly context: LockspaceContext
+  readonly session: Session
+  readonly wish: AcquireWish
+  readonly resolve: (lock: Lock | Promise<Lock>) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** A call of `acquire` that waits. It has few fields, because a program may ask for 100,000 locks at once. */
+class Asking {
+  readonly #asked: Asked
+  readonly #signal: AbortSignal | undefined
+  #lock: EnqueuedLock | undefined
+  #kept: KeptLock | undefined
+
+  constructor(asked: Asked) {
+    this.#asked = asked
+    this.#signal = asked.wish.options.signal
+    // The signal may have aborted while a session was opened.
+    this.#signal?.throwIfAborted()
+    onAbort(this.#signal, this)
+  }
+
+  /** Called when the turn of this call has come. */
+  begin(): void {
+    if (this.#signal?.aborted === true) return
+    const { context, session, wish, reject } = this.#asked
+    try {
+      const lock = newLock(context, session, wish)
+      const call = firstCall(context, lock, wish)
+      if (wish.options.keep === true) this.#kept = new KeptLock(context.keeper.kept, lock)
+      this.#lock = lock
+      lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
+    } catch (error) {
+      offAbort(this.#signal, this)
+      reject(error)
+    }
+  }
+
+  /** Rejects without waiting for the node. If the node grants the lock all the same, the client gives it back. */
+  handleEvent(): void {
+    const { wish, reject } = this.#asked
+    reject(this.#signal?.reason)
+    if (wish.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
+    // The program may unlock the parent next. The node must have the unlock of this lock by then.
+    else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()
+    else void this.#lock?.cancel()
+  }
+
+  #onGranted(lock: EnqueuedLock, token: bigint | undefined): void {
+    const { wish, resolve } = this.#asked
+    this.#kept?.granted(token)
+    const granted = new GrantedLock(lock)
+    if (this.#signal?.aborted !== true) resolve(granted)
+    // The abort has already unlocked an adopted lock, and a lock below another one.
+    else if (wish.kind === 'request' && lock.parentNumber === undefined) granted.release()
+  }
+
+  #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
+    const { context, wish, resolve, reject } = this.#asked
+    const { ended } = lock.home
+    const { outcome, token } = completion
+    offAbort(this.#signal, this)
+    if (outcome === 'granted') {
+      this.#onGranted(lock, token)
+      return
+    }
+    if (this.#signal?.aborted === true) return
+    // The session granted nothing, so another session can safely ask again.
+    if (context.keeper.reconnect && mayMove(completion, wish, ended)) {
+      resolve(acquireLater(context, wish))
+    } else if (completion.reason === orphanNotReady) {
+      resolve(adoptAgain(context, wish))
+    } else if (outcome === 'denied' && wish.kind === 'adopt') {
+      reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
+    } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {
+      const late = { ...lock.subject, range: wish.options.range, owner: lock.owner }
+      void busyError(lock.home, outcome, late).then(reject)
+    } else reject(outcomeError(lock.subject, completion, ended ?? crashOf(lock.home)))
+  }
+}
+
+/** A crashed node may have saved some locks of a session, and not the parent of a request. The session then goes on. */
+function crashOf({ asFormer }: Session): SessionEnd | undefined {
+  return asFormer.isSaved ? { reason: 'connection-lost' } : undefined
+}
+
+/**
+ * True when another session should ask again: the session ended although the program did not close it, or its
+ * node leaves.
+ */
+function mayMove(
+  { outcome, code }: CompletionEvent,
+  { options }: AcquireWish,
+  ended: SessionEnd | undefined,
+): boolean {
+  if (code === 'leaving') return options.parent === undefined
+  return outcome === 'lost' && ended !== undefined && ended.reason !== 'asked'
+}

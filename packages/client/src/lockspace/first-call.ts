@@ -1,0 +1,94 @@
+/** Turns the options of a program into a lock, and into the call that asks for it. */
+import { textOfName } from '@holdfast/session'
+import { type Name, nameOf, rangeOf } from '../base/name.ts'
+import { EnqueuedLock } from '../lock/handle.ts'
+import type { FirstCall } from '../lock/handle-parts.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { LockHandle } from '../lock/lock-handle.ts'
+import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'
+import type { Session } from '../session/session.ts'
+import type { LockspaceContext } from './lockspace-context.ts'
+
+export interface Wish {
+  readonly kind: FirstCall['kind']
+  readonly name: Name
+  readonly options: AcquireOptions | EnqueueOptions
+  /** The value of `notify` when the options leave it out. */
+  readonly notify: boolean
+  /** True when the lock is a party of its own, unless it has an owner. */
+  readonly alone: boolean
+}
+
+/**
+ * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong name or parent.
+ */
+export function newLock(context: LockspaceContext, session: Session, wish: Wish): EnqueuedLock {
+  const { space, keeper } = context
+  const { mode = 'EX', parent: above } = wish.options
+  const parent = parentOf(context, above)
+  const name = nameOf(wish.name)
+  if (parent !== undefined) return parent.newChild(name, mode)
+  // A kept lock that no task uses must not block this request.
+  keeper.kept.find(space, name)?.giveUp()
+  return new EnqueuedLock(session, { space, name }, mode)
+}
+
+/** Options that the call does not have, or has in another form. */
+const notSent: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof EnqueueOptions>([
+  'name',
+  'parent',
+  'range',
+  'signal',
+  'onCompletion',
+  'onBlocking',
+])
+
+/** Throws `RangeError` for a wrong range. */
+export function firstCall(context: LockspaceContext, lock: EnqueuedLock, wish: Wish): FirstCall {
+  const { kind, options, notify, alone } = wish
+  const { home, number, resource, subject } = lock
+  const { space, name, path } = resource
+  const call: Record<string, unknown> = {
+    kind,
+    call: home.nextNumber(),
+    lock: number,
+    resource: path === undefined ? resource : { space, name },
+    mode: subject.mode,
+    useValue: false,
+    notify,
+  }
+  if (kind === 'request') call['noQueue'] = false
+  const parent = handleOf(options.parent)
+  const owner = options.owner ?? context.owner ?? parent?.owner
+  if (owner !== undefined) call['owner'] = owner
+  else if (alone) call['alone'] = true
+  if (parent !== undefined) call['parent'] = parent.number
+  if (options.range !== undefined) call['range'] = rangeOf(options.range)
+  // An unknown flag goes into the call, too. The session then refuses the call and names the flag.
+  const given = options as Readonly<Record<string, unknown>>
+  for (const option in given) {
+    if (!notSent.has(option) && given[option] !== undefined) call[option] = given[option]
+  }
+  return call as unknown as FirstCall
+}
+
+/** The granted lock above the new one. `undefined` when the options name none. */
+export function parentOf(
+  { keeper, space }: LockspaceContext,
+  lock: Lock | LockHandle | undefined,
+): EnqueuedLock | undefined {
+  if (lock === undefined) return undefined
+  const parent = handleOf(lock)
+  if (parent === undefined) throw new TypeError('a parent is a lock that this package gave')
+  if (!keeper.isOwn(parent.home)) {
+    throw new TypeError('the parent is a lock of another connection: acquire it on this one')
+  }
+  if (parent.resource.space === space) return parent
+  throw new TypeError(`the parent is in another lockspace: ${textOfName(parent.resource.space)}`)
+}
+
+function handleOf(lock: Lock | LockHandle | undefined): EnqueuedLock | undefined {
+  if (typeof lock !== 'object' || lock === null) return undefined
+  const handle = 'handle' in lock ? lock.handle : lock
+  return handle instanceof EnqueuedLock ? handle : undefined
+}

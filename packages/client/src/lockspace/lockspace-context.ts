@@ -1,0 +1,25 @@
+import type { SessionKeeper } from '../keeper/session-keeper.ts'
+import type { Session } from '../session/session.ts'
+
+/** A lockspace with the program's options for it, and the keeper of its sessions. */
+export interface LockspaceContext {
+  readonly keeper: SessionKeeper
+  /** The name as bytes. */
+  readonly space: string
+  /** The owner of all locks that name no other one. */
+  readonly owner?: string
+  /** Throws when this lockspace takes no more requests. */
+  readonly assertOpen?: () => void
+}
+
+/** Resolves with the present session, or with a new one. */
+export async function nextSession(
+  context: LockspaceContext,
+  signal: AbortSignal | undefined,
+): Promise<Session> {
+  context.assertOpen?.()
+  const session = await context.keeper.next(signal)
+  // The lockspace may have failed to open in the new session.
+  context.assertOpen?.()
+  return session
+}

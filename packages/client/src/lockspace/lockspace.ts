@@ -1,0 +1,199 @@
+import { textOfName } from '@holdfast/session'
+import { assertCallback, assertObject } from '../base/check-options.ts'
+import { LockDeniedError, LockLostError } from '../base/errors.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import { newWithBackup, withBackup } from '../lock/back-up-first.ts'
+import type { FirstCall } from '../lock/handle-parts.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { LockHandle } from '../lock/lock-handle.ts'
+import type {
+  AcquireOptions,
+  AcquireOrphanOptions,
+  AdoptOptions,
+  EnqueueOptions,
+} from '../lock/request-options.ts'
+import { inAny } from '../session/ask-any.ts'
+import { UNREAD, whoHas } from '../session/who-has.ts'
+import { acquire, acquireOrphan } from './acquire.ts'
+import { firstCall, newLock } from './first-call.ts'
+import { type LockspaceContext, nextSession } from './lockspace-context.ts'
+
+/** A set of names. The same name in another lockspace is another resource. */
+export interface Lockspace {
+  /** The name of the lockspace, for people. */
+  readonly name: string
+  /**
+   * Waits for a lock. Without an `owner` the lock is a party of its own. Two tasks of one program then wait for
+   * each other's locks like two programs.
+   *
+   * Rejects with the signal's reason, or with one of these errors:
+   *
+   * - `LockDeniedError` (only with `noQueue`), `LockTimeoutError` (only with `timeoutMs`), `LockDeadlockError`;
+   * - `LockRefusedError`, `LockQuotaError`;
+   * - `TypeError` or `RangeError` for a wrong name or range;
+   * - `SessionClosedError` after `close`, and `ConnectError` when the nodes refuse this program. While no node is
+   *   up, the call waits for one. Only a call with `noQueue` and without a limit gives up after `patienceMs`.
+   */
+  acquire(name: Name, options?: AcquireOptions): Promise<Lock>
+  /**
+   * Takes a lock if it is free, and resolves with `undefined` if it is not. While no node can grant locks, the call
+   * waits for one; `timeoutMs` limits that.
+   */
+  tryAcquire(name: Name, options?: Omit<AcquireOptions, 'noQueue'>): Promise<Lock | undefined>
+  /**
+   * Describes the program that has the lock: `PR is held by billing-7 on host-3 (pid 412) for 12 s`.
+   * `undefined` when no program has it. With `wanted`, names only a program whose lock conflicts with that.
+   */
+  whoHas(name: Name, wanted?: Pick<AcquireOptions, 'mode' | 'range'>): Promise<string | undefined>
+  /**
+   * Runs `body` under the lock, and resolves with its result. The lock is released when `body` has ended.
+   * Rejects with the error of `body`, or with `LockLostError` when the lock was lost meanwhile.
+   */
+  request<Result>(name: Name, body: LockBody<Result>): Promise<Result>
+  /** The same, with options for the lock. */
+  request<Result>(name: Name, options: AcquireOptions, body: LockBody<Result>): Promise<Result>
+  /**
+   * Takes over an orphan of that name and mode (default `EX`): a lock with `persistent` whose session has
+   * ended. Rejects with `OrphanNotFoundError`, or with `LockDeniedError` when all orphans of the name have
+   * other modes. Waits while an orphan of the name still has its backup, or another adopter gives it back.
+   */
+  acquireOrphan(name: Name, options?: AcquireOrphanOptions): Promise<Lock>
+  /**
+   * Asks for a lock with any flag, and returns at once. Outcomes are data. The party is the session, unless
+   * `owner` or `alone` says otherwise. Without a session the outcome is `lost`, and the client opens a new one:
+   * see `cluster.ready()`. Throws only for a call that cannot be sent.
+   */
+  enqueue(options: EnqueueOptions): LockHandle
+  /** Takes over an orphan with any flag, and returns at once, like `enqueue`. */
+  adopt(options: AdoptOptions): LockHandle
+  /**
+   * Frees the orphans of this lockspace, and resolves with their number. `node` selects those that one
+   * member holds, by the small number of the node in the status. Rejects with `CallRefusedError`. When the connection ends
+   * before the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
+   */
+  purge(options?: PurgeOptions): Promise<number>
+  /** The same lockspace with an owner for all its locks. A call may still name another owner. */
+  as(owner: string): Lockspace
+}
+
+/** The work under a lock. It should stop when `lock.signal` aborts. */
+export type LockBody<Result> = (lock: Lock) => Result | PromiseLike<Result>
+
+/** Which orphans to free. Default: all. */
+export interface PurgeOptions {
+  /** The small number of a member, as `status` shows it. The purge frees only the orphans that this member holds. */
+  readonly node?: number
+}
+
+export class NamedLockspace implements Lockspace {
+  readonly name: string
+  readonly #context: LockspaceContext
+
+  constructor(context: LockspaceContext) {
+    this.name = textOfName(context.space)
+    this.#context = context
+  }
+
+  /** True when locks of one name conflict in both: they are one lockspace of one connection, without a common owner. */
+  static areRivals(one: Lockspace, other: Lockspace): boolean {
+    if (!(#context in one && #context in other)) return one === other
+    const [a, b] = [one.#context, other.#context]
+    return (
+      a.keeper === b.keeper && a.space === b.space && (a.owner === undefined || a.owner !== b.owner)
+    )
+  }
+
+  acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
+    const granting = acquire(this.#context, name, options)
+    return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
+  }
+
+  async tryAcquire(
+    name: Name,
+    options: Omit<AcquireOptions, 'noQueue'> = plain,
+  ): Promise<Lock | undefined> {
+    // The copy of a text would be an object.
+    assertObject(options, 'a lock', 'mode: "PR"')
+    const once = { ...options, noQueue: true, [UNREAD]: true }
+    try {
+      return await this.acquire(name, once)
+    } catch (error) {
+      if (LockDeniedError.is(error)) return undefined
+      throw error
+    }
+  }
+
+  async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
+    const { mode = 'EX', range } = wanted ?? {}
+    const owner = wanted && this.#context.owner
+    const { keeper, space } = this.#context
+    const resource = { space, name: nameOf(name) }
+    return inAny(
+      () => keeper.any(undefined),
+      (session) => whoHas(session, { resource, mode, range, owner }),
+    )
+  }
+
+  async request<Result>(
+    name: Name,
+    optionsOrBody: AcquireOptions | LockBody<Result>,
+    maybeBody?: LockBody<Result>,
+  ): Promise<Result> {
+    const options = typeof optionsOrBody === 'function' ? plain : optionsOrBody
+    const body = maybeBody ?? optionsOrBody
+    if (typeof body !== 'function') {
+      throw new TypeError('request needs a function to run under the lock, as its last argument')
+    }
+    await using lock = await this.acquire(name, options)
+    const result = await body(lock)
+    assertNotLost(lock)
+    return result
+  }
+
+  acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
+    const adopting = acquireOrphan(this.#context, name, options)
+    return this.#context.keeper.backUpFirst ? withBackup(adopting, options) : adopting
+  }
+
+  enqueue(options: EnqueueOptions): LockHandle {
+    return this.#enqueue('request', options)
+  }
+
+  adopt(options: AdoptOptions): LockHandle {
+    return this.#enqueue('adopt', options)
+  }
+
+  #enqueue(kind: FirstCall['kind'], options: EnqueueOptions): LockHandle {
+    const context = this.#context
+    context.assertOpen?.()
+    assertObject(options, '`enqueue`', 'name: "order/42", mode: "EX"')
+    assertCallback('onBlocking', options.onBlocking)
+    assertCallback('onCompletion', options.onCompletion)
+    const notify = options.onBlocking !== undefined
+    const wish = { kind, name: options.name, options, notify, alone: false }
+    const lock = newLock(context, context.keeper.last(), wish)
+    lock.enqueue(firstCall(context, lock, wish), options)
+    return lock
+  }
+
+  async purge(options: PurgeOptions = {}): Promise<number> {
+    const session = await nextSession(this.#context, undefined)
+    const { count } = await session.ask({ ...options, kind: 'purge', space: this.#context.space })
+    return count
+  }
+
+  as(owner: string): Lockspace {
+    return new NamedLockspace({ ...this.#context, owner })
+  }
+}
+
+const plain = {}
+
+/** A body may unlock the lock itself. But it must not end well after the lock was lost. */
+export function assertNotLost(lock: Lock): void {
+  try {
+    lock.assertHeld()
+  } catch (error) {
+    if (LockLostError.is(error)) throw error
+  }
+}

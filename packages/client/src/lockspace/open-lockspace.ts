@@ -1,0 +1,255 @@
+import { defined } from '@holdfast/primitives'
+import type { RecoveryEvent } from '@holdfast/session'
+import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/session'
+import { waitByTimer } from '@holdfast/transport'
+import { assertOptions } from '../base/check-options.ts'
+import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
+import { CallRefusedError, LockspaceLeftError, SessionClosedError } from '../base/errors.ts'
+import { inContext, tellCallback } from '../base/tell-callback.ts'
+import type { ReopenableSpace } from '../keeper/open-spaces.ts'
+import { endOverdue } from '../keeper/overdue.ts'
+import type { SessionKeeper } from '../keeper/session-keeper.ts'
+import { inAny } from '../session/ask-any.ts'
+import type { Session } from '../session/session.ts'
+import { type Lockspace, NamedLockspace } from './lockspace.ts'
+
+type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
+
+/** The node of one session may lag behind the other node by so many steps of recoveries. */
+const TOLD_MAX = 32
+
+/** How to open a lockspace, and what to hear of it. */
+export interface OpenLockspaceOptions {
+  /**
+   * `new`: refused when another program has the lockspace open. `existing`: refused when none has. Default:
+   * either. It counts only for the first time, not when a new session opens the lockspace again.
+   */
+  readonly create?: 'new' | 'existing'
+  /**
+   * The attributes that the lockspace must have. Refused when the lockspace is open with others. An attribute
+   * that is left out may have any value.
+   */
+  readonly attributes?: Partial<SpaceAttributes>
+  /**
+   * Called when the members of the cluster change. The news tell what was stopped, what was lost, and when all
+   * goes on. Not called while there is no session.
+   */
+  readonly onRecovery?: (recovery: RecoveryNews) => unknown
+  /**
+   * Ends the wait for a node that can grant: the call rejects with the signal's reason. Once such a node has the call, the
+   * client waits for its answer, or for the end of the session.
+   */
+  readonly signal?: AbortSignal
+  /** Ends that wait after so many ms. The call then rejects with `CallRefusedError`, which has the reason. */
+  readonly timeoutMs?: number
+}
+
+/** A step of the cluster's recovery after a change of its members. */
+export type RecoveryNews = Omit<RecoveryEvent, 'kind' | 'space'>
+
+/** How to leave a lockspace. */
+export interface LeaveOptions {
+  /**
+   * The locks that the session may still have in the lockspace. Default `unused`.
+   *
+   * - `unused`: refused while the session has any lock there.
+   * - `idle`: refused while a lock is granted in a higher mode than NL.
+   * - `discard`: all its locks are lost with the call, and the values that they wrote are marked not valid.
+   */
+  readonly force?: 'unused' | 'idle' | 'discard'
+}
+
+/**
+ * A lockspace whose attributes are the same for all programs that have it open. Each new session opens it
+ * again.
+ */
+export interface OpenLockspace extends Lockspace, AsyncDisposable {
+  readonly attributes: SpaceAttributes
+  /**
+   * Leaves the lockspace. Later calls throw or reject with `LockspaceLeftError`. Rejects with
+   * `CallRefusedError`. Idempotent.
+   */
+  leave(options?: LeaveOptions): Promise<void>
+}
+
+/**
+ * Opens the lockspace in the present session, and in each later one. Rejects with `CallRefusedError`, or with
+ * `ConnectError` when no node is there. With `create: 'new'`, also with `SessionClosedError` when the session ends meanwhile.
+ */
+export async function openLockspace(
+  keeper: SessionKeeper,
+  space: string,
+  { signal, timeoutMs, ...options }: OpenLockspaceOptions,
+): Promise<OpenLockspace> {
+  assertOptions(isWaitOptions, defined<WaitOptions>({ signal, timeoutMs }), 'a lockspace')
+  signal?.throwIfAborted()
+  const limit = new AbortController()
+  const refuse = (reason: string): void =>
+    limit.abort(new CallRefusedError('open-space', `not opened within ${timeoutMs} ms: ${reason}`))
+  const stop =
+    timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(keeper, refuse))
+  const end = signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal])
+  return await openUntil(keeper, space, options, end).finally(stop)
+}
+
+async function openUntil(
+  keeper: SessionKeeper,
+  space: string,
+  options: OpenLockspaceOptions,
+  end: AbortSignal,
+): Promise<OpenLockspace> {
+  if (keeper.openSpaces.has(space)) {
+    throw new CallRefusedError('open-space', `${textOfName(space)} is open here already`)
+  }
+  const spaceKeeper = new SpaceKeeper(keeper, space, options)
+  const next = (): Promise<Session> => keeper.next(end)
+  const open = (session: Session): Promise<Session> =>
+    spaceKeeper.openIn(session, options).then(() => session)
+  // A second attempt with `new` could meet the lockspace that the first one has created.
+  const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
+  keeper.openSpaces.add(space, spaceKeeper, session)
+  // The second session must know the attributes before it gets locks there. The program does not wait for that node.
+  const { second } = keeper
+  if (second !== undefined) keeper.openSpaces.reopenIn(second).catch(() => undefined)
+  // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
+  if (keeper.current !== session) {
+    await keeper
+      .next(end)
+      .then((next) => keeper.openSpaces.reopenIn(next))
+      .catch(() => undefined)
+  }
+  return new OpenedLockspace(spaceKeeper)
+}
+
+/** Keeps a lockspace open from session to session. */
+class SpaceKeeper implements ReopenableSpace {
+  readonly keeper: SessionKeeper
+  readonly space: string
+  readonly #onRecovery: OpenLockspaceOptions['onRecovery']
+  #attributes: SpaceAttributes | undefined
+  #fault: Error | undefined
+  #isOver = false
+  /** The last news of recoveries. Both sessions of a program tell them. */
+  #told: readonly string[] = []
+
+  constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
+    this.keeper = keeper
+    this.space = space
+    this.#onRecovery = onRecovery && inContext(onRecovery)
+  }
+
+  get attributes(): SpaceAttributes {
+    if (this.#attributes === undefined) throw this.#leftError()
+    return this.#attributes
+  }
+
+  async openIn(
+    session: Session,
+    { create, attributes, onRecovery: _, ...others }: OpenLockspaceOptions,
+  ): Promise<void> {
+    session.onRecovery(this.#tell)
+    const asking = session.ask({
+      // Unknown options are sent along, so that the node refuses them by their names.
+      ...others,
+      kind: 'open-space',
+      space: this.space,
+      lifecycle: this.#onRecovery !== undefined,
+      ...(create === undefined ? {} : { create }),
+      ...(attributes === undefined ? {} : { attributes }),
+    } satisfies Omit<CallOf<'open-space'>, 'call'>)
+    asking.catch(() => session.offRecovery(this.#tell))
+    this.#attributes = (await asking).attributes
+  }
+
+  async reopenIn(session: Session): Promise<void> {
+    // The epochs may have begun anew since the last session.
+    if (session !== this.keeper.second) this.#told = []
+    try {
+      await this.openIn(session, { attributes: this.attributes })
+      if (this.#isOver) await this.#leaveIn(session, {})
+    } catch (error) {
+      if (!CallRefusedError.is(error)) throw error
+      if (this.#isOver) return
+      // The first session still has the lockspace. A second session without it could not take over.
+      if (session === this.keeper.second) return session.close()
+      this.#fault = error
+      this.#end()
+    }
+  }
+
+  async leave(options: LeaveOptions = {}): Promise<void> {
+    if (this.#isOver) return
+    // Locks that are moving are in no session that could leave, and the next move may begin meanwhile.
+    let left: Session | undefined
+    for (;;) {
+      const session = await this.keeper.afterMoves()
+      if (session === undefined || session === left) break
+      await this.#leaveIn(session, options)
+      left = session
+    }
+    this.#end()
+    const { second, openSpaces } = this.keeper
+    if (second === undefined) return
+    await openSpaces
+      .openingIn(second, this)
+      ?.then(() => this.#leaveIn(second, { force: 'discard' }))
+      .catch(() => undefined)
+  }
+
+  assertOpen(): void {
+    if (this.#isOver) throw this.#leftError()
+  }
+
+  async #leaveIn(session: Session, { force = 'unused', ...others }: LeaveOptions): Promise<void> {
+    this.keeper.kept.giveUp(this.space)
+    try {
+      await session.ask({ ...others, kind: 'leave-space', space: this.space, force })
+      session.offRecovery(this.#tell)
+    } catch (error) {
+      // The end of the session has closed the lockspace, too.
+      if (!SessionClosedError.is(error)) throw error
+    }
+  }
+
+  #end(): void {
+    this.#isOver = true
+    this.keeper.openSpaces.delete(this.space)
+  }
+
+  #leftError(): Error {
+    const cause = this.#fault === undefined ? {} : { cause: this.#fault }
+    return new LockspaceLeftError(textOfName(this.space), cause)
+  }
+
+  readonly #tell = ({ kind: _, space, ...news }: RecoveryEvent): void => {
+    const callback = this.#onRecovery
+    if (callback === undefined || space !== this.space || this.#isOver) return
+    const text = `${news.epoch} ${news.phase} ${news.lost.toSorted()}`
+    if (this.#told.includes(text)) return
+    this.#told = [text, ...this.#told.slice(0, TOLD_MAX)]
+    tellCallback(() => callback(news), this.keeper.onCallbackError)
+  }
+}
+
+class OpenedLockspace extends NamedLockspace implements OpenLockspace {
+  readonly #spaceKeeper: SpaceKeeper
+
+  constructor(spaceKeeper: SpaceKeeper) {
+    const { keeper, space } = spaceKeeper
+    super({ keeper, space, assertOpen: () => spaceKeeper.assertOpen() })
+    this.#spaceKeeper = spaceKeeper
+  }
+
+  get attributes(): SpaceAttributes {
+    return this.#spaceKeeper.attributes
+  }
+
+  leave(options?: LeaveOptions): Promise<void> {
+    return this.#spaceKeeper.leave(options)
+  }
+
+  /** Never rejects, because its error would hide that of the block which it ends. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.leave().catch((error: unknown) => this.#spaceKeeper.keeper.onCallbackError(error))
+  }
+}

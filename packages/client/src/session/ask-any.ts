@@ -1,0 +1,39 @@
+import type { AnswerTo, PlainCall } from '@holdfast/session'
+import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
+import type { Session } from './session.ts'
+
+export type Query = Omit<Extract<PlainCall, { readonly kind: 'query' }>, 'call'>
+
+/** A node's answer, and the session that has the further pages. */
+export interface Answered {
+  readonly session: Session
+  readonly report: AnswerTo<Extract<PlainCall, { readonly kind: 'query' }>>
+}
+
+/** A node may end its session because it has lost its authority, and so may the next one. */
+const SESSIONS_MAX = 5
+
+/**
+ * Makes a call in the session that `any` returns. Repeats the call when that session ends or the view changes before
+ * the answer. Rejects like `any`, or like the call.
+ */
+export async function inAny<Result>(
+  any: () => Promise<Session>,
+  call: (session: Session) => Promise<Result>,
+): Promise<Result> {
+  for (let sessions = 1; ; ) {
+    const session = await any()
+    try {
+      return await call(session)
+    } catch (error) {
+      if (CallRefusedError.is(error) && error.refusal === 'changed') continue
+      if (!SessionClosedError.is(error) || sessions === SESSIONS_MAX) throw error
+      sessions += 1
+    }
+  }
+}
+
+/** A question changes nothing, so it may be asked again. Rejects like `any`, or with `CallRefusedError`. */
+export function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
+  return inAny(any, async (session) => ({ session, report: await session.ask(query) }))
+}

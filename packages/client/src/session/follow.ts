@@ -1,0 +1,92 @@
+/**
+ * Finds other nodes for a program that was given one address. The program needs them for backups of its locks, and
+ * when its node leaves.
+ */
+import type { NodeStatus } from '@holdfast/session'
+import { isLoopback, readLoopbackToken } from '@holdfast/transport-ws'
+import { introductionOf } from '../base/program.ts'
+import { createPortOpener, type DialOptions } from '../connection/dial.ts'
+import type { Session } from './session.ts'
+
+/** How many other nodes a program knows at most. */
+const OTHERS_MAX = 4
+
+/** Further addresses of the cluster. */
+export interface OtherNodes {
+  /**
+   * The addresses at which a node has accepted this program, each with its token. A later process at such an address
+   * may belong to another cluster, so the program must not look for that one's token.
+   */
+  readonly tokens: ReadonlyMap<string, string>
+  /**
+   * Forgets the nodes that are no members, and tries out new ones. Resolves when an address is known, or when all
+   * have failed.
+   */
+  learn(status: NodeStatus, signal: AbortSignal): Promise<void>
+}
+
+/** Rejects when the session ends before the answer. */
+export async function statusAt(session: Session): Promise<NodeStatus> {
+  const { status } = await session.ask({ kind: 'query', what: 'status' })
+  if (status === undefined) throw new Error('the answer of the node has no status')
+  return status
+}
+
+interface FollowOptions extends DialOptions {
+  /** The name of this program. */
+  readonly name?: string
+}
+
+export function createOtherNodes(given: string, options: FollowOptions): OtherNodes {
+  const tokens = new Map<string, string>()
+  const note = async (address: string, signal: AbortSignal): Promise<void> => {
+    const token = options.token ?? (await readLoopbackToken(address))
+    if (token === undefined) throw new Error(`there is no token for ${address}`)
+    if (!tokens.has(address)) await tryOut(address, { ...options, token }, signal)
+    tokens.set(address, token)
+  }
+  return {
+    tokens,
+    async learn(status, signal) {
+      const others = otherAddresses(given, status, [...tokens.keys()])
+      for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
+      const chosen = [...new Set([...tokens.keys(), ...others])].slice(0, OTHERS_MAX)
+      const first = Promise.any(chosen.map((address) => note(address, signal)))
+      await first.catch(() => undefined)
+    },
+  }
+}
+
+/**
+ * The addresses of the other members, for a program that was given only this one. Through a tunnel, the loopback
+ * addresses of the members would lead to other processes. So they count only if the given address is one of them,
+ * or was so before: then `known` has such an address.
+ */
+export function otherAddresses(
+  given: string,
+  { members }: NodeStatus,
+  known: readonly string[] = [],
+): readonly string[] {
+  const own = new URL(given)
+  const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
+  const isHere = ({ hostname }: URL): boolean => isLoopback(hostname)
+  const isOwn = (url: URL): boolean =>
+    url.pathname === own.pathname &&
+    (url.host === own.host ||
+      (own.hostname === 'localhost' && isHere(url) && url.port === own.port))
+  const isLocal = (isHere(own) && all.some(isOwn)) || known.some((one) => isHere(new URL(one)))
+  return all
+    .filter((url) => !isOwn(url) && (isLocal || !isHere(url)))
+    .map(({ origin, pathname }) => (pathname === '/' ? origin : origin + pathname))
+}
+
+/**
+ * Resolves when a node at that address accepts this program. Behind a load balancer none may answer. The search for
+ * a session must not dial such an address, because that would use up the time in which the node leaves.
+ */
+async function tryOut(address: string, options: FollowOptions, signal: AbortSignal): Promise<void> {
+  const port = await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
+  // The log of that node has this session, too.
+  port.send(introductionOf(options.name))
+  port.close('the address was only tried out')
+}

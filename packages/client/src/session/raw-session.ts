@@ -1,0 +1,170 @@
+/**
+ * A session for tools. It sends the calls of the lock engine as they are, and returns every event. It opens no
+ * further session and keeps no state of locks. Applications should use a `Cluster`.
+ *
+ * The session pings by itself. It holds a grant back while it is not trusted. It reports a lost lock before the
+ * cluster can grant that lock again.
+ */
+
+import { unreachable } from '@holdfast/primitives'
+import type {
+  Opened,
+  OwnCall,
+  SessionCall,
+  SessionEnd,
+  SessionEvent,
+  SessionInput,
+  SessionPort,
+} from '@holdfast/session'
+import { CLIENT_LIMITS } from '@holdfast/session'
+import { queueMicrotask } from '@holdfast/transport/timers'
+import type { ClusterOptions } from './cluster-options.ts'
+import { type HandedOn, type SessionClock, SessionDriver } from './session-driver.ts'
+import { systemClock } from './system-clock.ts'
+
+/** The calls that a tool can make. The session makes the others itself. */
+export type RawCall = Exclude<SessionCall, OwnCall | { kind: 'save' }>
+
+/** A call before its number is known. */
+export type NumberlessCall = RawCall extends infer Call
+  ? Call extends RawCall
+    ? Omit<Call, 'call'>
+    : never
+  : never
+
+/** The events that a tool gets. `onEnd` reports the end of the session. No other session continues it. */
+export type RawEvent = Exclude<
+  SessionEvent,
+  {
+    kind:
+      | 'opened'
+      | 'pong'
+      | 'closed'
+      | 'inherited'
+      | 'continued'
+      | 'moving'
+      | 'revoking'
+      | 'saved'
+      | 'queued'
+  }
+>
+
+/** How a tool opens a session, and where it hears of events. */
+export interface RawSessionOptions {
+  /** Opens a port to a node. `createPortOpener` makes such a function. Called once. */
+  readonly openPort: ClusterOptions['openPort']
+  /** Gets each event as soon as the tool may trust it, in order. */
+  readonly onEvent: (event: RawEvent) => void
+  /**
+   * Called at the end of the session. Before that, each held lock has had the event `lost`, and each pending
+   * call on a lock has ended as `lost`. Calls that name no lock get no answer.
+   */
+  readonly onEnd: (end: SessionEnd) => void
+  /** The name of the tool in lists of sessions and locks. Default: the name of its file. */
+  readonly name?: string
+  /** Aborts the attempt to open the session. It does not end an open session. */
+  readonly signal?: AbortSignal
+  /** Default: the clocks of this machine. */
+  readonly clock?: SessionClock
+}
+
+/** An open session of a tool. */
+export interface RawSession {
+  readonly opened: Opened
+  /** The reason for its end; `undefined` while it is open. */
+  readonly ended: SessionEnd | undefined
+  /**
+   * Sends the call, and returns its number. No event comes before `send` returns. The caller chooses the number
+   * of a lock: whole, above 0, and never used before in the session. After the end of the session a call on a
+   * lock ends as `lost`.
+   */
+  send(call: NumberlessCall): number
+  /** Ends the session and frees its locks. `onEnd` then gets the reason `asked`. Idempotent. */
+  close(): void
+}
+
+/**
+ * Opens a session. Resolves when the node has answered the first ping. Rejects with the error of `openPort`, or
+ * with `SessionClosedError` when the session ended before that answer. `onEnd` is not called in that case.
+ */
+export async function openRawSession(options: RawSessionOptions): Promise<RawSession> {
+  const port = await options.openPort(options.signal)
+  const session = new ToolSession(port, options)
+  await session.begin()
+  return session
+}
+
+class ToolSession extends SessionDriver implements RawSession {
+  readonly #onEvent: (event: RawEvent) => void
+  readonly #onEnd: (end: SessionEnd) => void
+  /** Events that came during `send`. The tool gets them after it has the number of its call. */
+  #early: HandedOn[] | undefined
+
+  constructor(port: SessionPort, options: RawSessionOptions) {
+    const { onEvent, onEnd, name, clock = systemClock() } = options
+    super({ port, limits: CLIENT_LIMITS, clock, name })
+    this.#onEvent = onEvent
+    this.#onEnd = onEnd
+  }
+
+  send(numberless: NumberlessCall): number {
+    const call = { ...numberless, call: this.nextNumber() } as RawCall
+    const early: HandedOn[] = []
+    this.#early = early
+    this.put({ kind: 'call', call } as SessionInput)
+    this.#early = undefined
+    if (early.length > 0) {
+      queueMicrotask(() => {
+        for (const output of early) this.#execute(output)
+      })
+    }
+    return call.call
+  }
+
+  protected hear(output: HandedOn): void {
+    if (this.#early === undefined) this.#execute(output)
+    else this.#early.push(output)
+  }
+
+  #execute(output: HandedOn): void {
+    switch (output.kind) {
+      case 'completed':
+        this.#onEvent(output.completion)
+        break
+      case 'answered':
+        if (output.answer !== undefined && output.answer.kind !== 'saved')
+          this.#onEvent(output.answer)
+        break
+      case 'blocking':
+        this.#onEvent({ kind: 'blocking', lock: output.lock, mode: output.mode })
+        break
+      case 'unlocked':
+      case 'moved':
+      case 'adrift':
+      case 'second-session':
+      case 'back-up':
+      case 'drop-backups':
+      case 'no-backups':
+      case 'backup-blocks':
+      case 'room':
+        // These outputs are ignored. The completion reports an unlock already, and a tool needs no `room`. No
+        // session continues this one.
+        break
+      case 'lost':
+        this.#onEvent({ kind: 'lost', lock: output.lock })
+        break
+      case 'recovery':
+        this.#onEvent(output.recovery)
+        break
+      case 'leaving':
+        this.#onEvent(output)
+        break
+      case 'ended':
+        // If the session was never open, `begin` reports its end.
+        if (this.wasOpen) this.#onEnd(output.end)
+        break
+      default:
+        unreachable(output)
+    }
+  }
+}

@@ -1,10 +1,14 @@
 import { type Check, isShape } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
-import type { AcquireOptions } from '../lock/request-options.ts'
 import { isSignal, isTimeLeft } from './check-options.ts'
 
 /** Limits the whole time of a call that waits several times. */
-export type WaitOptions = Pick<AcquireOptions, 'signal' | 'timeoutMs'>
+export interface WaitOptions {
+  /** Ends the call while it waits. */
+  readonly signal?: AbortSignal
+  /** How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. */
+  readonly timeoutMs?: number
+}
 
 /** Refuses all other options of `acquire`: `mode`, `owner` or `range` would let in callers whom a recipe must keep out. */
 export const isWaitOptions: Check<WaitOptions> = isShape<WaitOptions>(

@@ -18,6 +18,18 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['inspect'],
     ['engine', 'script'],
   ],
+  'packages/client/src': [
+    ['base'],
+    ['connection'],
+    ['session'],
+    ['lock'],
+    ['keeper'],
+    ['lockspace'],
+    ['cluster'],
+    ['recipes', 'web-locks', 'deprecated-subpaths'],
+  ],
+  'apps/node/src': [['machine'], ['gateway'], ['options'], ['host'], ['http'], ['run'], ['daemon']],
+  'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story'], ['commands']],
   'tooling/swarm/src': [
     ['base'],
     ['checkers'],

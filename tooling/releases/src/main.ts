@@ -4,10 +4,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { entriesOf, HERE, RECORDS } from './checkout.ts'
-import { declaredNames } from './declared-names.ts'
-import { writeNames } from './names.ts'
-import { servedNames } from './served-names.ts'
+import { entriesOf, HERE, RECORDS } from './checkout/checkout.ts'
+import { declaredNames } from './names/declared-names.ts'
+import { writeNames } from './names/names.ts'
+import { servedNames } from './names/served-names.ts'
 
 const [release, checkout = HERE] = process.argv.slice(2)
 const root = resolve(checkout)
@@ -15,7 +15,7 @@ const declared = await declaredNames(root)
 const names = writeNames({ ...declared, ...(await servedNames(root, declared)) })
 if (release === undefined) process.stdout.write(names)
 else {
-  const { writeTypes } = await import('./write-types.ts')
+  const { writeTypes } = await import('./types/write-types.ts')
   const folder = join(RECORDS, release)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'names.txt'), names)

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { entriesOf } from '../src/checkout.ts'
-import { findTypeBreaks } from '../src/compare-types.ts'
-import { findNameBreaks } from '../src/names.ts'
-import { writeTypes } from '../src/write-types.ts'
+import { entriesOf } from '../src/checkout/checkout.ts'
+import { findNameBreaks } from '../src/names/names.ts'
+import { findTypeBreaks } from '../src/types/compare-types.ts'
+import { writeTypes } from '../src/types/write-types.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-breaks-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -1,7 +1,7 @@
 /** Finds what today's exports break of the exports of a release. */
 import { join } from 'node:path'
 import ts from 'typescript'
-import { type Entry, HERE } from './checkout.ts'
+import { type Entry, HERE } from '../checkout/checkout.ts'
 import { compile, isValue, moduleOf, targetOf } from './compiler.ts'
 import { type Exemptions, TypeWalk } from './type-walk.ts'
 

@@ -1,7 +1,7 @@
 /** Reads the commands, flags, settings and variables of a built checkout. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { importFrom } from './checkout.ts'
+import { importFrom } from '../checkout/checkout.ts'
 import { type Names, NEEDED } from './names.ts'
 
 /** What this file reads of a command of commander. */

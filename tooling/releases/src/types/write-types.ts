@@ -1,6 +1,6 @@
 /** Writes the public types of a release as one declaration file: a line for each name, no comments. */
 import ts from 'typescript'
-import type { Entry } from './checkout.ts'
+import type { Entry } from '../checkout/checkout.ts'
 import { compile, isForeign, isValue, moduleOf, targetOf } from './compiler.ts'
 
 const printer = ts.createPrinter({ removeComments: true })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { promisify } from 'node:util'
-import { commandOf, importFrom } from './checkout.ts'
+import { commandOf, importFrom } from '../checkout/checkout.ts'
 import { wordsIn } from './declared-names.ts'
 import type { Names } from './names.ts'
 

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 /** The checkout that this tool is in. */
-export const HERE: string = join(import.meta.dirname, '../../..')
+export const HERE: string = join(import.meta.dirname, '../../../..')
 
 /** Has a folder for each release. */
-export const RECORDS: string = join(import.meta.dirname, '../records')
+export const RECORDS: string = join(import.meta.dirname, '../../records')
 
 /** What a user can import. */
 export interface Entry {

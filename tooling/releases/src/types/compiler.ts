@@ -1,7 +1,7 @@
 /** What the writer and the reader of a record need from the TypeScript compiler. */
 import { join } from 'node:path'
 import ts from 'typescript'
-import { HERE } from './checkout.ts'
+import { HERE } from '../checkout/checkout.ts'
 
 /** The files of the disk are parsed once for all releases. */
 const parsed = new Map<string, ts.SourceFile | undefined>()

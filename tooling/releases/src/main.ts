@@ -15,7 +15,7 @@ const declared = await declaredNames(root)
 const names = writeNames({ ...declared, ...(await servedNames(root, declared)) })
 if (release === undefined) process.stdout.write(names)
 else {
-  const { writeTypes } = await import('./types/write-types.ts')
+  const { writeTypes } = await import('./declarations/write-types.ts')
   const folder = join(RECORDS, release)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'names.txt'), names)

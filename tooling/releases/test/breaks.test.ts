@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { entriesOf } from '../src/checkout/checkout.ts'
+import { findTypeBreaks } from '../src/declarations/compare-types.ts'
+import { writeTypes } from '../src/declarations/write-types.ts'
 import { findNameBreaks } from '../src/names/names.ts'
-import { findTypeBreaks } from '../src/types/compare-types.ts'
-import { writeTypes } from '../src/types/write-types.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-breaks-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { entriesOf, HERE, RECORDS } from '../src/checkout/checkout.ts'
+import { findTypeBreaks } from '../src/declarations/compare-types.ts'
+import { accepted, exemptions } from '../src/declarations/exemptions.ts'
 import { findNameBreaks } from '../src/names/names.ts'
-import { findTypeBreaks } from '../src/types/compare-types.ts'
-import { accepted, exemptions } from '../src/types/exemptions.ts'
 
 const entries = entriesOf(HERE)
 // Processes of their own load the built packages. This one would load the sources.

@@ -51,7 +51,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
   'tooling/mutation/src': [['results'], ['plugins']],
-  'tooling/releases/src': [['checkout'], ['names', 'types']],
+  'tooling/releases/src': [['checkout'], ['names', 'declarations']],
   'tooling/tidy/src': [['read'], ['rules']],
 }
 

@@ -92,18 +92,6 @@ export const harmless: readonly Harmless[] = [
     reason: 'writes the value that is there',
   },
   {
-    file: 'paxos/acceptor.ts',
-    original: 'view.clusterId === present.clusterId',
-    replacements: ['true'],
-    reason: 'receive.ts refuses each message that carries a view of another cluster',
-  },
-  {
-    file: 'paxos/leadership.ts',
-    original: '!current.granted.includes(from.node)',
-    replacements: ['true'],
-    reason: 'a quorum counts a voter once, however often it is named',
-  },
-  {
     file: 'paxos/leadership.ts',
     original: "current.kind === 'leader'",
     replacements: ['false'],
@@ -226,12 +214,6 @@ export const harmless: readonly Harmless[] = [
     reason: 'the machine wakes once more, a millisecond later',
   },
   {
-    file: '/start.ts',
-    original: "''",
-    replacements: ['"Stryker was here!"'],
-    reason: 'any identity will do that no other disk has',
-  },
-  {
     file: '.ts',
     original: /^'(nominate|duplicate|refused)'$/,
     replacements: ['""'],
@@ -303,12 +285,6 @@ export const harmless: readonly Harmless[] = [
     original: 'times.length === 0',
     replacements: ['false'],
     reason: 'sets an alarm that never rings',
-  },
-  {
-    file: '/heartbeat.ts',
-    original: 'memberOf(view, founder) !== undefined',
-    replacements: ['false'],
-    reason: 'the founder hears the same heartbeat twice',
   },
   {
     file: '.ts',

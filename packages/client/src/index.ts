@@ -69,7 +69,7 @@ export type {
   ConvertOptions,
   UnlockFlags,
   UnlockOptions,
-} from './lock/options.ts'
+} from './lock/granted-lock-options.ts'
 export type {
   AcquireOptions,
   AcquireOrphanOptions,
@@ -86,7 +86,7 @@ export type {
   RecoveryNews,
 } from './lockspace/open-lockspace.ts'
 export type { ClusterOptions, LeavingNode } from './session/cluster-options.ts'
-export type { OtherNodes } from './session/follow.ts'
+export type { OtherNodes } from './session/other-nodes.ts'
 export type {
   NumberlessCall,
   RawEvent,

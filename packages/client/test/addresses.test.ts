@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { readAddresses } from '../src/connection/addresses.ts'
-import { otherAddresses } from '../src/session/follow.ts'
+import { otherAddresses } from '../src/session/other-nodes.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],

@@ -3,7 +3,7 @@ import { assertOptions } from '../base/check-options.ts'
 import { readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, dialOnce } from '../connection/dial.ts'
 import { createThreadDial } from '../connection/thread/dial-in-thread.ts'
-import { createOtherNodes } from '../session/follow.ts'
+import { createOtherNodes } from '../session/other-nodes.ts'
 import { type Cluster, createCluster } from './cluster.ts'
 import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '@holdfast/transport-ws'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
-import { Turns } from '../base/turns.ts'
+import { Turns } from '../base/task-queue.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 

@@ -5,7 +5,7 @@
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { BACK_UP_MS, type BackUpOptions } from './back-up.ts'
-import type { ConvertOptions } from './options.ts'
+import type { ConvertOptions } from './granted-lock-options.ts'
 
 type Limits = Pick<ConvertOptions, 'signal' | 'timeoutMs'>
 

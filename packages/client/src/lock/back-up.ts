@@ -2,7 +2,7 @@
 import { isShape, type Millis } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions, isTimeLeft } from '../base/check-options.ts'
-import type { EnqueuedLock } from './handle.ts'
+import type { EnqueuedLock } from './lock-record.ts'
 
 /** How long a program waits for the backup of a lock. */
 export interface BackUpOptions {

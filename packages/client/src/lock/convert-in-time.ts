@@ -14,9 +14,9 @@ import { performance } from '@holdfast/transport/timers'
 import { LockInDoubtError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import { untilAbort } from '../base/on-abort.ts'
-import type { EnqueuedLock } from './handle.ts'
+import type { EnqueuedLock } from './lock-record.ts'
 import type { Completion } from './lock-handle.ts'
-import type { ConvertFlags, ConvertOptions } from './options.ts'
+import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
 
 /** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
 const LATER_MS = 100

@@ -19,8 +19,8 @@ import { KeptUses } from '@holdfast/session'
 import { type Name, nameOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import type { Session } from '../session/session.ts'
-import { EnqueuedLock } from './handle.ts'
-import type { KeptBy } from './handle-parts.ts'
+import { EnqueuedLock } from './lock-record.ts'
+import type { KeptBy } from './lock-record-parts.ts'
 import type { AcquireOptions } from './request-options.ts'
 
 /**

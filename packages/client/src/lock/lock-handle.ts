@@ -7,7 +7,7 @@ import type {
   ResourceName,
   ValueBlock,
 } from '@holdfast/session'
-import type { CancelFlags, ConvertFlags, UnlockFlags } from './options.ts'
+import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 
 /** The completion of a call on a lock, and the kind of that call. */
 export type Completion = Omit<CompletionEvent, 'kind'> & { readonly of: LockCall['kind'] }

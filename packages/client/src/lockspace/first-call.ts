@@ -1,8 +1,8 @@
 /** Turns the options of a program into a lock, and into the call that asks for it. */
 import { textOfName } from '@holdfast/session'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
-import { EnqueuedLock } from '../lock/handle.ts'
-import type { FirstCall } from '../lock/handle-parts.ts'
+import { EnqueuedLock } from '../lock/lock-record.ts'
+import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
 import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'

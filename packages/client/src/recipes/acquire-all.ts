@@ -18,7 +18,7 @@ import { abortWith } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './inside.ts'
+import { acquireInside, runInsideRecipe } from './nested-calls.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */

@@ -17,7 +17,7 @@ import { abortingWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts
 import type { Lock } from '../lock/lock.ts'
 import { json } from '../lock/values.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './inside.ts'
+import { acquireInside, runInsideRecipe } from './nested-calls.ts'
 
 /** The program that leads at present. */
 export interface Leader {

@@ -14,7 +14,7 @@ import { assertOptions, assertWork } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runAndUnlock } from './inside.ts'
+import { acquireInside, runAndUnlock } from './nested-calls.ts'
 
 /** A lock for many readers or one writer. */
 export interface ReadWriteLock {

@@ -19,7 +19,7 @@ import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './inside.ts'
+import { acquireInside, runInsideRecipe } from './nested-calls.ts'
 import { RunMark } from './run-mark.ts'
 
 /** How long other programs stay away from a job. */

@@ -15,7 +15,7 @@ import { LockTimeoutError } from '../base/errors.ts'
 import { nameOf } from '../base/name.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { runAndUnlock, unlessCircular } from './inside.ts'
+import { runAndUnlock, unlessCircular } from './nested-calls.ts'
 import { nameBeside } from './name-beside.ts'
 
 /** The size of a semaphore. */

@@ -27,7 +27,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-hears-late',
-    file: 'packages/client/src/lock/handle.ts',
+    file: 'packages/client/src/lock/lock-record.ts',
     find: "call.kind === 'unlock' && call.subtree !== undefined",
     replace: 'false',
     note: 'a lock counts as held until the unlock of its subtree has its answer, and another program has it by then',
@@ -150,7 +150,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'silent-signal',
-    file: 'packages/client/src/lock/handle.ts',
+    file: 'packages/client/src/lock/lock-record.ts',
     find: '    this.abort()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
     note: 'the signal of a lost lock aborts only when the program reads it',

@@ -18,7 +18,7 @@ import {
 import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { ConnectError } from '../../base/errors.ts'
 import { dialOnce } from '../dial.ts'
-import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-words.ts'
+import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-messages.ts'
 
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
 const PATIENT_PAUSES = 1.25

@@ -8,7 +8,7 @@ import type { StandInLimits } from '@holdfast/session'
 import { ConnectError } from '../../base/errors.ts'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { threadFlags } from './thread-flags.ts'
-import type { DialOrder, FirstWord } from './thread-words.ts'
+import type { DialOrder, FirstWord } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
 /** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */

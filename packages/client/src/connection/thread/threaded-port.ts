@@ -3,7 +3,7 @@ import { receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
-import type { DialOrder, FromThread, ToThread } from './thread-words.ts'
+import type { DialOrder, FromThread, ToThread } from './thread-messages.ts'
 
 /** So long the last calls may take to the socket. They take far less than a millisecond as a rule. */
 const LAST_CALLS_MS = 200

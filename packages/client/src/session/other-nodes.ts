@@ -4,7 +4,7 @@
  */
 import type { NodeStatus } from '@holdfast/session'
 import { isLoopback, readLoopbackToken } from '@holdfast/transport-ws'
-import { introductionOf } from '../base/program.ts'
+import { introductionOf } from '../base/introduction.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'
 import type { Session } from './session.ts'
 

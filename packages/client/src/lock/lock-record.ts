@@ -16,10 +16,10 @@ import { rangeOf } from '../base/name.ts'
 import { ContextAbortController, inContext, tellCallback } from '../base/tell-callback.ts'
 import type { MovableLockListener, Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
-import type { FirstCall, HandleCallbacks, KeptBy, Phase, Rare } from './handle-parts.ts'
-import { newerToken } from './handle-parts.ts'
+import type { FirstCall, HandleCallbacks, KeptBy, Phase, Rare } from './lock-record-parts.ts'
+import { newerToken } from './lock-record-parts.ts'
 import { type Completion, completionOf, type LockHandle } from './lock-handle.ts'
-import type { CancelFlags, ConvertFlags, UnlockFlags } from './options.ts'
+import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { isInVain, TreePlace } from './tree-place.ts'
 
 /** The object behind each lock. `Lock` shows a part of it. */

@@ -12,7 +12,9 @@ const weekMs = 7 * 24 * 3_600_000
 
 const cluster = await connect(HOLDFAST_ADDRESS)
 const isMine = await runOnce(cluster.lockspace('jobs'), 'clean-up', cleanUp, {
-  atLeastMs: Number(seconds) * 1_000,
+  atLeastMs: 2 * Number(seconds) * 1_000,
+  // The timer started this process. A slow `connect` then fails the call, instead of running the job again.
+  dueAt: performance.timeOrigin,
   // The other machines wait, and one of them goes on when this one dies.
   takeOver: true,
 })

@@ -23,6 +23,19 @@ describe('the guide shows code that is run below', () => {
   })
 })
 
+test('the excerpts of programs.md stand in examples that are run', () => {
+  const examples = [
+    'examples/nightly-job.ts',
+    '../../packages/client/examples/swap.ts',
+    '../../packages/client/examples/few-exports.ts',
+  ]
+    .map((name) => withoutIndent(readFile(name).replace(/^ *\/\/.*\n/gm, '')))
+    .join('\n')
+  const excerpts = [...readFile('programs.md').matchAll(/^```ts\n(?!\/\/|import )(.*?)^```$/gms)]
+  expect(excerpts).toHaveLength(3)
+  for (const [, code = ''] of excerpts) expect(examples).toContain(withoutIndent(code))
+})
+
 describe('the code of the guide, on a cluster of one', () => {
   test('a handle, a reader', async () => {
     await using room = await openRoom()

@@ -26,7 +26,7 @@ beforeEach(async () => {
 
 const kinds = (): readonly string[] => node.calls.map(({ kind }) => kind)
 
-describe('the examples of the README', () => {
+describe('the examples of the manual', () => {
   test('count-up.ts counts', async () => {
     const lock = await cluster.lockspace('n').acquire('invoice', { mode: 'NL', useValue: true })
     expect([await countUp(lock), await countUp(lock), await countUp(lock)]).toEqual([1n, 2n, 3n])

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-test('the example of the README runs: nothing is lost, and tokens rise', async () => {
+test('alone.ts runs without a node: nothing is lost, and tokens rise', async () => {
   const file = fileURLToPath(new URL('../examples/alone.ts', import.meta.url))
   const args = ['--conditions=@holdfast/source', file]
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args)

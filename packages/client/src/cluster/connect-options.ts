@@ -22,6 +22,10 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
    * How long this program may block its event loop without losing its locks, ms. Above 0 the connection gets a
    * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
    * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
+   *
+   * A blocked program gives no lock back when others want it, and opens no other session. With their backups its locks
+   * survive the death of one node. A node that stops in order waits for the program, for up to a minute.
+   * After `enqueue`, or the conversion of a lock with locks below it, the program must run for a second before it blocks.
    */
   readonly mayBlockMs?: Millis
   /**

@@ -32,7 +32,8 @@ export interface OpenLockspaceOptions {
   readonly attributes?: Partial<SpaceAttributes>
   /**
    * Called when the members of the cluster change. The news tell what was stopped, what was lost, and when all
-   * goes on. Not called while there is no session.
+   * goes on. Not called while there is no session. A program that opens the lockspace during a recovery hears the
+   * steps that it has missed. The news count all members, whether they have the lockspace open or not.
    */
   readonly onRecovery?: (recovery: RecoveryNews) => unknown
   /**

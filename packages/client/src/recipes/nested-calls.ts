@@ -3,6 +3,7 @@
  *
  * Such a call is harmless unless the function awaits it. The asynchronous context tells which functions a call comes
  * from. Only the asynchronous stack trace tells whether they await it. Where a trace does not show that, the call waits on.
+ * A trace shows no wait through a callback or a shared promise, and under Bun none at all.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { isCompatible } from '@holdfast/lock-engine/rules'

@@ -1,4 +1,4 @@
-# What the commands of operating.md and one-machine.md find on a real machine, played by this one: the command, and a
+# What the commands of operating.md find on a real machine, played by this one: the command, and a
 # systemd that does with the unit what it says.
 node() { "$NODE" --conditions=@holdfast/source "$COMMAND" "$@"; }
 holdfast() { node "$@"; }

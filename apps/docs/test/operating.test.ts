@@ -14,8 +14,21 @@ import { parse, parseAllDocuments } from 'yaml'
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 
-/** Runs the commands of a page. Resolves with the output of each block. */
-async function follow(page: string): Promise<readonly string[]> {
+/** The commands of the page, by the heading of their section. */
+const sections = read('operating.md')
+  .split(/^##+ /m)
+  .map((text) => ({
+    heading: text.slice(0, text.indexOf('\n')),
+    commands: [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block).join(''),
+  }))
+  .filter(({ commands }) => commands !== '')
+const isAlone = ({ heading }: { heading: string }) => heading === 'One machine'
+
+/** The machines that die before a section. */
+const lost = { 'Replace a machine': 'n3', 'When most disks are lost': 'n1 n2' }
+
+/** Runs the commands of these sections. Resolves with the output of each, by its heading. */
+async function follow(chosen: typeof sections): Promise<Record<string, string>> {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-operating-'))
   const [port = 0, httpPort = 0] = [await getPort(), await getPort()]
   const here = (text: string): string =>
@@ -25,11 +38,8 @@ async function follow(page: string): Promise<readonly string[]> {
       .replaceAll('/var/lib/holdfast', join(root, 'lib'))
       .replaceAll(':7400', `:${port}`)
       .replaceAll('7500', String(httpPort))
-  const blocks = [...read(page).matchAll(/^```sh\n(.*?)^```/gms)]
-  const script = blocks
-    .map(([, commands = '']) => here(commands))
-    .map((text) => (text.includes('found-anew') ? `lose_machines n1 n2\n${text}` : text))
-    .map((text) => (text.includes('n3 127.0.0.3 true') ? `lose_machines n3\n${text}` : text))
+  const script = chosen
+    .map(({ heading, commands }) => `lose_machines ${lost[heading] ?? ''}\n${here(commands)}`)
     .join('\necho "== done"\n')
   const environment = {
     PATH: process.env['PATH'],
@@ -55,30 +65,30 @@ async function follow(page: string): Promise<readonly string[]> {
   const [code] = await once(shell, 'close')
   expect(code, said).toBe(0)
   const parts = said.split('== done')
-  expect(parts).toHaveLength(blocks.length)
+  expect(parts).toHaveLength(chosen.length)
   rmSync(root, { recursive: true, force: true })
-  return parts
+  return Object.fromEntries(chosen.map(({ heading }, index) => [heading, parts[index]]))
 }
 
 /** Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
 test.runIf(process.platform === 'linux')(
-  'the commands of the page do what it says, from the first node to the last move',
+  'the commands of the page do what it says, from the first node to the loss of most disks',
   async () => {
-    const parts = await follow('operating.md')
-    expect(parts[3]).toMatch(/^n3#\d+ .* member/m)
-    expect(parts[3]).toContain('the lock is mine')
-    expect(parts[6]).toMatch(/^n4#\d+ .* member/m)
-    expect(parts[8]).not.toMatch(/^n4(#\d+)? .* wss:/m)
-    expect(parts[9]).toMatch(/^n2#\d+ .*127\.0\.0\.12:/m)
-    expect(parts[11]).toMatch(/^n1#\d+ .*\nn3#\d+ /m)
-    expect(parts[13]).toMatch(/at most 3 nodes vote; ties go to n1/)
-    expect(parts[14]).toContain('all nodes use the timing wan')
-    expect(parts[15]).toContain('has read its certificates again')
+    const parts = await follow(sections.filter((section) => !isAlone(section)))
+    expect(parts['Three machines']).toMatch(/^n3#\d+ .* member/m)
+    expect(parts['Three machines']).toContain('the lock is mine')
+    expect(parts['Add a node']).toMatch(/^n4#\d+ .* member/m)
+    expect(parts['Remove a node']).not.toMatch(/^n4(#\d+)? .* wss:/m)
+    expect(parts['Move a node']).toMatch(/^n2#\d+ .*127\.0\.0\.12:/m)
+    expect(parts['When most disks are lost']).toMatch(/^n1#\d+ .*\nn3#\d+ /m)
+    expect(parts['Choose the voters']).toMatch(/at most 3 nodes vote; ties go to n1/)
+    expect(parts['Change the timing']).toContain('all nodes use the timing wan')
+    expect(parts['Renew a certificate']).toContain('has read its certificates again')
   },
 )
 
 test.runIf(process.platform === 'linux')('the commands for one machine give a lock', async () => {
-  expect(await follow('one-machine.md')).toEqual([expect.stringContaining('the lock is mine')])
+  expect((await follow(sections.filter(isAlone)))['One machine']).toContain('the lock is mine')
 })
 
 test('systemd finds no fault in the unit that it would understand', () => {

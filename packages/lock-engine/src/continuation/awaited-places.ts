@@ -6,6 +6,13 @@
  * node names the placeholder in `session-wait`, which may come before or after that request. With both in hand, the heir's
  * node repeats the request and names the placeholder. The master then moves the request up (`../master/places.ts`). So a
  * program never names a place itself.
+ *
+ * A waiting conversion always goes to the tail. A request stays there in these cases:
+ * - Its former node has died, or its connection has ended with `outliveMs` 0.
+ * - The request is `persistent`, and its node restarts alone.
+ * - The program does not reach another node and repeat the request in time, which is at most 3 s.
+ * - A second connection breaks during the move, or the next node begins to leave just then.
+ * - A node of the previous release takes part in the move.
  */
 
 import type { HolderTable } from '../holder/holder-table.ts'

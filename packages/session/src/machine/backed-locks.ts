@@ -9,6 +9,14 @@
  *
  * In a *look*, which comes with a ping, the session searches its locks for those without a backup. `young-locks.ts` finds a
  * few of these locks sooner. `backup-order.ts` has the rules for the calls that wait.
+ *
+ * A lock has no backup, and is lost with its node, in these cases:
+ * - The lock is too young. In a program with many or very short locks, it waits for the next look.
+ * - The program reaches no second node, or that node refuses one of its lockspaces.
+ * - The program has blocked its event loop since the grant, or within a second of `enqueue` or of converting a parent.
+ * - A conversion of the lock, or of one above it, has just begun, been cancelled or been granted.
+ * - A waiting conversion gives something up or has `demote`. Or it uses the value of a writer with an owner or a range.
+ * - The lock has moved or was adopted, and its former node has neither let go nor left the view.
  */
 import type { Instant, Millis, NumberMap } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'

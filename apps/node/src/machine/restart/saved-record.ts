@@ -22,6 +22,24 @@
  *   locks. And no start restores orphans from a record that a later start has written.
  * - K7: A start may stop while programs still trust the locks that it has restored. It then leaves the record as it is, or
  *   saves all these locks again for at least as long.
+ *
+ * Limits of a stop in order:
+ * - Programs with few locks are saved first, and orphans last. A program gets all its locks saved, or only the persistent ones.
+ * - The record must be on the disk within 3 s after the time to drain. So a slow disk can cost the locks.
+ * - A session lease below 10 s leaves less time for the restart. So does a large record, which takes seconds to restore.
+ * - Orphans are lost when the next start ends before it has logged `locks-restored`.
+ * - No other node can join while the next start keeps saved locks.
+ *
+ * Limits of saving ahead of a crash:
+ * - Waiting requests, orphans and locks that came after the last renewal are lost. The node lists the others with new tokens.
+ * - While the disk fails, the node logs `store-failed` and goes on granting, and `lock.backUp()` gives false.
+ * - The node refuses all programs for up to 10 s when a saved program outgrows the limit or takes a persistent lock.
+ *   It also does so after `end-session` for a saved program that does not answer. A stop in that time costs the others their locks.
+ * - The node saves nothing for 10 s after it has heard another node, or until all programs are back after a restart.
+ *
+ * The next start must find this record, or its mark (`host/saved-mark.ts`). A new container may have lost both. So a node with an
+ * empty folder also waits when the folders for marks are younger than 10 s. That needs a file system with times of creation.
+ * A node that listens for other machines has no mark, and cannot notice an older copy of its folder.
  */
 import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'

@@ -19,6 +19,7 @@ import type { NodeOptions, NodeTls } from '../options/options.ts'
 import { beginStart, type Start, type StartEnd } from './start.ts'
 import { renewTls, type StartOptions } from './way-in.ts'
 
+/** A node that runs in this process. */
 export interface Node extends AsyncDisposable {
   readonly name: NodeName
   /** The address that others dial. */
@@ -49,6 +50,7 @@ export interface Node extends AsyncDisposable {
   readonly stopped: Promise<StartEnd>
 }
 
+/** The options of `node.connect`. */
 export interface LocalConnectOptions
   extends Pick<ClusterOptions, 'name' | 'reconnect' | 'onCallbackError'> {}
 

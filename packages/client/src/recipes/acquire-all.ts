@@ -36,6 +36,7 @@ const UNLOCK_MS = 100
 /** When the time is up, free locks have so many more ms for their grants, as in `acquire`. */
 const LATER_MS = 250
 
+/** The locks of one `acquireAll`, which are unlocked together. */
 export interface LockSet extends AsyncDisposable {
   /** A lock for each name, in the order of the given names. */
   readonly locks: readonly Lock[]

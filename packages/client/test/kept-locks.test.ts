@@ -126,12 +126,12 @@ describe('a kept lock', () => {
     expect(given.node.sessions).toBe(2)
   })
 
-  test('tells its present use, and no former one, that it was lost', async () => {
+  test('tells its present use, and no earlier one, that it was lost', async () => {
     const given = await setting()
     const number = await kept(given)
-    const former = await acquire(given)
-    await former.unlock()
-    const { signal } = former
+    const earlier = await acquire(given)
+    await earlier.unlock()
+    const { signal } = earlier
     const lock = await acquire(given)
     given.node.emit({ kind: 'lost', lock: number })
     expect([signal.aborted, lock.signal.aborted]).toEqual([false, true])
@@ -145,15 +145,15 @@ describe('a kept lock', () => {
     await expect(lock.unlock()).rejects.toMatchObject({ code: 'lock-lost' })
   })
 
-  test('hears nothing of what is said to a former use', async () => {
+  test('hears nothing of what is said to an earlier use', async () => {
     const given = await setting()
     const number = await kept(given)
-    const former = await acquire(given)
-    await former.unlock()
+    const earlier = await acquire(given)
+    await earlier.unlock()
     const lock = await acquire(given)
-    void former.handle.convert('NL')
+    void earlier.handle.convert('NL')
     expect((await given.node.next('convert')).lock).not.toBe(number)
-    void given.cluster.lockspace('orders').enqueue({ name: 'x', mode: 'EX', parent: former })
+    void given.cluster.lockspace('orders').enqueue({ name: 'x', mode: 'EX', parent: earlier })
     expect((await given.node.next('request')).parent).not.toBe(number)
     await lock.unlock()
     expect((await acquire(given)).token).toBe(103n)

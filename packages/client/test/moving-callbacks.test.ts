@@ -55,7 +55,7 @@ test('a program that stood still finds a backup in its socket, and a callback ca
   const told = new Promise((resolve) =>
     plain.signal.addEventListener('abort', () => resolve(backed.held)),
   )
-  // Only the promise of the second node outlasts the standstill.
+  // Only the trust in the second node outlasts the standstill.
   nodes.authorityMs = 600_000
   nodes.stalls = ({ node }, { kind }) => node === 'n1' || kind === 'inherited'
   backed.backUp().catch(() => undefined)

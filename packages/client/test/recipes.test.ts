@@ -147,7 +147,7 @@ describe('a semaphore', () => {
     const inside = await small.acquire()
     const waiting = small.request(({ name }) => name)
     await expect.poll(() => node.lockCount).toBe(3)
-    await using _formerTurn = await there.acquire('x/turn')
+    await using _oldTurn = await there.acquire('x/turn')
     const large = semaphore(here, 'x', { slots: 5 })
     expect(await large.request(({ name }) => name, { timeoutMs: 20_000 })).toBe('x/2')
     await inside.unlock()

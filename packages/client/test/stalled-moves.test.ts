@@ -61,7 +61,7 @@ test('a lock does not go on in the old mode of a backup whose session was not tr
   const cluster = await nodes.connect({ portsMax: 3, limits })
   const lock = await cluster.lockspace('s').acquire('a', { mode: 'NL' })
   await until(() => nodes.stalled.length > 0, 'the backup')
-  // The promise of the second node ends, while the first node renews its own.
+  // The trust in the second node ends, while the first node goes on answering pings.
   for (let step = 0; step < 3; step += 1) {
     nodes.skipped += 25_000
     const { pongs } = nodes

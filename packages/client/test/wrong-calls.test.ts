@@ -10,11 +10,11 @@ describe('a wrong call ends refused, and costs nothing else', () => {
     [{ moed: 'PR' }, 'mode'],
   ])('an acquire: %o', async (wrong, word) => {
     const given = await setting()
-    const kept = await granted(given)
+    const held = await granted(given)
     const acquiring = given.cluster.lockspace('orders').acquire('x', wrong as never)
     await expect(acquiring).rejects.toMatchObject({ code: 'lock-refused' })
     await expect(acquiring).rejects.toThrow(word)
-    expect([kept.held, given.node.sessions]).toEqual([true, 1])
+    expect([held.held, given.node.sessions]).toEqual([true, 1])
     expect(given.node.calls).toHaveLength(1)
   })
 

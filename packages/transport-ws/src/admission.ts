@@ -17,7 +17,7 @@ export interface AdmissionLimits extends DeprecatedLimits {
 
 const WISHED: AdmissionLimits = { strangersMax: 1_024, clientsMax: 10_000 }
 
-/** How many files the process keeps for itself: its record, its log, its connections to other nodes. */
+/** How many files the process keeps for itself: its saved state, its log, its connections to other nodes. */
 const FILES_KEPT = 128
 
 /**

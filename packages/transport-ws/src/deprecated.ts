@@ -15,7 +15,7 @@ export interface DeprecatedLimits {
 }
 
 /**
- * The former default limits.
+ * The default limits of an earlier release.
  * @deprecated Use `admissionLimits()`, which has today's defaults.
  */
 export const ADMISSION_LIMITS: Readonly<

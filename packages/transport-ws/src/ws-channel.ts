@@ -111,7 +111,7 @@ function createReading(webSocket: WebSocket, mailbox: Mailbox): Pick<Channel, 'p
       nextTick(() => {
         if (paused) return
         mailbox.resume()
-        // A kept frame may have made the receiver pause again.
+        // A queued frame may have made the receiver pause again.
         if (!paused) webSocket.resume()
       })
     },

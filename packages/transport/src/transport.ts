@@ -109,7 +109,7 @@ export interface Channel {
    */
   send(frame: Uint8Array): SendResult
   /**
-   * Sets the receiver of the channel's events. Earlier events are kept, and delivered in order. Call it once.
+   * Sets the receiver of the channel's events. Earlier events are queued, and delivered in order. Call it once.
    */
   receive(events: ChannelEvents): void
   /** How many bytes `send` has taken that are still in this process. */

@@ -25,7 +25,7 @@ function hasCode(value: unknown, code: string): boolean {
   return value instanceof Error && 'code' in value && value.code === code
 }
 
-function wordsOf({ reason, detail }: LockEnd | SessionEnd): string {
+function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
   const words = detail ?? (reason === 'asked' ? 'this program has called `close`' : undefined)
   return words === undefined ? reason : `${reason} (${words})`
 }
@@ -62,7 +62,7 @@ export class LockLostError extends LockError {
   readonly mayHaveWritten: boolean = false
 
   constructor(subject: LockSubject, token: bigint | undefined, end: LockEnd) {
-    super(subject, `lost: ${wordsOf(end)}`)
+    super(subject, `lost: ${textOfEnd(end)}`)
     this.token = token
     this.reason = end.reason
   }
@@ -83,7 +83,7 @@ export function duringWrite(lost: LockLostError): LockLostError {
 const BUSY = 'busy, and the call was not to wait'
 
 /** The reason of a `LockDeniedError`, with the holder if that is known. */
-export function busyWith(holder: string | undefined): string {
+export function busyReason(holder: string | undefined): string {
   return holder === undefined ? BUSY : `${BUSY}; ${holder}`
 }
 
@@ -265,7 +265,7 @@ export class SessionClosedError extends Error {
 
   /** `doubt`: the words for a call that the node may have carried out. */
   constructor(end: SessionEnd, doubt?: string) {
-    super(`session closed: ${wordsOf(end)}${doubt === undefined ? '' : `; ${doubt}`}`)
+    super(`session closed: ${textOfEnd(end)}${doubt === undefined ? '' : `; ${doubt}`}`)
     this.isInDoubt = doubt !== undefined
     this.reason = end.reason
   }

@@ -9,9 +9,9 @@ const LENGTH_MAX = 64
 export function introductionOf(
   name: string = programName(),
 ): Extract<SessionCall, { readonly kind: 'introduce' }> {
-  const host = sendable(hostname())
+  const host = fitForNode(hostname())
   const { pid } = process
-  return { kind: 'introduce', call: 0, name: sendable(name), ...(host && { host }), pid }
+  return { kind: 'introduce', call: 0, name: fitForNode(name), ...(host && { host }), pid }
 }
 
 /** `billing` for `billing.js`, and for `billing/index.js` too. */
@@ -21,7 +21,7 @@ function programName(): string {
   return (file === 'index' ? basename(dirname(script)) : file) || 'node'
 }
 
-function sendable(text: string): string {
+function fitForNode(text: string): string {
   return text
     .replace(/^\ufeff+/, '')
     .slice(0, LENGTH_MAX)

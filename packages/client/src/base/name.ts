@@ -40,12 +40,12 @@ export function resourceOf({ space, name, path }: ResourceAddress): ResourceName
  * be sent.
  */
 export function rangeOf({ start, end }: RangeLike): LockRange {
-  const range = { start: placeOf(start), end: placeOf(end) }
+  const range = { start: offsetOf(start), end: offsetOf(end) }
   if (range.start > range.end) throw new RangeError(`a range ends at its start or behind it`)
   return range
 }
 
-function placeOf(given: bigint | number): bigint {
+function offsetOf(given: bigint | number): bigint {
   const isWhole = typeof given === 'bigint' || Number.isSafeInteger(given)
   if (isWhole && given >= 0 && given < 1n << 64n) return BigInt(given)
   throw new RangeError(`${given} is no place in a resource: 0 to 2^64 - 1, numbers below 2^53`)

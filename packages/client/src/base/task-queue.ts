@@ -2,14 +2,14 @@ import { clearInterval, setInterval } from '@holdfast/transport/timers'
 import { offAbort, onAbort } from './on-abort.ts'
 
 /** When no task has ended for so long, the next one begins. The running tasks may wait for a node that never answers. */
-const TURN_MS = 500
+const STALL_MS = 500
 
 /** Limits how many tasks run at a time. The others wait in a queue. */
-export class Turns {
+export class TaskQueue {
   #free: number
-  /** How many tasks have ended well. */
+  /** How many tasks have resolved. It shows whether any task makes progress. */
   #done = 0
-  readonly #line = new Set<() => void>()
+  readonly #waiting = new Set<() => void>()
 
   constructor(size: number) {
     this.#free = size
@@ -28,41 +28,41 @@ export class Turns {
     const timer = setInterval(() => {
       if (hasTurn && done === this.#done) {
         hasTurn = false
-        this.#pass()
+        this.#passTurn()
       }
       done = this.#done
-    }, TURN_MS)
+    }, STALL_MS)
     try {
       const value = await task()
       this.#done += 1
       return value
     } finally {
       clearInterval(timer)
-      if (hasTurn) this.#pass()
+      if (hasTurn) this.#passTurn()
     }
   }
 
   #wait(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const stop = (): void => {
-        this.#line.delete(begin)
+        this.#waiting.delete(begin)
         reject(signal?.reason)
       }
       const begin = (): void => {
         offAbort(signal, stop)
         resolve()
       }
-      this.#line.add(begin)
+      this.#waiting.add(begin)
       onAbort(signal, stop)
     })
   }
 
   /** Gives the place of a task to the first one in the queue. */
-  #pass(): void {
-    const [next] = this.#line
+  #passTurn(): void {
+    const [next] = this.#waiting
     if (next === undefined) this.#free += 1
     else {
-      this.#line.delete(next)
+      this.#waiting.delete(next)
       next()
     }
   }

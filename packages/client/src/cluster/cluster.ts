@@ -93,10 +93,10 @@ export async function createCluster(
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
   const keeper = new SessionKeeper({ ...options, ...bound }, signal)
   await keeper.openFirst(signal)
-  return new KeptCluster(keeper)
+  return new ConnectedCluster(keeper)
 }
 
-class KeptCluster implements Cluster {
+class ConnectedCluster implements Cluster {
   readonly #keeper: SessionKeeper
   readonly #leaving: Removers = new Map()
   readonly #closed: Removers = new Map()

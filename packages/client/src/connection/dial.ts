@@ -13,7 +13,7 @@ import {
 } from '@holdfast/transport-ws'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
-import { Turns } from '../base/task-queue.ts'
+import { TaskQueue } from '../base/task-queue.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 
@@ -68,16 +68,16 @@ export function createPortOpener(
     cluster: options.cluster ?? 'holdfast',
   }
   const { patienceMs = PATIENCE_MS } = options
-  let turn = options.order === 'random' ? shuffled(addresses) : addresses
+  let inOrder = options.order === 'random' ? shuffled(addresses) : addresses
   let hasConnected = false
   return async (signal, tokens = new Map(), onFailed = undefined) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
-    turn = [...others.filter((one) => !turn.includes(one)), ...turn.filter((one) => known.has(one))]
+    inOrder = [...others.filter((one) => !inOrder.includes(one)), ...inOrder.filter((one) => known.has(one))]
     const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
-    const { port, at } = await patiently(() => dial(turn, { ...dialing, tokens }, signal), patience)
+    const { port, at } = await dialUntilPatienceEnds(() => dial(inOrder, { ...dialing, tokens }, signal), patience)
     hasConnected = true
-    turn = [...turn.slice(at + 1), ...turn.slice(0, at + 1)]
+    inOrder = [...inOrder.slice(at + 1), ...inOrder.slice(0, at + 1)]
     return port
   }
 }
@@ -87,12 +87,12 @@ export function createPortOpener(
  * down until all of them fail.
  */
 const DIALS_MAX = 16
-const dials = new Map<string, Turns>()
+const dials = new Map<string, TaskQueue>()
 
-function dialsTo(address: string): Turns {
-  const turns = dials.get(address) ?? new Turns(DIALS_MAX)
-  dials.set(address, turns)
-  return turns
+function dialQueueOf(address: string): TaskQueue {
+  const queue = dials.get(address) ?? new TaskQueue(DIALS_MAX)
+  dials.set(address, queue)
+  return queue
 }
 
 export interface Dialing extends DialOptions {
@@ -141,7 +141,7 @@ interface Patience {
 }
 
 /** Repeats the dial while waiting may help. */
-async function patiently(
+async function dialUntilPatienceEnds(
   dial: () => Promise<Dialed>,
   { patienceMs, isUrgent, signal, onFailed }: Patience,
 ): Promise<Dialed> {
@@ -175,7 +175,7 @@ function pauseMs(round: number): Millis {
 const HEAD_START_MS = 1_000
 
 export const dialOnce: Dial = async (addresses, dialing, signal) => {
-  if (addresses.length === 0) throw new ConnectError([fault('', 'no address was given')])
+  if (addresses.length === 0) throw new ConnectError([finalFailure('', 'no address was given')])
   const outcome = await firstToAnswer(
     addresses.map((address) => (over) => dialOne(address, dialing, over)),
     HEAD_START_MS,
@@ -190,13 +190,13 @@ async function dialOne(
   { cluster, token: forAll, tokens, tls, outliveMs }: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
-  const wrong = faultIn(address, cluster)
-  if (wrong !== undefined) return fault(address, wrong)
+  const wrong = mistakeIn(address, cluster)
+  if (wrong !== undefined) return finalFailure(address, wrong)
   const given = tokens.get(address) ?? forAll?.trim()
   const token = given ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
-    return fault(address, `${address}: the token must be 16 visible ASCII characters or more`)
+    return finalFailure(address, `${address}: the token must be 16 visible ASCII characters or more`)
   }
   const incarnation = randomBytes(8).toString('hex')
   const transport = webSocketTransport({
@@ -205,7 +205,7 @@ async function dialOne(
     ...(tls === undefined ? {} : { tls }),
   })
   try {
-    const channel = await dialsTo(address).run(
+    const channel = await dialQueueOf(address).run(
       () => transport.dial({ address }, { ...(signal && { signal }) }),
       signal,
     )
@@ -220,10 +220,10 @@ async function dialOne(
     if (!TransportError.is(error)) throw error
     const detail = error.message + adviceOn(error, cluster)
     // A killed node leaves its old token behind, until the next node writes a new one.
-    const isOld = given === undefined && error.code === 'refused'
+    const mayBeOldToken = given === undefined && error.code === 'refused'
     // An address that a node has named is only a guess, and must not end the wait for the given ones.
     const isGuess = tokens.has(address)
-    return { address, code: error.code, detail, mayPass: isOld || isGuess || mayPass(error) }
+    return { address, code: error.code, detail, mayPass: mayBeOldToken || isGuess || mayPass(error) }
   }
 }
 
@@ -233,7 +233,7 @@ function endsWithProgram(address: string, { isDirect }: Channel): boolean {
 }
 
 /** Errors of the system that can pass, because the node is not up yet or is full. */
-const PASSING = new Set([
+const TEMPORARY_ERRORS = new Set([
   'EADDRNOTAVAIL',
   'EAI_AGAIN',
   'ECONNREFUSED',
@@ -251,10 +251,10 @@ const PASSING = new Set([
 function mayPass({ code, cause }: TransportError): boolean {
   if (code !== 'unreachable') return code === 'handshake-timeout'
   if (!(cause instanceof Error && 'code' in cause)) return true
-  return PASSING.has(String(cause.code))
+  return TEMPORARY_ERRORS.has(String(cause.code))
 }
 
-function faultIn(address: string, cluster: string): string | undefined {
+function mistakeIn(address: string, cluster: string): string | undefined {
   if (!isNodeName(cluster))
     return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
   const url = URL.parse(address)
@@ -270,7 +270,7 @@ function noToken(address: string): ConnectAttempt {
   return { address, code: 'failed', detail, mayPass: isHere }
 }
 
-function fault(address: string, detail: string): ConnectAttempt {
+function finalFailure(address: string, detail: string): ConnectAttempt {
   return { address, code: 'failed', detail, mayPass: false }
 }
 

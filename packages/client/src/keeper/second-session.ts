@@ -159,7 +159,7 @@ export class SecondSession {
   /** Gives the second session away, because the first one has ended or its node leaves. */
   take(first: Session): Session | undefined {
     if (this.#first !== first) return undefined
-    // During a move the program needs the promises of both nodes, so it would lose its locks at once.
+    // During a move the program must trust both sessions, so it would lose its locks at once.
     if (this.#second?.trusted() === false) this.close()
     const second = this.#second
     this.#first = undefined

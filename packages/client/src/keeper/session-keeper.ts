@@ -3,7 +3,7 @@ import type { SessionEnd } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
-import { tellCallback } from '../base/tell-callback.ts'
+import { runCallbackSafely } from '../base/tell-callback.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { statusAt } from '../session/other-nodes.ts'
@@ -260,7 +260,7 @@ export class SessionKeeper {
     if (this.#current !== session) return
     const leaving = { node: session.opened.node, forMs }
     for (const callback of this.#leavingCallbacks) {
-      tellCallback(() => callback(leaving), this.onCallbackError)
+      runCallbackSafely(() => callback(leaving), this.onCallbackError)
     }
     if (this.reconnect) void this.#moveFrom(session)
   }
@@ -321,7 +321,7 @@ export class SessionKeeper {
     // A node that stops in order would have ended any session, so that does not count as a failure.
     if (end.reason !== 'node-stopped') this.#opener.pace.ended(lastedMs)
     for (const callback of this.#closedCallbacks) {
-      tellCallback(() => callback(end), this.onCallbackError)
+      runCallbackSafely(() => callback(end), this.onCallbackError)
     }
   }
 }

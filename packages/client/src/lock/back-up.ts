@@ -2,7 +2,7 @@
 import { isShape, type Millis } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions, isTimeLeft } from '../base/check-options.ts'
-import type { EnqueuedLock } from './lock-record.ts'
+import type { LockRecord } from './lock-record.ts'
 
 /** How long a program waits for the backup of a lock. */
 export interface BackUpOptions {
@@ -14,7 +14,7 @@ export const BACK_UP_MS: Millis = 1_000
 
 const isBackUpOptions = isShape<BackUpOptions>({}, { timeoutMs: isTimeLeft })
 
-export async function backUp(lock: EnqueuedLock, options: BackUpOptions): Promise<boolean> {
+export async function backUp(lock: LockRecord, options: BackUpOptions): Promise<boolean> {
   assertOptions(isBackUpOptions, options, 'a backup')
   lock.assertHeld()
   const late = Promise.withResolvers<false>()

@@ -35,7 +35,7 @@ export class Conversions {
   }
 
   /** What the lock has, however its conversions end. */
-  get certain(): Claim {
+  certainClaim(): Claim {
     let certain = this.#lock.claim()
     for (const conversion of this.#open) certain = whileConverting(certain, conversion)
     return certain

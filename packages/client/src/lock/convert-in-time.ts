@@ -14,40 +14,40 @@ import { performance } from '@holdfast/transport/timers'
 import { LockInDoubtError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import { untilAbort } from '../base/on-abort.ts'
-import type { EnqueuedLock } from './lock-record.ts'
+import type { LockRecord } from './lock-record.ts'
 import type { Completion } from './lock-handle.ts'
 import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
 
 /** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
-const LATER_MS = 100
+const CANCEL_AFTER_MS = 100
 /** How long the client waits for the answer to its cancel, in ms. */
 const ANSWER_MS = 150
 
 /** For each lock, the ends of the conversions that the program no longer waits for. */
-const abandoned = new WeakMap<EnqueuedLock, Set<Promise<boolean>>>()
+const abandoned = new WeakMap<LockRecord, Set<Promise<boolean>>>()
 
 /** Resolves with `undefined` when the node has not answered in time, and the lock keeps its mode. */
 export async function convertInTime(
-  lock: EnqueuedLock,
+  lock: LockRecord,
   mode: LockMode,
   { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
 ): Promise<Completion | undefined> {
-  const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + LATER_MS
+  const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + CANCEL_AFTER_MS
   for (const earlier of abandoned.get(lock) ?? []) {
-    if ((await before(endsAt, earlier, signal)) === undefined) return
+    if ((await raceDeadline(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
   }
   const converting = lock.convert(mode, flags)
-  const answer = await before(endsAt, converting, signal)
+  const answer = await raceDeadline(endsAt, converting, signal)
   if (answer !== undefined) return answer
   void lock.cancel()
-  const from = lock.claim
+  const from = lock.claim()
   const range = flags.range === undefined ? from.range : rangeOf(flags.range)
-  const isHarmless =
-    lock.conversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
+  const isReversible =
+    lock.pendingConversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
   // Later conversions wait from now on, because the undoing would take their grants back, too.
   const end = holdBackConversions(lock)
-  const late = await before(performance.now() + ANSWER_MS, converting)
+  const late = await raceDeadline(performance.now() + ANSWER_MS, converting)
   if (late !== undefined) {
     end()
     const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
@@ -55,14 +55,14 @@ export async function convertInTime(
   }
   const outcome = converting.then((completion) => completion.outcome)
   // A conversion through the handle does not wait.
-  const canUndo = isHarmless && lock.conversions === 1
-  void finish(lock, outcome, canUndo ? from : undefined).then(end)
+  const canUndo = isReversible && lock.pendingConversions === 1
+  void undoLateGrant(lock, outcome, canUndo ? from : undefined).then(end)
   if (canUndo) return
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
 }
 
 /** Returns the function that lets the conversions go on. */
-function holdBackConversions(lock: EnqueuedLock): () => void {
+function holdBackConversions(lock: LockRecord): () => void {
   const ends = abandoned.get(lock) ?? new Set()
   const { promise, resolve } = Promise.withResolvers<boolean>()
   abandoned.set(lock, ends.add(promise))
@@ -70,7 +70,7 @@ function holdBackConversions(lock: EnqueuedLock): () => void {
 }
 
 /** Waits for the late answer. After a grant, converts the lock back to `undo`. */
-async function finish(lock: EnqueuedLock, late: Promise<Outcome>, undo?: Claim): Promise<void> {
+async function undoLateGrant(lock: LockRecord, late: Promise<Outcome>, undo?: Claim): Promise<void> {
   const isGranted = (await late) === 'granted'
   // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
   if (isGranted && undo !== undefined)

@@ -19,8 +19,8 @@ import { KeptUses } from '@holdfast/session'
 import { type Name, nameOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import type { Session } from '../session/session.ts'
-import { EnqueuedLock } from './lock-record.ts'
-import type { KeptBy } from './lock-record-parts.ts'
+import { LockRecord } from './lock-record.ts'
+import type { KeptLockLink } from './lock-record-parts.ts'
 import type { AcquireOptions } from './request-options.ts'
 
 /**
@@ -41,7 +41,7 @@ export class KeptLocks {
   }
 
   /** As `find`, for a name as the program gave it. A loop asks for one name, so the last answer is remembered. */
-  findAgain(space: string, name: Name): KeptLock | undefined {
+  findByGivenName(space: string, name: Name): KeptLock | undefined {
     const last = this.#last
     if (last !== undefined && last.name === name && last.space === space) return last.lock
     const lock = this.find(space, nameOf(name))
@@ -78,29 +78,29 @@ export class KeptLocks {
   }
 
   /** Unlocks the kept locks of a lockspace that no task uses. */
-  giveUp(space: string): void {
-    for (const lock of [...(this.#spaces.get(space)?.values() ?? [])]) lock.giveUp()
+  unlockIdle(space: string): void {
+    for (const lock of [...(this.#spaces.get(space)?.values() ?? [])]) lock.unlockIdle()
   }
 }
 
-export class KeptLock implements KeptBy {
+export class KeptLock implements KeptLockLink {
   readonly resource: ResourceName
   readonly #all: KeptLocks
   #home: Session
   readonly #number: number
   readonly #mode: LockMode
   /** The present use; `undefined` while no task uses the lock. */
-  #use: EnqueuedLock | undefined
+  #use: LockRecord | undefined
   /** `undefined` until the grant, and when the program keeps another lock of that name. */
   #uses: KeptUses | undefined
 
   /** `first` is the lock that the program is asking for. */
-  constructor(all: KeptLocks, first: EnqueuedLock) {
+  constructor(all: KeptLocks, first: LockRecord) {
     this.#all = all
     this.#home = first.home
     this.#number = first.number
     this.resource = first.resource
-    this.#mode = first.subject.mode
+    this.#mode = first.lastMode
     this.#use = first
   }
 
@@ -113,12 +113,12 @@ export class KeptLock implements KeptBy {
   }
 
   /** Begins the next use. `undefined` when it cannot begin now. */
-  next(mode: LockMode): EnqueuedLock | undefined {
+  next(mode: LockMode): LockRecord | undefined {
     const uses = this.#uses
     if (uses?.isReady !== true || mode !== this.#mode) return undefined
     // When the session may no longer be trusted, `trustedInTurn` calls `heardLost` before it returns.
     if (!this.#home.trustedInTurn()) return undefined
-    this.#use = new EnqueuedLock(this.#home, this.resource, mode, this.#number)
+    this.#use = new LockRecord(this.#home, this.resource, mode, this.#number)
     this.#use.useKept(this, uses.next())
     return this.#use
   }
@@ -137,7 +137,7 @@ export class KeptLock implements KeptBy {
   }
 
   /** Unlocks the lock, unless it is in use. */
-  giveUp(): void {
+  unlockIdle(): void {
     if (this.#uses?.isIdle !== true) return
     this.leave()
     const home = this.#home
@@ -151,7 +151,7 @@ export class KeptLock implements KeptBy {
 
   /** Unlocks the lock now, or after the present use. */
   end(): void {
-    this.giveUp()
+    this.unlockIdle()
     this.leave()
   }
 
@@ -177,7 +177,7 @@ export class KeptLock implements KeptBy {
 }
 
 /** The options that a kept lock may have. Any other option would have to hold for all its uses. */
-const withKeep: ReadonlySet<string> = new Set<keyof AcquireOptions>([
+const KEEP_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'mode',
   'signal',
   'timeoutMs',
@@ -188,7 +188,7 @@ const withKeep: ReadonlySet<string> = new Set<keyof AcquireOptions>([
 export function checkKeep(options: AcquireOptions, owner: string | undefined): void {
   if (owner !== undefined) throw new TypeError('keep does not go with owner')
   for (const option in options) {
-    if (option === 'keep' || withKeep.has(option)) continue
+    if (option === 'keep' || KEEP_OPTIONS.has(option)) continue
     const isGiven = options[option as keyof AcquireOptions] !== undefined
     if (isGiven) throw new TypeError(`keep does not go with ${option}`)
   }

@@ -1,4 +1,4 @@
-/** The types and helpers of `handle.ts`, which has the client's record of one lock. */
+/** The types and helpers of `LockRecord`. */
 import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
 import type { LockLostError } from '../base/errors.ts'
 import type { MovableLockListener } from '../session/session.ts'
@@ -16,7 +16,7 @@ export interface HandleCallbacks {
 export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
 
 /** Fields that few locks need. They have an object of their own, because a program may have a million locks. */
-export interface Rare {
+export interface Extras {
   owner?: string | undefined
   /** Absent while the lock has no parent and never had a child. */
   place?: TreePlace
@@ -27,7 +27,7 @@ export interface Rare {
   /** Each callback, and the same one in the context of the call that gave it. */
   onBlocking?: Map<unknown, (wanted: LockMode) => unknown>
   /** The mode that another session waits for because of this lock. */
-  blocked?: LockMode | undefined
+  blockedMode?: LockMode | undefined
   /** Absent before the first conversion. */
   conversions?: Conversions
   controller?: AbortController
@@ -36,8 +36,8 @@ export interface Rare {
   unlocksPending?: number
 }
 
-/** The keeper of a kept lock. It hears the lock's events, and passes them on to the present use. */
-export interface KeptBy extends MovableLockListener {
+/** The kept lock, as the record of one use sees it. It hears the lock's events, and passes them on to the present use. */
+export interface KeptLockLink extends MovableLockListener {
   /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
   endUse(): boolean
   /** Stops keeping the lock. After the present use the program unlocks it like any other. */
@@ -45,12 +45,12 @@ export interface KeptBy extends MovableLockListener {
 }
 
 /**
- * The state of a lock. `taken`: a call on another lock unlocked this one. A `LockEnd` becomes an error only
+ * The state of a lock. The unlock of a subtree is the other call that may unlock it. A `LockEnd` becomes an error only
  * when the program asks for it.
  */
-export type Phase = 'asked' | 'granted' | 'unlocked' | 'taken' | LockEnd | LockLostError
+export type Phase = 'requested' | 'granted' | 'unlocked' | 'unlocked-by-other-call' | LockEnd | LockLostError
 
 /** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
-export function newerToken(own: bigint | undefined, told: bigint | undefined): bigint | undefined {
-  return own !== undefined && told !== undefined && own > told ? own : told
+export function newerToken(own: bigint | undefined, ofNode: bigint | undefined): bigint | undefined {
+  return own !== undefined && ofNode !== undefined && own > ofNode ? own : ofNode
 }

@@ -13,29 +13,29 @@ import {
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
-import { ContextAbortController, inContext, tellCallback } from '../base/tell-callback.ts'
+import { ContextAbortController, inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { MovableLockListener, Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
-import type { FirstCall, HandleCallbacks, KeptBy, Phase, Rare } from './lock-record-parts.ts'
+import type { FirstCall, HandleCallbacks, KeptLockLink, Phase, Extras } from './lock-record-parts.ts'
 import { newerToken } from './lock-record-parts.ts'
 import { type Completion, completionOf, type LockHandle } from './lock-handle.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
-import { isInVain, TreePlace } from './tree-place.ts'
+import { willBeRefused, TreePlace } from './tree-place.ts'
 
-/** The object behind each lock. `Lock` shows a part of it. */
-export class EnqueuedLock implements LockHandle, MovableLockListener {
+/** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
+export class LockRecord implements LockHandle, MovableLockListener {
   number: number
   readonly resource: ResourceName
   /** The session that has the lock. Another session inherits the lock when the connection breaks or the node leaves. */
   home: Session
-  /** The mode of the last grant. Before the first grant, the requested mode. */
+  
   #mode: LockMode
   #token: bigint | undefined
-  #phase: Phase = 'asked'
-  #kept: KeptBy | undefined
-  #rare: Rare | undefined
+  #phase: Phase = 'requested'
+  #kept: KeptLockLink | undefined
+  #extras: Extras | undefined
 
-  /** `number` is the session's number of a lock that it has already. */
+  /** Only the next use of a kept lock gives a `number`, because the session has that lock already. */
   constructor(home: Session, resource: ResourceName, mode: LockMode, number?: number) {
     this.number = number ?? home.nextNumber()
     this.resource = resource
@@ -44,27 +44,27 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
   }
 
   /** Creates a lock below this one. */
-  newChild(name: string, mode: LockMode): EnqueuedLock {
+  newChild(name: string, mode: LockMode): LockRecord {
     const { space, name: own, path = [] } = this.resource
-    const child = new EnqueuedLock(this.home, { space, name, path: [...path, own] }, mode)
+    const child = new LockRecord(this.home, { space, name, path: [...path, own] }, mode)
     this.leaveKept()
-    this.#more.place ??= new TreePlace(this)
-    child.#more.place = new TreePlace(child, this.#more.place)
+    this.#ensureExtras().place ??= new TreePlace(this)
+    child.#ensureExtras().place = new TreePlace(child, this.#ensureExtras().place)
     return child
   }
 
   /** Asks for the lock. `settle` gets the one completion. */
-  begin(call: FirstCall, settle: (completion: CompletionEvent) => void, kept?: KeptBy): void {
+  begin(call: FirstCall, settle: (completion: CompletionEvent) => void, kept?: KeptLockLink): void {
     this.#kept = kept
-    if (call.owner !== undefined) this.#more.owner = call.owner
+    if (call.owner !== undefined) this.#ensureExtras().owner = call.owner
     this.call(call, settle)
   }
 
   /** Asks for the lock, for a program that uses this handle from the beginning. */
   enqueue(call: FirstCall, { onCompletion, onBlocking }: HandleCallbacks): void {
-    if (onCompletion !== undefined) this.#more.onCompletion = inContext(onCompletion)
+    if (onCompletion !== undefined) this.#ensureExtras().onCompletion = inContext(onCompletion)
     if (onBlocking !== undefined) this.onBlocking(onBlocking)
-    this.#more.completion = new Promise((resolve) =>
+    this.#ensureExtras().completion = new Promise((resolve) =>
       this.begin(call, (event) => resolve(completionOf(call, event))),
     )
   }
@@ -80,7 +80,7 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
   }
 
   /** Begins the next use of a kept lock. */
-  useKept(kept: KeptBy, token: bigint | undefined): void {
+  useKept(kept: KeptLockLink, token: bigint | undefined): void {
     this.#kept = kept
     this.#token = token
     this.#phase = 'granted'
@@ -101,23 +101,23 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
     return true
   }
 
-  get #more(): Rare {
-    this.#rare ??= {}
-    return this.#rare
+  #ensureExtras(): Extras {
+    this.#extras ??= {}
+    return this.#extras
   }
 
   get #unlocksPending(): number {
-    return this.#rare?.unlocksPending ?? 0
+    return this.#extras?.unlocksPending ?? 0
   }
 
   get completion(): Promise<Completion> {
-    const more = this.#more
-    more.completion ??= Promise.resolve(this.#grant())
-    return more.completion
+    const extras = this.#ensureExtras()
+    extras.completion ??= Promise.resolve(this.#grantCompletion())
+    return extras.completion
   }
 
   /** The completion of the grant, made from the present state of the lock. */
-  #grant(): Completion {
+  #grantCompletion(): Completion {
     const { number: lock } = this
     const grant = { call: 0, lock, outcome: 'granted', of: 'request', mode: this.#mode } as const
     return defined<Completion>({
@@ -130,19 +130,19 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
 
   /** The unlock that the program waits for. */
   get unlocking(): Promise<void> | undefined {
-    return this.#rare?.unlocking
+    return this.#extras?.unlocking
   }
 
   set unlocking(unlocking: Promise<void> | undefined) {
-    this.#more.unlocking = unlocking
+    this.#ensureExtras().unlocking = unlocking
   }
 
   get parentNumber(): number | undefined {
-    return this.#rare?.place?.parent
+    return this.#extras?.place?.parent
   }
 
   get owner(): string | undefined {
-    return this.#rare?.owner
+    return this.#extras?.owner
   }
 
   get session(): string {
@@ -153,30 +153,35 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
     return textOfName(this.resource.name)
   }
 
-  get mode(): LockMode | undefined {
-    return this.#certain?.mode
+  /** The mode of the last grant, or the requested one before the first grant. */
+get lastMode(): LockMode {
+return this.#mode
+}
+
+get mode(): LockMode | undefined {
+    return this.#certainClaim()?.mode
   }
 
   get token(): bigint | undefined {
-    const certain = this.#certain
+    const certain = this.#certainClaim()
     return certain !== undefined && canWrite(certain.mode) ? this.#token : undefined
   }
 
   get range(): LockRange | undefined {
-    return this.#certain?.range
+    return this.#certainClaim()?.range
   }
 
   get value(): ValueBlock | undefined {
-    return this.#rare?.value
+    return this.#extras?.value
   }
 
   get held(): boolean {
-    return this.#phase === 'granted' && !this.#isGoing && this.#isTrusted()
+    return this.#phase === 'granted' && !this.#isUnlocking && this.#isTrusted()
   }
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
-  get #isGoing(): boolean {
-    return this.#unlocksPending > 0 || this.#rare?.place?.isGoing === true
+  get #isUnlocking(): boolean {
+    return this.#unlocksPending > 0 || this.#extras?.place?.isUnlockingAbove === true
   }
 
   /**
@@ -189,53 +194,54 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
   }
 
   get signal(): AbortSignal {
-    const more = this.#more
-    more.controller ??= new ContextAbortController()
+    const extras = this.#ensureExtras()
+    extras.controller ??= new ContextAbortController()
     // A program that has just stood still may ask here first. `held` looks at the clock.
-    if (!this.held) this.abort()
-    return more.controller.signal
+    if (!this.held) this.abortSignal()
+    return extras.controller.signal
   }
 
   /**
    * Aborts the signal, if there is one, with the reason for the lock's end. An unlock of this lock does not
    * abort it.
    */
-  abort(): void {
-    const controller = this.#rare?.controller
+  abortSignal(): void {
+    const controller = this.#extras?.controller
     if (controller === undefined || controller.signal.aborted) return
-    const isTaken = this.#phase === 'taken' || this.#rare?.place?.isGoing === true
-    if (this.lost !== undefined) controller.abort(this.lost)
-    else if (isTaken) controller.abort(new LockUnlockedError(this.subject))
+    const isByOtherCall = this.#phase === 'unlocked-by-other-call' || this.#extras?.place?.isUnlockingAbove === true
+    const lost = this.lostError()
+if (lost !== undefined) controller.abort(lost)
+    else if (isByOtherCall) controller.abort(new LockUnlockedError(this.subject()))
   }
 
   /** The error is created only when the program asks for it, because a program may lose a million locks at once. */
-  get lost(): LockLostError | undefined {
+  lostError(): LockLostError | undefined {
     const end = this.#phase
     if (typeof end === 'string') return undefined
     if (end instanceof LockLostError) return end
-    const lost = new LockLostError(this.subject, this.#token, end)
+    const lost = new LockLostError(this.subject(), this.#token, end)
     this.#phase = lost
     return lost
   }
 
   get isUnlocked(): boolean {
-    return this.#phase === 'unlocked' || this.#phase === 'taken'
+    return this.#phase === 'unlocked' || this.#phase === 'unlocked-by-other-call'
   }
 
   /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */
   assertHeld(): void {
     if (this.held) return
-    if (this.isUnlocked || this.#isGoing) throw new LockUnlockedError(this.subject)
-    throw this.lost ?? new LockLostError(this.subject, this.#token, { reason: 'stalled' })
+    if (this.isUnlocked || this.#isUnlocking) throw new LockUnlockedError(this.subject())
+    throw this.lostError() ?? new LockLostError(this.subject(), this.#token, { reason: 'stalled' })
   }
 
-  get subject(): LockSubject {
+  subject(): LockSubject {
     return { resource: this.resource, mode: this.#mode }
   }
 
   convert(mode: LockMode, { range, ...flags }: ConvertFlags = {}): Promise<Completion> {
     const { noQueue = false, queueFair = false, useValue = false } = flags
-    return this.#tell({
+    return this.#callAndWait({
       ...flags,
       kind: 'convert',
       ...this.#numbers(),
@@ -248,62 +254,62 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
   }
 
   unlock(flags: UnlockFlags = {}): Promise<Completion> {
-    return this.#tell({ ...flags, kind: 'unlock', ...this.#numbers() })
+    return this.#callAndWait({ ...flags, kind: 'unlock', ...this.#numbers() })
   }
 
   cancel(flags: CancelFlags = {}): Promise<Completion> {
-    return this.#tell({ ...flags, kind: 'cancel', ...this.#numbers() })
+    return this.#callAndWait({ ...flags, kind: 'cancel', ...this.#numbers() })
   }
 
   onBlocking(callback: (wanted: LockMode) => unknown): () => void {
-    const more = this.#more
-    more.onBlocking ??= new Map()
-    more.onBlocking.set(callback, inContext(callback))
-    const already = more.blocked
-    if (already !== undefined) queueMicrotask(() => this.#tellBlocking(callback, already))
-    return () => void more.onBlocking?.delete(callback)
+    const extras = this.#ensureExtras()
+    extras.onBlocking ??= new Map()
+    extras.onBlocking.set(callback, inContext(callback))
+    const wanted = extras.blockedMode
+    if (wanted !== undefined) queueMicrotask(() => this.#tellBlocking(callback, wanted))
+    return () => void extras.onBlocking?.delete(callback)
   }
 
   #numbers(): { readonly call: number; readonly lock: number } {
     return { call: this.home.nextNumber(), lock: this.number }
   }
 
-  #tell(call: LockCall): Promise<Completion> {
+  #callAndWait(call: LockCall): Promise<Completion> {
     return new Promise((resolve) => this.call(call, (event) => resolve(completionOf(call, event))))
   }
 
   /** Makes a call on this lock. `settle` gets the one completion. */
   call(call: LockCall, settle: (completion: CompletionEvent) => void): void {
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
-    if (givesUp) this.#more.unlocksPending = this.#unlocksPending + 1
+    if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending + 1
     if (call.kind === 'convert') {
       // The completion of the request shows the lock before this conversion, so it is created now.
       void this.completion
-      this.#more.conversions ??= this.#newConversions()
+      this.#ensureExtras().conversions ??= this.#newConversions()
     }
     if (call.kind !== 'request') this.leaveKept()
     const finish = (event: CompletionEvent): void => {
-      if (givesUp) this.#more.unlocksPending = this.#unlocksPending - 1
-      this.#take(call, event)
-      const onCompletion = this.#rare?.onCompletion
-      if (onCompletion !== undefined) this.#run(() => onCompletion(completionOf(call, event)))
+      if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending - 1
+      this.#applyCompletion(call, event)
+      const onCompletion = this.#extras?.onCompletion
+      if (onCompletion !== undefined) this.#runCallback(() => onCompletion(completionOf(call, event)))
       settle(event)
     }
-    const conversions = this.#rare?.conversions
+    const conversions = this.#extras?.conversions
     if (conversions === undefined) this.#send(call, this.#kept ?? this, finish)
     else conversions.put(call, finish)
   }
 
   #send(call: LockCall, to: MovableLockListener, settle: (event: CompletionEvent) => void): void {
-    const isOfTree = call.kind === 'unlock' && call.subtree !== undefined && !isInVain(call)
-    const finish = (isOfTree ? this.#rare?.place?.beginUnlock(settle) : undefined) ?? settle
+    const freesSubtree = call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
+    const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle
     this.home.call(call, to, finish)
   }
 
   #newConversions(): Conversions {
     return new Conversions({
       home: () => this.home,
-      claim: () => this.claim,
+      claim: () => this.claim(),
       send: (call, settle) => this.#send(call, this, settle),
     })
   }
@@ -313,85 +319,86 @@ export class EnqueuedLock implements LockHandle, MovableLockListener {
     this.#kept?.leave()
   }
 
-  get claim(): Claim {
-    return { mode: this.#mode, range: this.#rare?.range }
+  claim(): Claim {
+    return { mode: this.#mode, range: this.#extras?.range }
   }
 
   /** How many conversions have no answer. */
-  get conversions(): number {
-    return this.#rare?.conversions?.size ?? 0
+  get pendingConversions(): number {
+    return this.#extras?.conversions?.size ?? 0
   }
 
-  get #certain(): Claim | undefined {
-    if (this.#phase === 'asked') return undefined
-    return this.#rare?.conversions?.certain ?? this.claim
+  /** What the program can rely on, however its pending conversions end. */
+#certainClaim(): Claim | undefined {
+    if (this.#phase === 'requested') return undefined
+    return this.#extras?.conversions?.certainClaim() ?? this.claim()
   }
 
   /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */
-  #take(call: LockCall, event: CompletionEvent): void {
-    if (event.outcome === 'granted') this.#takeGrant(call, event)
-    else if (this.#phase !== 'asked') this.#takeFailure(event)
-    else if (call.kind === 'request' || call.kind === 'adopt') this.#rare?.place?.leave()
+  #applyCompletion(call: LockCall, event: CompletionEvent): void {
+    if (event.outcome === 'granted') this.#applyGrant(call, event)
+    else if (this.#phase !== 'requested') this.#applyFailure(event)
+    else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.place?.leave()
   }
 
   /** A conversion may fail after it has given up its old mode, or after a former session has carried it out. */
-  #takeFailure({ mode, range, token }: CompletionEvent): void {
+  #applyFailure({ mode, range, token }: CompletionEvent): void {
     if (mode === undefined) return
-    if (this.#rare !== undefined || range !== undefined) this.#more.range = range
+    if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range
     if (mode !== this.#mode || token !== undefined) this.#token = newerToken(this.#token, token)
     if (mode === this.#mode) return
     this.#mode = mode
-    this.#forgetBlocked()
+    this.#forgetBlockedMode()
   }
 
   /** Forgets which mode is blocked. The node will send a new notice. */
-  #forgetBlocked(): void {
-    if (this.#rare !== undefined) this.#rare.blocked = undefined
+  #forgetBlockedMode(): void {
+    if (this.#extras !== undefined) this.#extras.blockedMode = undefined
   }
 
-  #takeGrant(call: LockCall, event: CompletionEvent): void {
+  #applyGrant(call: LockCall, event: CompletionEvent): void {
     const { mode = 'mode' in call ? call.mode : this.#mode, token, range, value, demoted } = event
-    if (demoted === true || forgetsWhatItBlocks(this.claim, { mode, range })) this.#forgetBlocked()
-    if (this.#phase === 'asked') this.#phase = 'granted'
+    if (demoted === true || forgetsWhatItBlocks(this.claim(), { mode, range })) this.#forgetBlockedMode()
+    if (this.#phase === 'requested') this.#phase = 'granted'
     this.#mode = mode
     this.#token = newerToken(this.#token, token)
-    if (this.#rare !== undefined || range !== undefined) this.#more.range = range
-    if (value !== undefined) this.#more.value = value
+    if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range
+    if (value !== undefined) this.#ensureExtras().value = value
     if (call.kind !== 'adopt') return
-    this.#more.completion ??= Promise.resolve(completionOf(call, event))
+    this.#ensureExtras().completion ??= Promise.resolve(completionOf(call, event))
   }
 
   heardMoved(home: Session): void {
     this.home = home
-    this.#rare?.place?.takeAlong()
+    this.#extras?.place?.extendUnlocks()
   }
 
   heardUnlocked(): void {
     // A program that unlocked this lock itself needs no news of that.
-    this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'taken'
-    this.#rare?.place?.leave()
-    this.abort()
+    this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'unlocked-by-other-call'
+    this.#extras?.place?.leave()
+    this.abortSignal()
   }
 
   heardLost(end: LockEnd): void {
-    // A discarded lock is lost with the call, and again with the node's event.
+    // After `leave` with `discard` the session reports the loss twice. The first reason stays.
     if (typeof this.#phase === 'string') this.#phase = end
-    this.#rare?.place?.leave()
-    this.abort()
+    this.#extras?.place?.leave()
+    this.abortSignal()
   }
 
   heardBlocking(wanted: LockMode): void {
-    this.#more.blocked = wanted
-    for (const [callback] of this.#more.onBlocking ?? []) this.#tellBlocking(callback, wanted)
+    this.#ensureExtras().blockedMode = wanted
+    for (const [callback] of this.#ensureExtras().onBlocking ?? []) this.#tellBlocking(callback, wanted)
   }
 
   #tellBlocking(callback: unknown, wanted: LockMode): void {
-    this.#run(() => this.#rare?.onBlocking?.get(callback)?.(wanted))
+    this.#runCallback(() => this.#extras?.onBlocking?.get(callback)?.(wanted))
   }
 
   /** A callback may fail because the lock was lost or unlocked meanwhile. That is no error of the callback. */
-  #run(callback: () => unknown): void {
-    tellCallback(callback, (error) => {
+  #runCallback(callback: () => unknown): void {
+    runCallbackSafely(callback, (error) => {
       if (LockLostError.is(error) || LockUnlockedError.is(error)) return
       this.home.onCallbackError(error)
     })

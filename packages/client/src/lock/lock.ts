@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-/** The `Lock` that `acquire` returns. `handle.ts` keeps its state, and this file turns failed calls into errors. */
+/** The `Lock` that `acquire` returns. Its `LockRecord` has its state, and this file turns failed calls into errors. */
 import { inspect } from 'node:util'
 import type { LockCall, LockMode, LockRange, ResourceName, ValueBlock } from '@holdfast/session'
 import { assertCallback, assertSignal } from '../base/check-options.ts'
@@ -16,7 +16,7 @@ import { busyError } from '../session/who-has.ts'
 import { type BackUpOptions, backUp } from './back-up.ts'
 import { backupWait } from './back-up-first.ts'
 import { convertInTime } from './convert-in-time.ts'
-import type { EnqueuedLock } from './lock-record.ts'
+import type { LockRecord } from './lock-record.ts'
 import type { LockHandle } from './lock-handle.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import { readValue, type ValueReading, type ValueType } from './values.ts'
@@ -102,9 +102,9 @@ export interface Lock extends AsyncDisposable {
 
 /** A granted lock for applications: every outcome but the requested one is an error. */
 export class GrantedLock implements Lock {
-  readonly handle: EnqueuedLock
+  readonly handle: LockRecord
 
-  constructor(handle: EnqueuedLock) {
+  constructor(handle: LockRecord) {
     this.handle = handle
   }
 
@@ -117,7 +117,7 @@ export class GrantedLock implements Lock {
   }
 
   get mode(): LockMode {
-    return this.handle.mode ?? this.handle.subject.mode
+    return this.handle.mode ?? this.handle.lastMode
   }
 
   get token(): bigint | undefined {
@@ -170,8 +170,8 @@ export class GrantedLock implements Lock {
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
     const { home, number, owner } = this.handle
     if (completion.outcome === 'timed-out' || completion.outcome === 'denied') {
-      const late = { resource, mode, range: options.range ?? this.range, own: number, owner }
-      throw await busyError(home, completion.outcome, late)
+      const blocked = { resource, mode, range: options.range ?? this.range, own: number, owner }
+      throw await busyError(home, completion.outcome, blocked)
     }
     throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, home.ended)
   }
@@ -183,7 +183,7 @@ export class GrantedLock implements Lock {
   }
 
   unlock(options?: UnlockOptions): Promise<void> {
-    if (options === undefined && this.handle.freeNow()) return done
+    if (options === undefined && this.handle.freeNow()) return RESOLVED
     if (this.handle.unlocking !== undefined) return this.handle.unlocking
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     // An abort listener of a lock below may call this method again, before `#unlock` returns.
@@ -200,8 +200,8 @@ export class GrantedLock implements Lock {
   /** Unlocks the lock. Calls `end` with the error, if there is one. */
   #unlock(options: UnlockOptions | undefined, end: (error?: Error) => void): void {
     const { handle } = this
-    const onGone = (): void => end(handle.lost ?? this.#unwritten(options))
-    if (handle.lost !== undefined || handle.isUnlocked) {
+    const onGone = (): void => end(handle.lostError() ?? this.#errorIfUnwritten(options))
+    if (handle.lostError() !== undefined || handle.isUnlocked) {
       onGone()
       return
     }
@@ -210,32 +210,32 @@ export class GrantedLock implements Lock {
     handle.call(options === undefined ? call : withOptions(call, options), (completion) => {
       if (completion.outcome === 'unlocked') end()
       // During the call the lock was lost, or unlocked together with one above it.
-      else if (handle.lost !== undefined) end(this.#lostDuring(options))
+      else if (handle.lostError() !== undefined) end(this.#lostDuring(options))
       else if (handle.isUnlocked) onGone()
       else {
         // The node refused the call and changed nothing. The program still has the lock, and may try again.
         handle.unlocking = undefined
-        end(outcomeError(handle.subject, completion, home.ended))
+        end(outcomeError(handle.subject(), completion, home.ended))
       }
     })
   }
 
   /** The error for a lock that was lost during a call. The node may have carried the call out before. */
   #lostDuring({ value }: Pick<UnlockOptions, 'value'> = {}): LockLostError | undefined {
-    const { lost } = this.handle
+    const lost = this.handle.lostError()
     return lost === undefined || value === undefined ? lost : duringWrite(lost)
   }
 
   /** The lock is gone already. That is an error only if there was a value to write. */
-  #unwritten({ value, invalidate = false }: UnlockOptions = {}): Error | undefined {
-    const isAll = value === undefined && !invalidate
-    return isAll ? undefined : new LockUnlockedError(this.handle.subject)
+  #errorIfUnwritten({ value, invalidate = false }: UnlockOptions = {}): Error | undefined {
+    const writesNothing = value === undefined && !invalidate
+    return writesNothing ? undefined : new LockUnlockedError(this.handle.subject())
   }
 
   release(): void {
     if (this.handle.unlocking !== undefined) return
     const unlocking = this.unlock()
-    if (unlocking !== done) unlocking.catch((error: unknown) => this.#tellFailure(error))
+    if (unlocking !== RESOLVED) unlocking.catch((error: unknown) => this.#reportFailure(error))
   }
 
   backUp(options: BackUpOptions = {}): Promise<boolean> {
@@ -249,15 +249,15 @@ export class GrantedLock implements Lock {
 
   /** Never rejects, because its error would hide that of the block which it ends. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.unlock().catch((error: unknown) => this.#tellFailure(error))
+    await this.unlock().catch((error: unknown) => this.#reportFailure(error))
   }
 
-  #tellFailure(error: unknown): void {
+  #reportFailure(error: unknown): void {
     if (!LockLostError.is(error)) this.handle.home.onCallbackError(error)
   }
 }
 
-// For `console.log`. The class cannot have this name, because the compiler makes its declarations without inference.
+// For `console.log`. With `isolatedDeclarations`, an exported class cannot declare a member with this computed name.
 Object.defineProperty(GrantedLock.prototype, inspect.custom, {
   value(this: GrantedLock): object {
     const { resource, mode, token, held } = this
@@ -265,7 +265,7 @@ Object.defineProperty(GrantedLock.prototype, inspect.custom, {
   },
 })
 
-const done: Promise<void> = Promise.resolve()
+const RESOLVED: Promise<void> = Promise.resolve()
 
 type UnlockCall = Extract<LockCall, { readonly kind: 'unlock' }>
 

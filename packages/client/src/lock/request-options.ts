@@ -6,7 +6,7 @@ import type { Completion, LockHandle } from './lock-handle.ts'
 import type { Flags } from './granted-lock-options.ts'
 
 /** The options that `acquire` and `enqueue` have in common. */
-interface PlaceOptions {
+interface CommonOptions {
   /** The part of the resource. Default: the whole resource. */
   readonly range?: RangeLike
   /** A granted lock. The new lock is on a resource below that lock's resource, in the same lockspace. */
@@ -19,7 +19,7 @@ interface PlaceOptions {
 }
 
 /** Which lock to ask for, and how long to wait. */
-export interface AcquireOptions extends PlaceOptions {
+export interface AcquireOptions extends CommonOptions {
   /** The mode. Default `EX`. */
   readonly mode?: LockMode
   /** Ends the wait: the call rejects with the signal's reason. */
@@ -63,7 +63,7 @@ export interface AcquireOptions extends PlaceOptions {
  * also while its node does not answer. The lock is then an orphan again, although it may have a new token.
  */
 export interface AcquireOrphanOptions
-  extends Omit<PlaceOptions, 'range'>,
+  extends Omit<CommonOptions, 'range'>,
     Pick<AcquireOptions, 'mode' | 'useValue' | 'notify' | 'signal' | 'timeoutMs'> {
   /**
    * Leaves an orphan again when the session ends. Default true, because the work is still unfinished then.
@@ -72,7 +72,7 @@ export interface AcquireOrphanOptions
   readonly persistent?: boolean
 }
 
-interface HandleOptions extends PlaceOptions {
+interface HandleOptions extends CommonOptions {
   readonly name: Name
   readonly mode: LockMode
   /**

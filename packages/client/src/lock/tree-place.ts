@@ -25,7 +25,7 @@ export class TreePlace {
   }
 
   /** True while the unlock of a subtree that has this lock waits for its answer. */
-  get isGoing(): boolean {
+  get isUnlockingAbove(): boolean {
     return this.#unlocksAbove > 0
   }
 
@@ -39,34 +39,34 @@ export class TreePlace {
    * Give the answer to the result, which passes it on to `settle`.
    */
   beginUnlock<Answer>(settle: (answer: Answer) => void): (answer: Answer) => void {
-    const going = new Set<TreePlace>()
+    const freed = new Set<TreePlace>()
     this.#unlocks ??= new Set()
-    this.#unlocks.add(going)
-    for (const place of this.#addBelow(going)) place.#lock.abort()
+    this.#unlocks.add(freed)
+    for (const place of this.#addBelow(freed)) place.#lock.abortSignal()
     // An abort listener may have asked for another lock below.
-    this.takeAlong()
+    this.extendUnlocks()
     return (answer) => {
-      this.#unlocks?.delete(going)
-      for (const place of going) place.#unlocksAbove -= 1
+      this.#unlocks?.delete(freed)
+      for (const place of freed) place.#unlocksAbove -= 1
       settle(answer)
     }
   }
 
-  /** The node is still to get the pending unlocks, so they also free the newer locks below. Runs no listener within the call. */
-  takeAlong(): void {
-    for (const going of this.#unlocks ?? []) {
-      for (const place of this.#addBelow(going)) queueMicrotask(() => place.#lock.abort())
+  /** Adds the newer locks below to the pending unlocks, which the node is still to get. Their abort listeners run later. */
+  extendUnlocks(): void {
+    for (const freed of this.#unlocks ?? []) {
+      for (const place of this.#addBelow(freed)) queueMicrotask(() => place.#lock.abortSignal())
     }
   }
 
   /** Returns the places that the set did not have. */
-  #addBelow(going: Set<TreePlace>): readonly TreePlace[] {
+  #addBelow(freed: Set<TreePlace>): readonly TreePlace[] {
     const all = [...(this.#below ?? [])]
     // The array grows during this loop.
     for (const place of all) for (const one of place.#below ?? []) all.push(one)
-    const added = all.filter((place) => !going.has(place))
+    const added = all.filter((place) => !freed.has(place))
     for (const place of added) {
-      going.add(place)
+      freed.add(place)
       place.#unlocksAbove += 1
     }
     return added
@@ -74,11 +74,11 @@ export class TreePlace {
 }
 
 /** True for an unlock that the session or the node will refuse. Such a call must not abort the signals of the locks below. */
-export function isInVain(call: Extract<LockCall, { readonly kind: 'unlock' }>): boolean {
+export function willBeRefused(call: Extract<LockCall, { readonly kind: 'unlock' }>): boolean {
   return call.value !== undefined || call.invalidate === true || callFault(call) !== undefined
 }
 
 interface PlacedLock {
   readonly number: number
-  abort(): void
+  abortSignal(): void
 }

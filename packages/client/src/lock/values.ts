@@ -9,7 +9,7 @@
 import type { ValueBlock } from '@holdfast/session'
 import { ValueFormatError } from '../base/errors.ts'
 
-/** Turns values of one type into the bytes of a value block, and back. */
+/** TaskQueue values of one type into the bytes of a value block, and back. */
 export interface ValueType<Value> {
   /** The bytes to write. Throws `TypeError` or `RangeError` for a value without bytes, or with too many. */
   of(value: Value): Uint8Array
@@ -33,7 +33,7 @@ export type ValueReading<Value> =
 const BYTES_MAX = 1_024
 
 /** The bytes as they are. */
-export const bytes: ValueType<Uint8Array> = { of: sized, from: (given) => given }
+export const bytes: ValueType<Uint8Array> = { of: checkSize, from: (given) => given }
 
 /** A count from 0 to 2^64 - 1, as eight bytes, the highest first. Beyond that it throws `RangeError`. */
 export const counter: ValueType<bigint> = {
@@ -63,7 +63,7 @@ export function json(check: (parsed: unknown) => unknown = (parsed) => parsed): 
     of(value) {
       const text: string | undefined = JSON.stringify(value)
       if (text === undefined) throw new TypeError(`${typeof value} is no JSON value`)
-      return sized(new TextEncoder().encode(text))
+      return checkSize(new TextEncoder().encode(text))
     },
     from: (given) => check(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(given))),
   }
@@ -72,7 +72,7 @@ export function json(check: (parsed: unknown) => unknown = (parsed) => parsed): 
 /** Reads a value block. Throws `ValueFormatError` when a valid value is not of this type. */
 export function readValue<Value>(block: ValueBlock, type: ValueType<Value>): ValueReading<Value> {
   const isEmpty = block.bytes.length === 0
-  if (!block.valid) return { state: 'not-valid', last: isEmpty ? undefined : lastOf(block, type) }
+  if (!block.valid) return { state: 'not-valid', last: isEmpty ? undefined : lastValueOf(block, type) }
   if (isEmpty) return { state: 'empty' }
   try {
     return { state: 'valid', value: type.from(block.bytes) }
@@ -81,7 +81,7 @@ export function readValue<Value>(block: ValueBlock, type: ValueType<Value>): Val
   }
 }
 
-function lastOf<Value>(block: ValueBlock, type: ValueType<Value>): Value | undefined {
+function lastValueOf<Value>(block: ValueBlock, type: ValueType<Value>): Value | undefined {
   try {
     return type.from(block.bytes)
   } catch {
@@ -90,7 +90,7 @@ function lastOf<Value>(block: ValueBlock, type: ValueType<Value>): Value | undef
   }
 }
 
-function sized(given: Uint8Array): Uint8Array {
+function checkSize(given: Uint8Array): Uint8Array {
   if (given.length <= BYTES_MAX) return given
   throw new RangeError(`a value has at most ${BYTES_MAX} bytes, this one ${given.length}`)
 }

@@ -20,16 +20,16 @@ import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { endOverdue } from '../keeper/overdue.ts'
-import { EnqueuedLock } from '../lock/lock-record.ts'
+import { LockRecord } from '../lock/lock-record.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Session } from '../session/session.ts'
-import { busyError, UNREAD } from '../session/who-has.ts'
-import { firstCall, newLock, parentOf, type Wish } from './first-call.ts'
+import { busyError, WITHOUT_HOLDER } from '../session/who-has.ts'
+import { firstCall, newLock, parentOf, type WantedLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 
-interface AcquireWish extends Wish {
+interface WantedByAcquire extends WantedLock {
   readonly options: AcquireOptions
   /** How often an adoption has found its orphan not ready. */
   readonly tries?: number
@@ -73,20 +73,20 @@ async function adopt(
 }
 
 /** Pauses for 5 to 10 ms at first, and for 160 to 320 ms at last. */
-async function adoptAgain(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
-  const { tries = 0, options } = wish
+async function adoptAgain(context: LockspaceContext, wanted: WantedByAcquire): Promise<Lock> {
+  const { tries = 0, options } = wanted
   await abortable(delay(randomInt(5, 11) * 2 ** Math.min(tries, 5)), options.signal)
-  return acquireLater(context, { ...wish, tries: tries + 1 })
+  return acquireLater(context, { ...wanted, tries: tries + 1 })
 }
 
-interface Limited extends Pick<AcquireWish, 'name' | 'options'> {
+interface Limited extends Pick<WantedByAcquire, 'name' | 'options'> {
   readonly timeoutMs: Millis
 }
 
 /**
  * The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder.
  */
-const LATER_MS = 100
+const TIMER_LAG_MS = 100
 
 /** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
 async function askInTime(
@@ -104,7 +104,7 @@ async function askInTime(
   const passOn = (): void => limit.abort(signal?.reason)
   signal?.throwIfAborted()
   onAbort(signal, passOn)
-  const stop = waitByTimer(timeoutMs + LATER_MS, () => endOverdue(context.keeper, endWait))
+  const stop = waitByTimer(timeoutMs + TIMER_LAG_MS, () => endOverdue(context.keeper, endWait))
   try {
     const asked = { ...options, signal: limit.signal }
     // With `noQueue` there is no wait for the node to end.
@@ -122,13 +122,13 @@ function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Pr
     options.signal?.throwIfAborted()
     context.assertOpen?.()
     const lock =
-      options.keep === true ? useKept(context, name, options) : grant(context, name, options)
+      options.keep === true ? useKept(context, name, options) : grantByShortcut(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
     const { current } = context.keeper
-    const wish: AcquireWish = { kind: 'request', name, options, notify: true, alone: true }
+    const wanted: WantedByAcquire = { kind: 'request', name, options, notify: true, alone: true }
     return current === undefined || options.parent !== undefined
-      ? acquireLater(context, wish)
-      : acquireIn(context, current, wish)
+      ? acquireLater(context, wanted)
+      : acquireIn(context, current, wanted)
   } catch (error) {
     return Promise.reject(error)
   }
@@ -138,45 +138,45 @@ function useKept(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-): EnqueuedLock | undefined {
+): LockRecord | undefined {
   checkKeep(options, context.owner)
-  return context.keeper.kept.findAgain(context.space, name)?.next(options.mode ?? 'EX')
+  return context.keeper.kept.findByGivenName(context.space, name)?.next(options.mode ?? 'EX')
 }
 
 /** The options that a node can follow when it grants a lock within the call. */
-const whenGranted: ReadonlySet<string> = new Set<keyof AcquireOptions>([
+const SHORTCUT_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'mode',
   'notify',
   'noQueue',
   'signal',
 ])
 
-function grant(
+function grantByShortcut(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
-): EnqueuedLock | undefined {
+): LockRecord | undefined {
   const { current } = context.keeper
   if (current?.grantsNow !== true || context.owner !== undefined) return undefined
-  for (const option in options) if (!whenGranted.has(option)) return undefined
+  for (const option in options) if (!SHORTCUT_OPTIONS.has(option)) return undefined
   const resource = { space: context.space, name: nameOf(name) }
-  const lock = new EnqueuedLock(current, resource, options.mode ?? 'EX')
+  const lock = new LockRecord(current, resource, options.mode ?? 'EX')
   return lock.grantNow(options.notify ?? true) ? lock : undefined
 }
 
 /** Asks in the session of the parent, or otherwise in the next session. */
-async function acquireLater(context: LockspaceContext, wish: AcquireWish): Promise<Lock> {
-  const parent = parentOf(context, wish.options.parent)
+async function acquireLater(context: LockspaceContext, wanted: WantedByAcquire): Promise<Lock> {
+  const parent = parentOf(context, wanted.options.parent)
   // A lost parent takes the locks below it with it, so no lock can be granted there.
   parent?.assertHeld()
-  return acquireIn(context, parent?.home ?? (await awaitNode(context, wish.options)), wish)
+  return acquireIn(context, parent?.home ?? (await waitForSession(context, wanted.options)), wanted)
 }
 
 /** The pause between two searches for a node, in ms. Each search has pauses of its own. */
 const SEARCH_PAUSE_MS = 100
 
 /** Waits for a session until the caller's own limit, also while no node is up. */
-async function awaitNode(
+async function waitForSession(
   context: LockspaceContext,
   { signal, noQueue }: AcquireOptions,
 ): Promise<Session> {
@@ -192,30 +192,30 @@ async function awaitNode(
   }
 }
 
-function acquireIn(context: LockspaceContext, session: Session, wish: AcquireWish): Promise<Lock> {
+function acquireIn(context: LockspaceContext, session: Session, wanted: WantedByAcquire): Promise<Lock> {
   return new Promise((resolve, reject) => {
-    session.inTurn(new Asking({ context, session, wish, resolve, reject }))
+    session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }))
   })
 }
 
-interface Asked {
+interface AcquireCall {
   readonly context: LockspaceContext
   readonly session: Session
-  readonly wish: AcquireWish
+  readonly wanted: WantedByAcquire
   readonly resolve: (lock: Lock | Promise<Lock>) => void
   readonly reject: (error: unknown) => void
 }
 
 /** A call of `acquire` that waits. It has few fields, because a program may ask for 100,000 locks at once. */
-class Asking {
-  readonly #asked: Asked
+class WaitingAcquire {
+  readonly #call: AcquireCall
   readonly #signal: AbortSignal | undefined
-  #lock: EnqueuedLock | undefined
+  #lock: LockRecord | undefined
   #kept: KeptLock | undefined
 
-  constructor(asked: Asked) {
-    this.#asked = asked
-    this.#signal = asked.wish.options.signal
+  constructor(call: AcquireCall) {
+    this.#call = call
+    this.#signal = call.wanted.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
     onAbort(this.#signal, this)
@@ -224,11 +224,11 @@ class Asking {
   /** Called when the turn of this call has come. */
   begin(): void {
     if (this.#signal?.aborted === true) return
-    const { context, session, wish, reject } = this.#asked
+    const { context, session, wanted, reject } = this.#call
     try {
-      const lock = newLock(context, session, wish)
-      const call = firstCall(context, lock, wish)
-      if (wish.options.keep === true) this.#kept = new KeptLock(context.keeper.kept, lock)
+      const lock = newLock(context, session, wanted)
+      const call = firstCall(context, lock, wanted)
+      if (wanted.options.keep === true) this.#kept = new KeptLock(context.keeper.kept, lock)
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
     } catch (error) {
@@ -237,27 +237,27 @@ class Asking {
     }
   }
 
-  /** Rejects without waiting for the node. If the node grants the lock all the same, the client gives it back. */
+  /** Runs when the signal aborts. Rejects without waiting for the node. If the node grants the lock all the same, the client gives it back. */
   handleEvent(): void {
-    const { wish, reject } = this.#asked
+    const { wanted, reject } = this.#call
     reject(this.#signal?.reason)
-    if (wish.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
+    if (wanted.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
     else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()
     else void this.#lock?.cancel()
   }
 
-  #onGranted(lock: EnqueuedLock, token: bigint | undefined): void {
-    const { wish, resolve } = this.#asked
+  #onGranted(lock: LockRecord, token: bigint | undefined): void {
+    const { wanted, resolve } = this.#call
     this.#kept?.granted(token)
     const granted = new GrantedLock(lock)
     if (this.#signal?.aborted !== true) resolve(granted)
     // The abort has already unlocked an adopted lock, and a lock below another one.
-    else if (wish.kind === 'request' && lock.parentNumber === undefined) granted.release()
+    else if (wanted.kind === 'request' && lock.parentNumber === undefined) granted.release()
   }
 
-  #settle(lock: EnqueuedLock, completion: CompletionEvent): void {
-    const { context, wish, resolve, reject } = this.#asked
+  #settle(lock: LockRecord, completion: CompletionEvent): void {
+    const { context, wanted, resolve, reject } = this.#call
     const { ended } = lock.home
     const { outcome, token } = completion
     offAbort(this.#signal, this)
@@ -267,16 +267,16 @@ class Asking {
     }
     if (this.#signal?.aborted === true) return
     // The session granted nothing, so another session can safely ask again.
-    if (context.keeper.reconnect && mayMove(completion, wish, ended)) {
-      resolve(acquireLater(context, wish))
+    if (context.keeper.reconnect && mayAskElsewhere(completion, wanted, ended)) {
+      resolve(acquireLater(context, wanted))
     } else if (completion.reason === orphanNotReady) {
-      resolve(adoptAgain(context, wish))
-    } else if (outcome === 'denied' && wish.kind === 'adopt') {
-      reject(new LockDeniedError(lock.subject, 'each orphan of that name has another mode'))
-    } else if (outcome === 'timed-out' || (outcome === 'denied' && !(UNREAD in wish.options))) {
-      const late = { ...lock.subject, range: wish.options.range, owner: lock.owner }
-      void busyError(lock.home, outcome, late).then(reject)
-    } else reject(outcomeError(lock.subject, completion, ended ?? crashOf(lock.home)))
+      resolve(adoptAgain(context, wanted))
+    } else if (outcome === 'denied' && wanted.kind === 'adopt') {
+      reject(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
+    } else if (outcome === 'timed-out' || (outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options))) {
+      const blocked = { ...lock.subject(), range: wanted.options.range, owner: lock.owner }
+      void busyError(lock.home, outcome, blocked).then(reject)
+    } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))
   }
 }
 
@@ -289,9 +289,9 @@ function crashOf({ asFormer }: Session): SessionEnd | undefined {
  * True when another session should ask again: the session ended although the program did not close it, or its
  * node leaves.
  */
-function mayMove(
+function mayAskElsewhere(
   { outcome, code }: CompletionEvent,
-  { options }: AcquireWish,
+  { options }: WantedByAcquire,
   ended: SessionEnd | undefined,
 ): boolean {
   if (code === 'leaving') return options.parent === undefined

@@ -1,7 +1,7 @@
-/** Turns the options of a program into a lock, and into the call that asks for it. */
+/** TaskQueue the options of a program into a lock, and into the call that asks for it. */
 import { textOfName } from '@holdfast/session'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
-import { EnqueuedLock } from '../lock/lock-record.ts'
+import { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
@@ -9,7 +9,7 @@ import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'
 import type { Session } from '../session/session.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
-export interface Wish {
+export interface WantedLock {
   readonly kind: FirstCall['kind']
   readonly name: Name
   readonly options: AcquireOptions | EnqueueOptions
@@ -22,19 +22,19 @@ export interface Wish {
 /**
  * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong name or parent.
  */
-export function newLock(context: LockspaceContext, session: Session, wish: Wish): EnqueuedLock {
+export function newLock(context: LockspaceContext, session: Session, wanted: WantedLock): LockRecord {
   const { space, keeper } = context
-  const { mode = 'EX', parent: above } = wish.options
+  const { mode = 'EX', parent: above } = wanted.options
   const parent = parentOf(context, above)
-  const name = nameOf(wish.name)
+  const name = nameOf(wanted.name)
   if (parent !== undefined) return parent.newChild(name, mode)
   // A kept lock that no task uses must not block this request.
-  keeper.kept.find(space, name)?.giveUp()
-  return new EnqueuedLock(session, { space, name }, mode)
+  keeper.kept.find(space, name)?.unlockIdle()
+  return new LockRecord(session, { space, name }, mode)
 }
 
 /** Options that the call does not have, or has in another form. */
-const notSent: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof EnqueueOptions>([
+const NOT_SENT: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof EnqueueOptions>([
   'name',
   'parent',
   'range',
@@ -44,21 +44,21 @@ const notSent: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof Enqueu
 ])
 
 /** Throws `RangeError` for a wrong range. */
-export function firstCall(context: LockspaceContext, lock: EnqueuedLock, wish: Wish): FirstCall {
-  const { kind, options, notify, alone } = wish
-  const { home, number, resource, subject } = lock
+export function firstCall(context: LockspaceContext, lock: LockRecord, wanted: WantedLock): FirstCall {
+  const { kind, options, notify, alone } = wanted
+  const { home, number, resource, lastMode } = lock
   const { space, name, path } = resource
   const call: Record<string, unknown> = {
     kind,
     call: home.nextNumber(),
     lock: number,
     resource: path === undefined ? resource : { space, name },
-    mode: subject.mode,
+    mode: lastMode,
     useValue: false,
     notify,
   }
   if (kind === 'request') call['noQueue'] = false
-  const parent = handleOf(options.parent)
+  const parent = recordOf(options.parent)
   const owner = options.owner ?? context.owner ?? parent?.owner
   if (owner !== undefined) call['owner'] = owner
   else if (alone) call['alone'] = true
@@ -67,7 +67,7 @@ export function firstCall(context: LockspaceContext, lock: EnqueuedLock, wish: W
   // An unknown flag goes into the call, too. The session then refuses the call and names the flag.
   const given = options as Readonly<Record<string, unknown>>
   for (const option in given) {
-    if (!notSent.has(option) && given[option] !== undefined) call[option] = given[option]
+    if (!NOT_SENT.has(option) && given[option] !== undefined) call[option] = given[option]
   }
   return call as unknown as FirstCall
 }
@@ -76,9 +76,9 @@ export function firstCall(context: LockspaceContext, lock: EnqueuedLock, wish: W
 export function parentOf(
   { keeper, space }: LockspaceContext,
   lock: Lock | LockHandle | undefined,
-): EnqueuedLock | undefined {
+): LockRecord | undefined {
   if (lock === undefined) return undefined
-  const parent = handleOf(lock)
+  const parent = recordOf(lock)
   if (parent === undefined) throw new TypeError('a parent is a lock that this package gave')
   if (!keeper.isOwn(parent.home)) {
     throw new TypeError('the parent is a lock of another connection: acquire it on this one')
@@ -87,8 +87,8 @@ export function parentOf(
   throw new TypeError(`the parent is in another lockspace: ${textOfName(parent.resource.space)}`)
 }
 
-function handleOf(lock: Lock | LockHandle | undefined): EnqueuedLock | undefined {
+function recordOf(lock: Lock | LockHandle | undefined): LockRecord | undefined {
   if (typeof lock !== 'object' || lock === null) return undefined
   const handle = 'handle' in lock ? lock.handle : lock
-  return handle instanceof EnqueuedLock ? handle : undefined
+  return handle instanceof LockRecord ? handle : undefined
 }

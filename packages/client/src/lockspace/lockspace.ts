@@ -12,8 +12,8 @@ import type {
   AdoptOptions,
   EnqueueOptions,
 } from '../lock/request-options.ts'
-import { inAny } from '../session/ask-any.ts'
-import { UNREAD, whoHas } from '../session/who-has.ts'
+import { repeatInAnySession } from '../session/ask-any.ts'
+import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
 import { acquire, acquireOrphan } from './acquire.ts'
 import { firstCall, newLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
@@ -95,7 +95,7 @@ export class NamedLockspace implements Lockspace {
   }
 
   /** True when locks of one name conflict in both: they are one lockspace of one connection, without a common owner. */
-  static areRivals(one: Lockspace, other: Lockspace): boolean {
+  static canConflict(one: Lockspace, other: Lockspace): boolean {
     if (!(#context in one && #context in other)) return one === other
     const [a, b] = [one.#context, other.#context]
     return (
@@ -103,18 +103,18 @@ export class NamedLockspace implements Lockspace {
     )
   }
 
-  acquire(name: Name, options: AcquireOptions = plain): Promise<Lock> {
+  acquire(name: Name, options: AcquireOptions = NO_OPTIONS): Promise<Lock> {
     const granting = acquire(this.#context, name, options)
     return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
   }
 
   async tryAcquire(
     name: Name,
-    options: Omit<AcquireOptions, 'noQueue'> = plain,
+    options: Omit<AcquireOptions, 'noQueue'> = NO_OPTIONS,
   ): Promise<Lock | undefined> {
-    // The copy of a text would be an object.
+    // The spread below would turn a wrong argument, such as `"PR"`, into an object.
     assertObject(options, 'a lock', 'mode: "PR"')
-    const once = { ...options, noQueue: true, [UNREAD]: true }
+    const once = { ...options, noQueue: true, [WITHOUT_HOLDER]: true }
     try {
       return await this.acquire(name, once)
     } catch (error) {
@@ -128,7 +128,7 @@ export class NamedLockspace implements Lockspace {
     const owner = wanted && this.#context.owner
     const { keeper, space } = this.#context
     const resource = { space, name: nameOf(name) }
-    return inAny(
+    return repeatInAnySession(
       () => keeper.any(undefined),
       (session) => whoHas(session, { resource, mode, range, owner }),
     )
@@ -139,7 +139,7 @@ export class NamedLockspace implements Lockspace {
     optionsOrBody: AcquireOptions | LockBody<Result>,
     maybeBody?: LockBody<Result>,
   ): Promise<Result> {
-    const options = typeof optionsOrBody === 'function' ? plain : optionsOrBody
+    const options = typeof optionsOrBody === 'function' ? NO_OPTIONS : optionsOrBody
     const body = maybeBody ?? optionsOrBody
     if (typeof body !== 'function') {
       throw new TypeError('request needs a function to run under the lock, as its last argument')
@@ -150,7 +150,7 @@ export class NamedLockspace implements Lockspace {
     return result
   }
 
-  acquireOrphan(name: Name, options: AcquireOrphanOptions = plain): Promise<Lock> {
+  acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {
     const adopting = acquireOrphan(this.#context, name, options)
     return this.#context.keeper.backUpFirst ? withBackup(adopting, options) : adopting
   }
@@ -170,9 +170,9 @@ export class NamedLockspace implements Lockspace {
     assertCallback('onBlocking', options.onBlocking)
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
-    const wish = { kind, name: options.name, options, notify, alone: false }
-    const lock = newLock(context, context.keeper.last(), wish)
-    lock.enqueue(firstCall(context, lock, wish), options)
+    const wanted = { kind, name: options.name, options, notify, alone: false }
+    const lock = newLock(context, context.keeper.last(), wanted)
+    lock.enqueue(firstCall(context, lock, wanted), options)
     return lock
   }
 
@@ -187,7 +187,7 @@ export class NamedLockspace implements Lockspace {
   }
 }
 
-const plain = {}
+const NO_OPTIONS = {}
 
 /** A body may unlock the lock itself. But it must not end well after the lock was lost. */
 export function assertNotLost(lock: Lock): void {

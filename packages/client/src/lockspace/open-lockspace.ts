@@ -5,18 +5,18 @@ import { waitByTimer } from '@holdfast/transport'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from '../base/errors.ts'
-import { inContext, tellCallback } from '../base/tell-callback.ts'
+import { inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { ReopenableSpace } from '../keeper/open-spaces.ts'
 import { endOverdue } from '../keeper/overdue.ts'
 import type { SessionKeeper } from '../keeper/session-keeper.ts'
-import { inAny } from '../session/ask-any.ts'
+import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
 type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
 /** The node of one session may lag behind the other node by so many steps of recoveries. */
-const TOLD_MAX = 32
+const RECENT_NEWS_MAX = 32
 
 /** How to open a lockspace, and what to hear of it. */
 export interface OpenLockspaceOptions {
@@ -107,7 +107,7 @@ async function openUntil(
   const open = (session: Session): Promise<Session> =>
     spaceKeeper.openIn(session, options).then(() => session)
   // A second attempt with `new` could meet the lockspace that the first one has created.
-  const session = await (options.create === 'new' ? open(await next()) : inAny(next, open))
+  const session = await (options.create === 'new' ? open(await next()) : repeatInAnySession(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
   // The second session must know the attributes before it gets locks there. The program does not wait for that node.
   const { second } = keeper
@@ -129,9 +129,9 @@ class SpaceKeeper implements ReopenableSpace {
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
   #attributes: SpaceAttributes | undefined
   #fault: Error | undefined
-  #isOver = false
-  /** The last news of recoveries. Both sessions of a program tell them. */
-  #told: readonly string[] = []
+  #isLeft = false
+  /** The last news of recoveries. Both sessions of a program get them, and the callback runs once for each. */
+  #recentNews: readonly string[] = []
 
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
     this.keeper = keeper
@@ -148,7 +148,7 @@ class SpaceKeeper implements ReopenableSpace {
     session: Session,
     { create, attributes, onRecovery: _, ...others }: OpenLockspaceOptions,
   ): Promise<void> {
-    session.onRecovery(this.#tell)
+    session.onRecovery(this.#passOnRecovery)
     const asking = session.ask({
       // Unknown options are sent along, so that the node refuses them by their names.
       ...others,
@@ -158,19 +158,19 @@ class SpaceKeeper implements ReopenableSpace {
       ...(create === undefined ? {} : { create }),
       ...(attributes === undefined ? {} : { attributes }),
     } satisfies Omit<CallOf<'open-space'>, 'call'>)
-    asking.catch(() => session.offRecovery(this.#tell))
+    asking.catch(() => session.offRecovery(this.#passOnRecovery))
     this.#attributes = (await asking).attributes
   }
 
   async reopenIn(session: Session): Promise<void> {
     // The epochs may have begun anew since the last session.
-    if (session !== this.keeper.second) this.#told = []
+    if (session !== this.keeper.second) this.#recentNews = []
     try {
       await this.openIn(session, { attributes: this.attributes })
-      if (this.#isOver) await this.#leaveIn(session, {})
+      if (this.#isLeft) await this.#leaveIn(session, {})
     } catch (error) {
       if (!CallRefusedError.is(error)) throw error
-      if (this.#isOver) return
+      if (this.#isLeft) return
       // The first session still has the lockspace. A second session without it could not take over.
       if (session === this.keeper.second) return session.close()
       this.#fault = error
@@ -179,7 +179,7 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   async leave(options: LeaveOptions = {}): Promise<void> {
-    if (this.#isOver) return
+    if (this.#isLeft) return
     // Locks that are moving are in no session that could leave, and the next move may begin meanwhile.
     let left: Session | undefined
     for (;;) {
@@ -198,14 +198,14 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   assertOpen(): void {
-    if (this.#isOver) throw this.#leftError()
+    if (this.#isLeft) throw this.#leftError()
   }
 
   async #leaveIn(session: Session, { force = 'unused', ...others }: LeaveOptions): Promise<void> {
-    this.keeper.kept.giveUp(this.space)
+    this.keeper.kept.unlockIdle(this.space)
     try {
       await session.ask({ ...others, kind: 'leave-space', space: this.space, force })
-      session.offRecovery(this.#tell)
+      session.offRecovery(this.#passOnRecovery)
     } catch (error) {
       // The end of the session has closed the lockspace, too.
       if (!SessionClosedError.is(error)) throw error
@@ -213,7 +213,7 @@ class SpaceKeeper implements ReopenableSpace {
   }
 
   #end(): void {
-    this.#isOver = true
+    this.#isLeft = true
     this.keeper.openSpaces.delete(this.space)
   }
 
@@ -222,13 +222,13 @@ class SpaceKeeper implements ReopenableSpace {
     return new LockspaceLeftError(textOfName(this.space), cause)
   }
 
-  readonly #tell = ({ kind: _, space, ...news }: RecoveryEvent): void => {
+  readonly #passOnRecovery = ({ kind: _, space, ...news }: RecoveryEvent): void => {
     const callback = this.#onRecovery
-    if (callback === undefined || space !== this.space || this.#isOver) return
+    if (callback === undefined || space !== this.space || this.#isLeft) return
     const text = `${news.epoch} ${news.phase} ${news.lost.toSorted()}`
-    if (this.#told.includes(text)) return
-    this.#told = [text, ...this.#told.slice(0, TOLD_MAX)]
-    tellCallback(() => callback(news), this.keeper.onCallbackError)
+    if (this.#recentNews.includes(text)) return
+    this.#recentNews = [text, ...this.#recentNews.slice(0, RECENT_NEWS_MAX)]
+    runCallbackSafely(() => callback(news), this.keeper.onCallbackError)
   }
 }
 

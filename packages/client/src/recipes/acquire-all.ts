@@ -18,7 +18,7 @@ import { abortWith } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './nested-calls.ts'
+import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 
 export interface AcquireAllOptions extends WaitOptions {
   /** The mode of all locks. Default `EX`. */
@@ -34,7 +34,7 @@ const isAllOptions = isShape<AcquireAllOptions>(
 /** How long a call that fails waits for its unlocks, in ms. Their node may be the one that does not answer. */
 const UNLOCK_MS = 100
 /** When the time is up, free locks have so many more ms for their grants, as in `acquire`. */
-const LATER_MS = 250
+const GRACE_MS = 250
 
 /** The locks of one `acquireAll`, which are unlocked together. */
 export interface LockSet extends AsyncDisposable {
@@ -58,13 +58,13 @@ export async function acquireAll(
   assertOptions(isAllOptions, options, 'a set of locks')
   const { mode = 'EX', signal } = options
   const timeLeft = deadline(options)
-  const places = new Map(names.map((name) => [nameOf(name), name]))
+  const byBytes = new Map(names.map((name) => [nameOf(name), name]))
   const held = new Map<string, Lock>()
   const lost = new AbortController()
   const end = signal === undefined ? lost.signal : AbortSignal.any([signal, lost.signal])
-  const sorted = [...places].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name)
+  const sorted = [...byBytes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name)
   const terms = (): AcquireOptions => ({ ...timeLeft(), mode, signal: end })
-  const keep = (lock: Lock): void => {
+  const add = (lock: Lock): void => {
     held.set(lock.resource.name, lock)
     abortWith(lost, lock.signal)
   }
@@ -73,9 +73,9 @@ export async function acquireAll(
     for (let size = sorted.length; held.size < sorted.length; ) {
       const from = held.size
       const round = sorted.slice(from, from + size)
-      if (round.length > 1) await takeFree(lockspace, round, terms(), keep)
+      if (round.length > 1) await takeFree(lockspace, round, terms(), add)
       const busy = round[held.size - from]
-      if (busy !== undefined) keep(await acquireInside(lockspace, busy, terms()))
+      if (busy !== undefined) add(await acquireNested(lockspace, busy, terms()))
       size = 2 * (held.size - from)
     }
     lost.signal.throwIfAborted()
@@ -94,12 +94,12 @@ export async function acquireAll(
   }
 }
 
-/** Tries all names at once. Keeps the locks before the first busy name, and gives the others back. */
+/** Tries all names at once. Passes on the locks before the first busy name, and gives the others back. */
 async function takeFree(
   lockspace: Lockspace,
   names: readonly Name[],
   options: AcquireOptions,
-  keep: (lock: Lock) => void,
+  add: (lock: Lock) => void,
 ): Promise<void> {
   const tries = await tryAll(lockspace, names, options)
   let hasGap = false
@@ -107,7 +107,7 @@ async function takeFree(
     const lock = tried.status === 'fulfilled' ? tried.value : undefined
     if (lock === undefined) hasGap = true
     else if (hasGap) lock.release()
-    else keep(lock)
+    else add(lock)
   }
   for (const tried of tries) if (tried.status === 'rejected') throw tried.reason
 }
@@ -121,7 +121,7 @@ async function tryAll(
   const over = new AbortController()
   const terms = { mode, signal: AbortSignal.any([over.signal, signal ?? over.signal]) }
   const open = new Set(names)
-  const stop = waitByTimer(timeoutMs + LATER_MS, () => {
+  const stop = waitByTimer(timeoutMs + GRACE_MS, () => {
     const [name = ''] = open
     const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
     const why = `no node has answered for ${open.size} of the locks`

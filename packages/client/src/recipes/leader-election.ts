@@ -17,7 +17,7 @@ import { abortingWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts
 import type { Lock } from '../lock/lock.ts'
 import { json } from '../lock/values.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './nested-calls.ts'
+import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 
 /** The program that leads at present. */
 export interface Leader {
@@ -83,7 +83,7 @@ export function leaderElection(lockspace: Lockspace, name: Name): Election {
 }
 
 /** JSON has no `bigint`. */
-const written = json((value) => value as Record<keyof Leader, string>)
+const termValue = json((value) => value as Record<keyof Leader, string>)
 
 class LockElection implements Election {
   readonly #lockspace: Lockspace
@@ -102,10 +102,10 @@ class LockElection implements Election {
     assertWork(body, 'the second argument of `lead`')
     assertOptions(isLeadOptions, options, 'an election')
     // A text that is too long is refused now, and not after the wait.
-    written.of({ token: String(2n ** 64n), about })
+    termValue.of({ token: String(2n ** 64n), about })
     const { stopOnAbort = false, ...limits } = options
     const asked = { ...limits, mode: 'PW', useValue: true } as const
-    await using lock = await acquireInside(this.#lockspace, this.#name, asked)
+    await using lock = await acquireNested(this.#lockspace, this.#name, asked)
     const token = lock.token as bigint
     const shutdown = stopOnAbort ? options.signal : undefined
     const end = abortingWith([lock.signal])
@@ -113,7 +113,7 @@ class LockElection implements Election {
     const { signal } = shutdown === undefined ? lock : end
     onAbort(shutdown, stop)
     try {
-      await announce(lock, written.of({ token: String(token), about }))
+      await announce(lock, termValue.of({ token: String(token), about }))
       shutdown?.throwIfAborted()
       const term = { token, about, signal, assertLeading: () => lock.assertHeld() }
       const result = await runInsideRecipe(this.#lockspace, [lock], () => body(term))
@@ -127,13 +127,13 @@ class LockElection implements Election {
   }
 
   async leader(options: FollowOptions = {}): Promise<Leader | undefined> {
-    await using lock = await this.#look(options)
+    await using lock = await this.#lockAsFollower(options)
     return leaderIn(lock)
   }
 
   async *follow(options: FollowOptions = {}): AsyncGenerator<Leader, void> {
     for (let last: bigint | undefined; ; ) {
-      await using lock = await this.#look(options)
+      await using lock = await this.#lockAsFollower(options)
       const leader = leaderIn(lock)
       if (leader !== undefined && leader.token !== last) yield leader
       last = leader?.token ?? last
@@ -144,7 +144,7 @@ class LockElection implements Election {
 
   async *watch(options: FollowOptions = {}): AsyncGenerator<Leader | undefined, void> {
     for (let last: bigint | undefined | 'nothing yet' = 'nothing yet'; ; ) {
-      await using lock = await this.#look(options)
+      await using lock = await this.#lockAsFollower(options)
       const leader = leaderIn(lock)
       if (leader?.token !== last) yield leader
       last = leader?.token
@@ -159,7 +159,7 @@ class LockElection implements Election {
   }
 
   /** `anyOrder` passes the programs that wait to lead. */
-  #look(options: FollowOptions): Promise<Lock> {
+  #lockAsFollower(options: FollowOptions): Promise<Lock> {
     assertOptions(isWaitOptions, options, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true } as const
     return this.#lockspace.acquire(this.#name, asked)
@@ -176,7 +176,7 @@ async function announce(lock: Lock, value: Uint8Array): Promise<void> {
 }
 
 function leaderIn(lock: Lock): Leader | undefined {
-  const reading = lock.read(written)
+  const reading = lock.read(termValue)
   if (reading.state !== 'valid') return undefined
   const { token, about } = reading.value
   return { token: BigInt(token), about }

@@ -15,8 +15,8 @@ import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 
-/** A function of the program that runs under locks. It has none when it has ended. */
-interface Visit {
+/** A function of the program that runs under locks. `locks` is empty once the function has ended. */
+interface RunningBody {
   readonly lockspace: Lockspace
   locks: readonly Lock[]
 }
@@ -29,9 +29,9 @@ interface Wanted {
 }
 
 /** The functions that the present code was called from, the innermost one first. */
-const visits = new AsyncLocalStorage<readonly Visit[]>()
+const bodies = new AsyncLocalStorage<readonly RunningBody[]>()
 /** The functions that await a call, by that call. */
-const awaiting = new Map<Wanted, readonly Visit[]>()
+const awaiting = new Map<Wanted, readonly RunningBody[]>()
 /** The pauses between two looks at a call that waits, in ms. They double. */
 const FIRST_PAUSE_MS = 50
 const PAUSE_MS_MAX = 2_000
@@ -42,36 +42,36 @@ export async function runInsideRecipe<Result>(
   locks: readonly Lock[],
   body: () => Result | PromiseLike<Result>,
 ): Promise<Result> {
-  const visit = { lockspace, locks }
+  const running = { lockspace, locks }
   try {
-    return await visits.run([visit, ...runningVisits()], body)
+    return await bodies.run([running, ...runningBodies()], body)
   } finally {
-    visit.locks = []
+    running.locks = []
   }
 }
 
 /** As `lockspace.acquire`. A lock that the calling function shares passes the queue, which may wait for that function. */
-export function acquireInside(
+export function acquireNested(
   lockspace: Lockspace,
   name: Name,
   options: AcquireOptions,
 ): Promise<Lock> {
   const wanted = { lockspace, names: [name], mode: options.mode ?? 'EX' }
-  const own = locksFor(wanted, runningVisits())
+  const own = locksFor(wanted, runningBodies())
   if (own.length === 0) return lockspace.acquire(name, options)
   const anyOrder = own.every(({ mode }) => isCompatible(mode, wanted.mode))
-  return unlessCircular(wanted, options.signal, (limit) =>
+  return waitUnlessSelfBlocked(wanted, options.signal, (limit) =>
     lockspace.acquire(name, { ...options, ...limit, keep: false, anyOrder }),
   )
 }
 
 /** Waits with `wait`. Rejects with `LockDeadlockError` when each name is held by a function that awaits such a call. */
-export async function unlessCircular(
+export async function waitUnlessSelfBlocked(
   wanted: Wanted,
   signal: AbortSignal | undefined,
   wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Lock>,
 ): Promise<Lock> {
-  const outer = runningVisits()
+  const outer = runningBodies()
   if (locksFor(wanted, outer).length === 0) return await wait({})
   const circle = new AbortController()
   const waiting = wait({ signal: AbortSignal.any([circle.signal, signal ?? circle.signal]) })
@@ -80,7 +80,7 @@ export async function unlessCircular(
       const lock = await Promise.race([waiting, delay(ms, undefined, { ref: false })])
       if (lock !== undefined) return lock
       awaiting.set(wanted, outer.filter(isRunning).slice(0, countAwaiting()))
-      const error = circleOf(wanted)
+      const error = selfDeadlockOf(wanted)
       if (error === undefined) continue
       // The next call of the circle must not fail, too.
       awaiting.delete(wanted)
@@ -91,9 +91,9 @@ export async function unlessCircular(
   }
 }
 
-function circleOf(wanted: Wanted): Error | undefined {
+function selfDeadlockOf(wanted: Wanted): Error | undefined {
   const { names, mode } = wanted
-  const inTheWay = (some: readonly Visit[]): readonly Lock[] =>
+  const inTheWay = (some: readonly RunningBody[]): readonly Lock[] =>
     locksFor(wanted, some).filter((lock) => !isCompatible(lock.mode, mode))
   const [own] = inTheWay(awaiting.get(wanted) ?? [])
   if (own === undefined) return undefined
@@ -103,20 +103,20 @@ function circleOf(wanted: Wanted): Error | undefined {
   return new LockDeadlockError({ resource: own.resource, mode }, cycle)
 }
 
-function runningVisits(): readonly Visit[] {
-  return visits.getStore()?.filter(isRunning) ?? []
+function runningBodies(): readonly RunningBody[] {
+  return bodies.getStore()?.filter(isRunning) ?? []
 }
 
-function isRunning({ locks }: Visit): boolean {
+function isRunning({ locks }: RunningBody): boolean {
   return locks.length > 0
 }
 
 /** The locks of these functions on the wanted names. */
-function locksFor({ lockspace, names }: Wanted, some: readonly Visit[]): readonly Lock[] {
+function locksFor({ lockspace, names }: Wanted, some: readonly RunningBody[]): readonly Lock[] {
   if (some.length === 0) return []
   const wanted = new Set(names.map(nameOf))
   return some
-    .filter((visit) => NamedLockspace.areRivals(visit.lockspace, lockspace))
+    .filter((body) => NamedLockspace.canConflict(body.lockspace, lockspace))
     .flatMap(({ locks }) => locks.filter((lock) => wanted.has(lock.resource.name) && lock.held))
 }
 

@@ -14,7 +14,7 @@ import { assertOptions, assertWork } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runAndUnlock } from './nested-calls.ts'
+import { acquireNested, runAndUnlock } from './nested-calls.ts'
 
 /** A lock for many readers or one writer. */
 export interface ReadWriteLock {
@@ -30,13 +30,13 @@ export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
     async read(body, options = {}) {
       assertOptions(isWaitOptions, options, 'a read-write lock')
       assertWork(body, 'the first argument of `read`')
-      const lock = await acquireInside(lockspace, name, { ...options, mode: 'PR', keep: true })
+      const lock = await acquireNested(lockspace, name, { ...options, mode: 'PR', keep: true })
       return await runAndUnlock(lockspace, lock, body)
     },
     async write(body, options = {}) {
       assertOptions(isWaitOptions, options, 'a read-write lock')
       assertWork(body, 'the first argument of `write`')
-      const lock = await acquireInside(lockspace, name, { ...options, mode: 'EX' })
+      const lock = await acquireNested(lockspace, name, { ...options, mode: 'EX' })
       return await runAndUnlock(lockspace, lock, body)
     },
   }

@@ -35,7 +35,7 @@ export class RunMark implements AsyncDisposable {
     const look = await this.#lockspace.tryAcquire(this.#name, { ...limits(), mode: 'PR', range })
     if (look === undefined) return true
     await look.unlock()
-    // As a rule there is none. One that stays is in nobody's way.
+    // Usually no earlier run has left a mark. A failure here is harmless, because an old mark blocks no other time.
     await this.#lockspace
       .acquireOrphan(this.#name, { ...limits(), persistent: false })
       .then((earlier) => earlier.unlock())

@@ -19,7 +19,7 @@ import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { acquireInside, runInsideRecipe } from './nested-calls.ts'
+import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 import { RunMark } from './run-mark.ts'
 
 /** How long other programs stay away from a job. */
@@ -52,7 +52,7 @@ const isRunOnceOptions = isShape<RunOnceOptions>(
  * The value block after the job. It lives only while other programs wait for the lock, and tells them that the
  * job is done.
  */
-const done = Uint8Array.of(1)
+const JOB_DONE = Uint8Array.of(1)
 
 /** A call has at least so many ms to reach a node, however short `atLeastMs` is. */
 const REACH_MS_MIN = 1_000
@@ -98,7 +98,7 @@ export async function runOnce(
       if (held.held) await untilAbort([held.signal, signal], (stop) => waitByTimer(leftMs(), stop))
     }
   }
-  if (takeOver && lock.held) await lock.unlock({ value: done })
+  if (takeOver && lock.held) await lock.unlock({ value: JOB_DONE })
   return true
 }
 
@@ -137,7 +137,7 @@ async function waitForTurn(call: Call): Promise<Lock | undefined> {
   // This lock keeps the value block. A program that loses it may have missed the end of the job.
   const witness = await tryInTime(call, { mode: 'NL', anyOrder: true })
   try {
-    const lock = await acquireInside(lockspace, name, { ...timeLeft(), useValue: true })
+    const lock = await acquireNested(lockspace, name, { ...timeLeft(), useValue: true })
     const isDone = lock.read(bytes).state === 'valid'
     if (!isDone && (witness?.held === true || reachMs() > 0)) return lock
     await lock[Symbol.asyncDispose]()

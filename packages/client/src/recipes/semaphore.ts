@@ -15,7 +15,7 @@ import { LockTimeoutError } from '../base/errors.ts'
 import { nameOf } from '../base/name.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { runAndUnlock, unlessCircular } from './nested-calls.ts'
+import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
 import { nameBeside } from './name-beside.ts'
 
 /** The size of a semaphore. */
@@ -84,7 +84,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
   const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
     assertOptions(isWaitOptions, options, 'a slot')
     const wait = (limit: WaitOptions): Promise<Lock> => waitInTurn({ ...options, ...limit })
-    return await unlessCircular({ lockspace, names, mode: 'EX' }, options.signal, wait)
+    return await waitUnlessSelfBlocked({ lockspace, names, mode: 'EX' }, options.signal, wait)
   }
   return {
     acquire,

@@ -17,7 +17,7 @@ const SESSIONS_MAX = 5
  * Makes a call in the session that `any` returns. Repeats the call when that session ends or the view changes before
  * the answer. Rejects like `any`, or like the call.
  */
-export async function inAny<Result>(
+export async function repeatInAnySession<Result>(
   any: () => Promise<Session>,
   call: (session: Session) => Promise<Result>,
 ): Promise<Result> {
@@ -35,5 +35,5 @@ export async function inAny<Result>(
 
 /** A question changes nothing, so it may be asked again. Rejects like `any`, or with `CallRefusedError`. */
 export function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
-  return inAny(any, async (session) => ({ session, report: await session.ask(query) }))
+  return repeatInAnySession(any, async (session) => ({ session, report: await session.ask(query) }))
 }

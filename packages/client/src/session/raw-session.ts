@@ -19,7 +19,7 @@ import type {
 import { CLIENT_LIMITS } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
-import { type HandedOn, type SessionClock, SessionDriver } from './session-driver.ts'
+import { type SubclassOutput, type SessionClock, SessionDriver } from './session-driver.ts'
 import { systemClock } from './system-clock.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */
@@ -98,7 +98,7 @@ class ToolSession extends SessionDriver implements RawSession {
   readonly #onEvent: (event: RawEvent) => void
   readonly #onEnd: (end: SessionEnd) => void
   /** Events that came during `send`. The tool gets them after it has the number of its call. */
-  #early: HandedOn[] | undefined
+  #early: SubclassOutput[] | undefined
 
   constructor(port: SessionPort, options: RawSessionOptions) {
     const { onEvent, onEnd, name, clock = systemClock() } = options
@@ -109,7 +109,7 @@ class ToolSession extends SessionDriver implements RawSession {
 
   send(numberless: NumberlessCall): number {
     const call = { ...numberless, call: this.nextNumber() } as RawCall
-    const early: HandedOn[] = []
+    const early: SubclassOutput[] = []
     this.#early = early
     this.put({ kind: 'call', call } as SessionInput)
     this.#early = undefined
@@ -121,12 +121,12 @@ class ToolSession extends SessionDriver implements RawSession {
     return call.call
   }
 
-  protected hear(output: HandedOn): void {
+  protected hear(output: SubclassOutput): void {
     if (this.#early === undefined) this.#execute(output)
     else this.#early.push(output)
   }
 
-  #execute(output: HandedOn): void {
+  #execute(output: SubclassOutput): void {
     switch (output.kind) {
       case 'completed':
         this.#onEvent(output.completion)

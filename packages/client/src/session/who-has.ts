@@ -3,7 +3,7 @@ import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import { type LockReport, wordsOfProgram } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { busyWith, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
+import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'
 import type { Session } from './session.ts'
 
@@ -17,7 +17,7 @@ const ANSWER_MS = 250
 const QUESTIONS_MAX = 256
 
 /** A call that could not be granted in time. */
-interface LateCall extends LockSubject {
+interface BlockedCall extends LockSubject {
   readonly range?: RangeLike | undefined
   /** The number of the lock that was to be converted. */
   readonly own?: number
@@ -28,20 +28,20 @@ interface LateCall extends LockSubject {
  * A text such as `PR is held by billing-7 on host-3 (pid 412) for 12 s`. `undefined` when no granted lock
  * conflicts with the call.
  */
-export async function whoHas(session: Session, late: LateCall): Promise<string | undefined> {
-  return holderIn(await locksFor(session, late, Number.POSITIVE_INFINITY), late, session)
+export async function whoHas(session: Session, blocked: BlockedCall): Promise<string | undefined> {
+  return textOfHolder(await locksFor(session, blocked, Number.POSITIVE_INFINITY), blocked, session)
 }
 
 /** Reads the locks on the resource, up to one that blocks the call or that waits itself. */
 async function locksFor(
   session: Session,
-  late: LateCall,
+  blocked: BlockedCall,
   pagesMax: number,
 ): Promise<readonly LockReport[]> {
-  const filter = { resource: late.resource }
+  const filter = { resource: blocked.resource }
   const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
   const isEnough = (lock: LockReport): boolean =>
-    lock.queue === 'waiting' || blocks(lock, late, session)
+    lock.queue === 'waiting' || blocks(lock, blocked, session)
   const all: LockReport[] = []
   let page = await session.ask({ ...query, limit: FIRST_PAGE })
   for (let pages = 1; ; pages += 1) {
@@ -52,71 +52,71 @@ async function locksFor(
   }
 }
 
-function holderIn(
+function textOfHolder(
   locks: readonly LockReport[],
-  late: LateCall,
+  blocked: BlockedCall,
   session: Session,
 ): string | undefined {
-  const holders = locks.filter((lock) => blocks(lock, late, session))
+  const holders = locks.filter((lock) => blocks(lock, blocked, session))
   const [first] = holders.toSorted((a, b) => b.forMs - a.forMs)
   if (first === undefined) return undefined
   const more = holders.length > 1 ? ', and by others' : ''
-  return `${first.granted} is held by ${ownerOf(first)}${partOf(first.range)} for ${lengthOf(first.forMs)}${more}`
+  return `${first.granted} is held by ${textOfProgram(first)}${textOfRange(first.range)} for ${textOfDuration(first.forMs)}${more}`
 }
 
 /** A call that conflicts with no holder waits behind an earlier call. */
-function waiterIn(
+function textOfWaiter(
   locks: readonly LockReport[],
-  late: LateCall,
+  blocked: BlockedCall,
   session: Session,
 ): string | undefined {
-  const first = locks.find((lock) => lock.wanted !== undefined && !isOwn(lock, late, session))
+  const first = locks.find((lock) => lock.wanted !== undefined && !isOwn(lock, blocked, session))
   if (first === undefined) return undefined
-  return `${ownerOf(first)} is ahead in the queue, and waits for ${first.wanted}${partOf(first.wantedRange)}`
+  return `${textOfProgram(first)} is ahead in the queue, and waits for ${first.wanted}${textOfRange(first.wantedRange)}`
 }
 
-function isOwn(held: LockReport, { own }: LateCall, session: Session): boolean {
+function isOwn(held: LockReport, { own }: BlockedCall, session: Session): boolean {
   return held.lock === own && `${held.node}/${held.session}` === session.opened.session
 }
 
-function blocks(held: LockReport, late: LateCall, session: Session): boolean {
-  const { mode, range, owner } = late
-  if (isOwn(held, late, session) || (owner !== undefined && held.owner === owner)) return false
+function blocks(held: LockReport, blocked: BlockedCall, session: Session): boolean {
+  const { mode, range, owner } = blocked
+  if (isOwn(held, blocked, session) || (owner !== undefined && held.owner === owner)) return false
   const isApart = range !== undefined && !overlaps(held.range, rangeOf(range))
   return !isApart && !isCompatible(held.granted ?? 'NL', mode)
 }
 
-function partOf(range: LockReport['range']): string {
+function textOfRange(range: LockReport['range']): string {
   return range === undefined ? '' : ` in the range ${range.start}-${range.end}`
 }
 
 /** Marks the options of a call whose caller does not read the error, so that the client need not ask for the holder. */
-export const UNREAD: unique symbol = Symbol('unread')
+export const WITHOUT_HOLDER: unique symbol = Symbol('without holder')
 
 /** The error for a call that was not to wait, or not that long. It takes a moment to learn which program has the lock. */
 export async function busyError(
   session: Session,
   outcome: 'denied' | 'timed-out',
-  late: LateCall,
+  blocked: BlockedCall,
 ): Promise<Error> {
-  const locks = await sharedList(session, late)
-  const holder = holderIn(locks, late, session) ?? waiterIn(locks, late, session)
-  if (outcome === 'timed-out') return new LockTimeoutError(late, holder)
-  return new LockDeniedError(late, busyWith(holder))
+  const locks = await sharedList(session, blocked)
+  const holder = textOfHolder(locks, blocked, session) ?? textOfWaiter(locks, blocked, session)
+  if (outcome === 'timed-out') return new LockTimeoutError(blocked, holder)
+  return new LockDeniedError(blocked, busyReason(holder))
 }
 
 /** The questions of each session that have no answer yet, by their resources. */
 const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
 
 /** The locks on a resource; empty without a timely answer. Many calls may time out at once, so they share questions. */
-function sharedList(session: Session, late: LateCall): Promise<readonly LockReport[]> {
-  const { resource } = late
+function sharedList(session: Session, blocked: BlockedCall): Promise<readonly LockReport[]> {
+  const { resource } = blocked
   const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
   questions.set(session, open)
   const key = JSON.stringify([resource.space, resource.path, resource.name])
   const known = open.get(key)
   if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
-  const answer = locksFor(session, late, PAGES_MAX)
+  const answer = locksFor(session, blocked, PAGES_MAX)
     .catch(() => [])
     .finally(() => open.delete(key))
   const list = Promise.race([answer, delay(ANSWER_MS, [], { ref: false })])
@@ -124,12 +124,12 @@ function sharedList(session: Session, late: LateCall): Promise<readonly LockRepo
   return list
 }
 
-function ownerOf({ program, orphan, node, session }: LockReport): string {
+function textOfProgram({ program, orphan, node, session }: LockReport): string {
   const who = program === undefined ? `session ${node}/${session}` : wordsOfProgram(program)
   return orphan === true ? `an orphan that ${who} left` : who
 }
 
-function lengthOf(ms: Millis): string {
+function textOfDuration(ms: Millis): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`
   if (ms < 120_000) return `${Math.round(ms / 1_000)} s`
   return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`

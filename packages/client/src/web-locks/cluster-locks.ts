@@ -19,7 +19,7 @@ export class ClusterLocks {
    * The names that this program is stealing. A lock of this program is stolen within the call, as in a browser.
    * A lock of another program is stolen when that program has been notified.
    */
-  readonly #coveted: string[] = []
+  readonly #namesBeingStolen: string[] = []
 
   constructor(cluster: Cluster, lockspace: Name) {
     this.#tree = new LockTree(cluster, lockspace)
@@ -32,7 +32,7 @@ export class ClusterLocks {
       const lock = await this.#take(request)
       if (lock === undefined) return await runCallback(request, null)
       return await runUnder(lock, request, {
-        thief: () => (this.#coveted.includes(request.name) ? this.#tree.turn : undefined),
+        thief: () => (this.#namesBeingStolen.includes(request.name) ? this.#tree.turn : undefined),
         query: () => this.#tree.lastQuery,
       })
     } finally {
@@ -47,13 +47,13 @@ export class ClusterLocks {
    */
   #take(request: LockRequest): Promise<Lock | undefined> {
     const { name, signal, steal } = request
-    if (steal) this.#coveted.push(name)
+    if (steal) this.#namesBeingStolen.push(name)
     return new Promise((resolve, reject) => {
       const abort = (): void => reject(signal?.reason)
       onAbort(signal, abort)
       const end = (): void => {
         offAbort(signal, abort)
-        if (steal) this.#coveted.splice(this.#coveted.indexOf(name), 1)
+        if (steal) this.#namesBeingStolen.splice(this.#namesBeingStolen.indexOf(name), 1)
       }
       const take = (lock: Lock | undefined): void => {
         end()

@@ -23,13 +23,13 @@ export type {
 } from './web-locks-api.ts'
 
 /** One program always gets the same object, so that its requests are sent in one order. */
-const made = new WeakMap<Cluster, Map<string, ClusterLocks>>()
+const managers = new WeakMap<Cluster, Map<string, ClusterLocks>>()
 
 /** The web locks of one lockspace, shared by all programs that name it. Throws `TypeError` for a wrong name. */
 export function webLocks(cluster: Cluster, lockspace: Name = 'web-locks'): LockManager {
   const name = nameOf(lockspace)
-  const spaces = made.get(cluster) ?? new Map<string, ClusterLocks>()
+  const spaces = managers.get(cluster) ?? new Map<string, ClusterLocks>()
   const locks = spaces.get(name) ?? new ClusterLocks(cluster, lockspace)
-  made.set(cluster, spaces.set(name, locks))
+  managers.set(cluster, spaces.set(name, locks))
   return locks as LockManager
 }

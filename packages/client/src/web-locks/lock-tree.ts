@@ -25,7 +25,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { UNREAD } from '../session/who-has.ts'
+import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { LockRequest } from './arguments.ts'
 import { LongNames } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'
@@ -38,7 +38,7 @@ const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
 /** The pause between two searches for a node, in ms. */
 const SEARCH_PAUSE_MS = 100
-/** How long a call that must not wait bears with a cluster that cannot grant, in ms. */
+/** After this time a call that must not wait gives up on a cluster that cannot grant, in ms. */
 const STUCK_MS = 5_000
 
 interface TreeReport {
@@ -99,7 +99,7 @@ export class LockTree {
       parent,
       mode: mode === 'shared' ? 'PR' : 'PW',
       noQueue: ifAvailable,
-      ...{ [UNREAD]: true },
+      ...{ [WITHOUT_HOLDER]: true },
       // By the specification a deadlock is not resolved.
       noDeadlockWait: true,
       ...(signal === undefined ? {} : { signal }),
@@ -141,7 +141,7 @@ export class LockTree {
     for (;;) {
       this.#root ??= this.#lockRoot()
       try {
-        return await this.#unlessStuck(this.#root, isWaiting())
+        return await this.#rootUnlessStuck(this.#root, isWaiting())
       } catch (error) {
         if (!(mayPass(error) && isWaiting())) throw error
       }
@@ -152,7 +152,7 @@ export class LockTree {
    * A call that must not wait rejects while nodes answer and none can grant. All calls take the same number of steps here,
    * so that they keep their order.
    */
-  #unlessStuck(root: Promise<Lock>, mayWait: boolean): Promise<Lock> {
+  #rootUnlessStuck(root: Promise<Lock>, mayWait: boolean): Promise<Lock> {
     const cluster = this.#cluster
     return new Promise((resolve, reject) => {
       const look = (): void => {

@@ -38,7 +38,7 @@ class WebLock {
 asInterface(WebLock, 'Lock')
 
 /** Calls of this program that come before the unlock. Each is `undefined` when there is none. */
-interface Earlier {
+interface EarlierCalls {
   /** Resolves when a thief of this lock is in the queue. */
   thief(): Promise<unknown> | undefined
   query(): Promise<unknown> | undefined
@@ -51,7 +51,7 @@ interface Earlier {
 export async function runUnder(
   held: Lock,
   request: LockRequest,
-  earlier: Earlier,
+  earlier: EarlierCalls,
 ): Promise<unknown> {
   await using lock = held
   // The lock may have been lost since its grant. In that case the callback does not run.

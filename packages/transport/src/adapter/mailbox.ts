@@ -23,46 +23,46 @@ export interface Mailbox extends DeprecatedMailbox {
    * come.
    */
   pause(): void
-  /** Delivers the kept events now. Do not call it from within `Channel.resume`. */
+  /** Delivers the queued events now. Do not call it from within `Channel.resume`. */
   resume(): void
   readonly closed: boolean
 }
 
-type Kept =
+type Queued =
   | { readonly kind: 'frame'; readonly frame: Uint8Array }
   | { readonly kind: 'writable' }
   | { readonly kind: 'close'; readonly reason: string }
 
-/** The memory that a kept frame needs besides its bytes. It limits the number of very short frames. */
+/** The memory that a queued frame needs besides its bytes. It limits the number of very short frames. */
 const FRAME_OVERHEAD_BYTES = 64
 
 /** Creates a mailbox that keeps at most so many bytes until somebody receives. */
 export function createMailbox(keptBytesMax: number): Mailbox {
   let receiver: ChannelEvents | undefined
-  let kept: Kept[] = []
+  let queued: Queued[] = []
   let keptBytes = 0
   let paused = false
   let flushing = false
   let closed = false
 
   const tellWritable = (): void => (receiver?.onWritable ?? receiver?.onDrain)?.call(receiver)
-  const deliver = (event: Kept): void => {
+  const deliver = (event: Queued): void => {
     if (event.kind === 'frame') receiver?.onFrame(event.frame)
     else if (event.kind === 'writable') tellWritable()
     else receiver?.onClose(event.reason)
   }
   const isLive = (): boolean => receiver !== undefined && !paused && !flushing
-  const post = (event: Kept): void => {
+  const post = (event: Queued): void => {
     if (isLive()) deliver(event)
-    else kept.push(event)
+    else queued.push(event)
   }
-  /** A receiver may cause further events, which wait behind the kept ones. It may also pause. */
+  /** A receiver may cause further events, which wait behind the queued ones. It may also pause. */
   const flush = (): void => {
     if (!isLive()) return
     flushing = true
     let delivered = 0
-    for (; delivered < kept.length && !paused; delivered += 1) deliver(kept[delivered] as Kept)
-    kept = kept.slice(delivered)
+    for (; delivered < queued.length && !paused; delivered += 1) deliver(queued[delivered] as Queued)
+    queued = queued.slice(delivered)
     flushing = false
   }
   const writable = (): void => {
@@ -82,7 +82,7 @@ export function createMailbox(keptBytesMax: number): Mailbox {
       if (receiver === undefined) keptBytes += frame.length + FRAME_OVERHEAD_BYTES
       if (keptBytes > keptBytesMax) return false
       if (isLive()) receiver?.onFrame(frame)
-      else kept.push({ kind: 'frame', frame })
+      else queued.push({ kind: 'frame', frame })
       return true
     },
     writable,

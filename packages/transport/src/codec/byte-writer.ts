@@ -43,7 +43,7 @@ export class ByteWriter {
   end(): Uint8Array {
     const frame = this.#block.subarray(this.#start, this.#at)
     this.#start = this.#at
-    // A short frame that is kept somewhere keeps its whole block in memory. So a long block serves only one
+    // A short frame that is stored somewhere keeps its whole block in memory. So a long block serves only one
     // frame.
     if (this.#block.length > BLOCK_BYTES) this.#moveToNextBlock(0)
     return frame

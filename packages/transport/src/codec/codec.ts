@@ -102,7 +102,7 @@ function encodeShared(encoder: Encoder, value: unknown, { depthMax }: CodecLimit
 }
 
 /**
- * The library returns byte strings as views of the frame. A kept value block would keep the whole frame in
+ * The library returns byte strings as views of the frame. A stored value block would keep the whole frame in
  * memory.
  */
 function withOwnBytes(value: unknown): unknown {

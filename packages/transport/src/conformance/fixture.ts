@@ -1,6 +1,6 @@
 import type { PeerIdentity, Transport, TransportLimits } from '../transport.ts'
 
-/** The properties that an adapter promises beyond the contract. The kit then tests them. */
+/** The properties that an adapter guarantees beyond the contract. The kit then tests them. */
 export interface TransportCapabilities {
   /** Frames of one channel arrive in the order in which they were sent. */
   readonly ordered: boolean

@@ -7,7 +7,7 @@ const LENGTHS = [1, 2, 3, 125, 126, 127, 128, 255, 256, 1_023, 1_024]
 
 const BURST = 500
 
-/** Tests that frames arrive whole and unchanged, and in order if the adapter promises that. */
+/** Tests that frames arrive whole and unchanged, and in order if the adapter guarantees that. */
 export function describeFrames(world: () => World): void {
   it('carries frames of every length whole and unchanged, in both directions', async () => {
     const [a, b] = [await world().site('a'), await world().site('b')]
@@ -39,14 +39,14 @@ export function describeFrames(world: () => World): void {
     const { reliable } = world().fixture.capabilities
     const [first, second] = [testFrame(1, 200), testFrame(2, 200)]
     await deliver(dialer, acceptor, first, reliable)
-    const kept = acceptor.frames.findLast((frame) => isSame(frame, first))
+    const stored = acceptor.frames.findLast((frame) => isSame(frame, first))
     await deliver(dialer, acceptor, second, reliable)
-    expect(kept).toEqual(first)
+    expect(stored).toEqual(first)
     acceptor.frames[0]?.fill(0)
     expect(isSame(first, testFrame(1, 200))).toBe(true)
   })
 
-  it('carries a burst as it promises: in order, each once', async () => {
+  it('carries a burst as it guarantees: in order, each once', async () => {
     const [a, b] = [await world().site('a'), await world().site('b')]
     const { dialer, acceptor } = await world().join(a, b)
     const { ordered, reliable } = world().fixture.capabilities

@@ -16,7 +16,7 @@ export function describeKeeping(world: () => World): void {
     await roundTrip(world())
     const acceptor = probe(accepted)
     if (reliable()) {
-      await acceptor.until('what was kept', () => acceptor.frames.length === numbers.length)
+      await acceptor.until('what was queued', () => acceptor.frames.length === numbers.length)
       const got = acceptor.frames.map(numberOf)
       expect(got.toSorted((one, other) => one - other)).toEqual(numbers)
       if (world().fixture.capabilities.ordered) expect(got).toEqual(numbers)

@@ -23,7 +23,7 @@ export interface Probe {
   until(what: string, condition: () => boolean): Promise<void>
 }
 
-/** Starts to receive, and records every event. */
+/** Starts to receive, and notes every event. */
 export function probe(channel: Channel): Probe {
   const frames: Uint8Array[] = []
   const closes: string[] = []

@@ -151,7 +151,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'silent-signal',
     file: 'packages/client/src/lock/lock-record.ts',
-    find: '    this.abort()\n  }\n\n  heardBlocking',
+    find: '    this.abortSignal()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
     note: 'the signal of a lost lock aborts only when the program reads it',
   },

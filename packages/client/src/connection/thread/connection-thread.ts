@@ -18,13 +18,13 @@ import {
 import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { ConnectError } from '../../base/errors.ts'
 import { dialOnce } from '../dial.ts'
-import type { DialOrder, FirstWord, FromThread, ToThread } from './thread-messages.ts'
+import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
 const PATIENT_PAUSES = 1.25
 
 /** The stand-ins of sessions that only have backups, each with the ticket of the session that has the locks. */
-const seconds = new Map<StandIn, string>()
+const backupStandIns = new Map<StandIn, string>()
 
 /**
  * How far the program's clock is ahead of this thread's, at least. Bun and Deno begin the clock anew in each thread. A
@@ -34,12 +34,12 @@ let leadMs = 0
 
 /** An operator has ended the session with that ticket. Its backups must not keep the locks of a program that hangs. */
 function dropBackups(ticket: string | undefined): void {
-  for (const [standIn, backed] of seconds) if (backed === ticket) standIn.giveUp()
+  for (const [standIn, backed] of backupStandIns) if (backed === ticket) standIn.giveUp()
 }
 
 async function connect(order: DialOrder): Promise<void> {
   const { addresses, dialing, port } = order
-  const tell = (message: FirstWord): void => port.postMessage(message)
+  const tell = (message: DialResult): void => port.postMessage(message)
   const givenUp = new AbortController()
   port.once('close', () => givenUp.abort())
   try {
@@ -82,13 +82,13 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
       standIn.heardProgram(call.call, sharedNow())
       pingAfter(PATIENT_PAUSES)
     } else if (call.kind === 'ticket') ticket = call.ticket
-    else if (call.kind === 'continue' && call.locks === undefined) seconds.delete(standIn)
-    else if (call.kind === 'continue') seconds.set(standIn, call.ticket)
+    else if (call.kind === 'continue' && call.locks === undefined) backupStandIns.delete(standIn)
+    else if (call.kind === 'continue') backupStandIns.set(standIn, call.ticket)
     node.send(call)
   }
   const end = (): void => {
     clearTimeout(timer)
-    seconds.delete(standIn)
+    backupStandIns.delete(standIn)
     node.close('closed by the program')
     Atomics.store(done, 0, 1)
     Atomics.notify(done, 0)

@@ -8,7 +8,7 @@ import type { StandInLimits } from '@holdfast/session'
 import { ConnectError } from '../../base/errors.ts'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { threadFlags } from './thread-flags.ts'
-import type { DialOrder, FirstWord } from './thread-messages.ts'
+import type { DialOrder, DialResult } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
 /** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */
@@ -60,7 +60,7 @@ export function createThreadDial(limits: StandInLimits): Dial {
     thread.postMessage(order, [calls.port2, news.port2])
     const { port1: port } = calls
     try {
-      const first = await firstWord(port, signal)
+      const first = await dialResult(port, signal)
       if (first.kind === 'not-dialed') throw new ConnectError(first.attempts)
       if (first.kind === 'failed') throw first.error
       const ends = { port, news: news.port1, done }
@@ -73,7 +73,7 @@ export function createThreadDial(limits: StandInLimits): Dial {
   }
 }
 
-async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Promise<FirstWord> {
+async function dialResult(port: MessagePort, signal: AbortSignal | undefined): Promise<DialResult> {
   const ended = new AbortController()
   port.once('close', () => ended.abort(new Error('the thread of the connection has ended')))
   const over = AbortSignal.any(signal === undefined ? [ended.signal] : [ended.signal, signal])
@@ -84,7 +84,7 @@ async function firstWord(port: MessagePort, signal: AbortSignal | undefined): Pr
   return first
 }
 
-/** Without what no other thread can have. */
+/** The options that the thread needs. Signals and callbacks cannot be sent to it. */
 function cloneable(dialing: Dialing): Dialing {
   const { cluster, token, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
   // The thread could end, and the connection with it, while the program lives and trusts its locks.

@@ -10,7 +10,7 @@ export interface DialOrder {
   readonly addresses: readonly string[]
   readonly dialing: Dialing
   readonly limits: StandInLimits
-  /** Takes `ToThread`, and gives a `FirstWord` and then `FromThread`. */
+  /** Takes `ToThread`, and gives a `DialResult` and then `FromThread`. */
   readonly port: MessagePort
   /** Gives `StandInNews`, which the program reads with each tick, and when it may have stood still. */
   readonly news: MessagePort
@@ -19,7 +19,7 @@ export interface DialOrder {
 }
 
 /** What became of the order: the first message of the thread. */
-export type FirstWord =
+export type DialResult =
   /** `at`: the index of the address that answered. */
   | { readonly kind: 'dialed'; readonly at: number; readonly outliveMs: Millis }
   | { readonly kind: 'not-dialed'; readonly attempts: readonly ConnectAttempt[] }

@@ -61,8 +61,6 @@ export type { LockQuery, LockQueryFilter } from './cluster/lock-list.ts'
 export { readAddresses } from './connection/addresses.ts'
 export { createPortOpener } from './connection/dial.ts'
 export type { BackUpOptions } from './lock/back-up.ts'
-export type { Lock } from './lock/lock.ts'
-export type { Completion, LockHandle } from './lock/lock-handle.ts'
 export type {
   CancelFlags,
   ConvertFlags,
@@ -70,6 +68,8 @@ export type {
   UnlockFlags,
   UnlockOptions,
 } from './lock/granted-lock-options.ts'
+export type { Lock } from './lock/lock.ts'
+export type { Completion, LockHandle } from './lock/lock-handle.ts'
 export type {
   AcquireOptions,
   AcquireOrphanOptions,

@@ -48,6 +48,11 @@ export function abortingWith(signals: readonly AbortSignal[]): AbortController {
   return controller
 }
 
+/** A signal that aborts with the caller's signal, if there is one, or with the client's own. */
+export function eitherSignal(given: AbortSignal | undefined, own: AbortSignal): AbortSignal {
+  return given === undefined ? own : AbortSignal.any([given, own])
+}
+
 /** Aborts the controller when that signal aborts, which must be short-lived. */
 export function abortWith(controller: AbortController, signal: AbortSignal): void {
   const abort = (): void => controller.abort(signal.reason)

@@ -3,7 +3,10 @@ import { AsyncResource } from 'node:async_hooks'
 /**
  * Runs a callback, which may be asynchronous. Its error goes to `onError`, because no caller could catch it.
  */
-export function runCallbackSafely(callback: () => unknown, onError: (error: unknown) => void): void {
+export function runCallbackSafely(
+  callback: () => unknown,
+  onError: (error: unknown) => void,
+): void {
   try {
     const result = callback()
     if (typeof result === 'object' && result !== null) Promise.resolve(result).catch(onError)

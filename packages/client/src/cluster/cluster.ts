@@ -11,7 +11,7 @@ import {
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
-import { askAny } from '../session/ask-any.ts'
+import { askAny, pagesOf } from '../session/ask-any.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
@@ -100,6 +100,7 @@ class ConnectedCluster implements Cluster {
   readonly #keeper: SessionKeeper
   readonly #leaving: Removers = new Map()
   readonly #closed: Removers = new Map()
+  readonly #anySession = (): ReturnType<SessionKeeper['any']> => this.#keeper.any(undefined)
 
   constructor(keeper: SessionKeeper) {
     this.#keeper = keeper
@@ -127,7 +128,7 @@ class ConnectedCluster implements Cluster {
 
   async status(): Promise<NodeStatus> {
     const query = { kind: 'query', what: 'status' } as const
-    const { status } = (await askAny(() => this.#keeper.any(undefined), query)).report
+    const { status } = (await askAny(this.#anySession, query)).report
     if (status !== undefined) return status
     throw new SessionClosedError({ reason: 'refused', detail: 'the node told no status' })
   }
@@ -135,23 +136,19 @@ class ConnectedCluster implements Cluster {
   locks(): Promise<readonly LockReport[]>
   locks(query: LockQuery): AsyncIterable<LockReport>
   locks(query?: LockQuery): Promise<readonly LockReport[]> | AsyncIterable<LockReport> {
-    const any = (): ReturnType<SessionKeeper['any']> => this.#keeper.any(undefined)
-    return query === undefined ? allOf(listLocks(any, { scope: 'node' })) : listLocks(any, query)
+    const any = this.#anySession
+    return query === undefined
+      ? allOf(listLocks(any, { scope: 'node' }))
+      : listLocks(any, query)
   }
 
   async *sessions(): AsyncGenerator<SessionReport, void, undefined> {
     const query = { kind: 'query', what: 'sessions' } as const
-    const answered = await askAny(() => this.#keeper.any(undefined), query)
-    for (let { report } = answered; ; ) {
-      const { sessions = [], next: after } = report
-      yield* sessions
-      if (after === undefined) return
-      report = await answered.session.ask({ ...query, after })
-    }
+    for await (const { sessions = [] } of pagesOf(this.#anySession, query)) yield* sessions
   }
 
   async revoke(target: string, why?: string): Promise<void> {
-    const session = await this.#keeper.any(undefined)
+    const session = await this.#anySession()
     await session.ask({ kind: 'revoke', target, ...(why === undefined ? {} : { why }) })
   }
 
@@ -162,7 +159,7 @@ class ConnectedCluster implements Cluster {
   }
 
   async order(order: string): Promise<void> {
-    const session = await this.#keeper.any(undefined)
+    const session = await this.#anySession()
     await session.ask({ kind: 'order', order })
   }
 

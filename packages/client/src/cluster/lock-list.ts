@@ -1,6 +1,6 @@
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type ResourceAddress, resourceOf } from '../base/name.ts'
-import { askAny, type Query } from '../session/ask-any.ts'
+import { pagesOf, type Query } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 
 /** Selects the locks to list. */
@@ -36,14 +36,9 @@ export async function* listLocks(
   openSession: () => Promise<Session>,
   query: LockQuery,
 ): AsyncGenerator<LockReport, void, undefined> {
-  const first = queryOf(query)
-  const answered = await askAny(openSession, first)
-  for (let { report } = answered; ; ) {
-    const { locks = [], next: after, partial } = report
+  for await (const { locks = [], partial } of pagesOf(openSession, queryOf(query))) {
     if (partial === true) query.onPartial?.()
     yield* locks
-    if (after === undefined) return
-    report = await answered.session.ask({ ...first, after })
   }
 }
 

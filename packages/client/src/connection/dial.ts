@@ -1,4 +1,5 @@
 /** Connects to an address, and makes a port for a session. */
+
 import { randomBytes, randomInt } from 'node:crypto'
 import { isNodeName, type Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
@@ -13,6 +14,7 @@ import {
 } from '@holdfast/transport-ws'
 import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
+import { growingPauseMs } from '../base/retry.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
@@ -73,9 +75,15 @@ export function createPortOpener(
   return async (signal, tokens = new Map(), onFailed = undefined) => {
     const others = [...tokens.keys()]
     const known = new Set([...addresses, ...others])
-    inOrder = [...others.filter((one) => !inOrder.includes(one)), ...inOrder.filter((one) => known.has(one))]
+    inOrder = [
+      ...others.filter((one) => !inOrder.includes(one)),
+      ...inOrder.filter((one) => known.has(one)),
+    ]
     const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
-    const { port, at } = await dialUntilPatienceEnds(() => dial(inOrder, { ...dialing, tokens }, signal), patience)
+    const { port, at } = await dialUntilPatienceEnds(
+      () => dial(inOrder, { ...dialing, tokens }, signal),
+      patience,
+    )
     hasConnected = true
     inOrder = [...inOrder.slice(at + 1), ...inOrder.slice(0, at + 1)]
     return port
@@ -156,7 +164,7 @@ async function dialUntilPatienceEnds(
     const leftMs = since + patienceMs - performance.now()
     if (leftMs <= 0 || !outcome.attempts.some(({ mayPass }) => mayPass)) throw outcome
     const isHurried = isUrgent && performance.now() - since < HURRY_MS
-    const waitMs = Math.min(leftMs, pauseMs(isHurried ? Math.min(round, 2) : round))
+    const waitMs = Math.min(leftMs, growingPauseMs(50, round, isHurried ? 2 : 4))
     // Only the signal ends the pause early, and the next line checks it.
     await delay(waitMs, undefined, signal && { signal }).catch(() => undefined)
     signal?.throwIfAborted()
@@ -165,11 +173,6 @@ async function dialUntilPatienceEnds(
 
 /** A long pause within this time could outlast the program's trust in its locks, in ms. */
 const HURRY_MS = 3_000
-
-/** The pause is random, so that clients that were refused together do not come back together. */
-function pauseMs(round: number): Millis {
-  return randomInt(50, 100) * 2 ** Math.min(round, 4)
-}
 
 /** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
 const HEAD_START_MS = 1_000
@@ -196,7 +199,10 @@ async function dialOne(
   const token = given ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
-    return finalFailure(address, `${address}: the token must be 16 visible ASCII characters or more`)
+    return finalFailure(
+      address,
+      `${address}: the token must be 16 visible ASCII characters or more`,
+    )
   }
   const incarnation = randomBytes(8).toString('hex')
   const transport = webSocketTransport({
@@ -223,7 +229,12 @@ async function dialOne(
     const mayBeOldToken = given === undefined && error.code === 'refused'
     // An address that a node has named is only a guess, and must not end the wait for the given ones.
     const isGuess = tokens.has(address)
-    return { address, code: error.code, detail, mayPass: mayBeOldToken || isGuess || mayPass(error) }
+    return {
+      address,
+      code: error.code,
+      detail,
+      mayPass: mayBeOldToken || isGuess || mayPass(error),
+    }
   }
 }
 

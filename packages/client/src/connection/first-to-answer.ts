@@ -2,6 +2,7 @@ import type { Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import type { ConnectAttempt } from '../base/errors.ts'
+import { eitherSignal } from '../base/on-abort.ts'
 
 /** Dials one address. Rejects with the reason of the signal when that aborts. */
 type DialOne = (signal: AbortSignal) => Promise<SessionPort | ConnectAttempt>
@@ -16,7 +17,7 @@ export async function firstToAnswer(
   signal: AbortSignal | undefined,
 ): Promise<{ readonly port: SessionPort; readonly at: number } | readonly ConnectAttempt[]> {
   const decided = new AbortController()
-  const over = signal === undefined ? decided.signal : AbortSignal.any([signal, decided.signal])
+  const over = eitherSignal(signal, decided.signal)
   const failures: ConnectAttempt[] = []
   let failed = 0
   let begun = 0

@@ -5,9 +5,9 @@
  *     address ──► session ──► can its node grant? ── yes ──► found; the search is over
  *                                    └── no ──► the spare: it answers questions, and may be found later
  */
-import { randomInt } from 'node:crypto'
-import type { Millis } from '@holdfast/primitives'
+
 import { delay } from '@holdfast/transport/timers'
+import { growingPauseMs } from '../base/retry.ts'
 import type { Session } from '../session/session.ts'
 
 const PAUSE_MS_MAX = 2_000
@@ -118,9 +118,9 @@ export class SessionSearch {
     this.#isAnswered = true
     this.#answer.resolve(spare)
     // Another session on the only node would bring no news.
-    if (addresses === 1) await end
-    else
-      await Promise.race([end, delay(pauseMs(round), undefined, { signal }).catch(() => undefined)])
+    if (addresses === 1) return await end
+    const pauseMs = Math.min(PAUSE_MS_MAX, growingPauseMs(50, round, 6))
+    await Promise.race([end, delay(pauseMs, undefined, { signal }).catch(() => undefined)])
   }
 }
 
@@ -129,9 +129,4 @@ function newAnswer(): PromiseWithResolvers<Session> {
   // If no caller waits for the answer, its error is not needed: callers of `found` get it.
   answer.promise.catch(() => undefined)
   return answer
-}
-
-/** The pause is random, so that the clients of a cluster without a quorum do not all come at once. */
-function pauseMs(round: number): Millis {
-  return Math.min(PAUSE_MS_MAX, randomInt(50, 100) * 2 ** Math.min(round, 6))
 }

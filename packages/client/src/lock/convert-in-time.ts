@@ -14,9 +14,9 @@ import { performance } from '@holdfast/transport/timers'
 import { LockInDoubtError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import { untilAbort } from '../base/on-abort.ts'
-import type { LockRecord } from './lock-record.ts'
-import type { Completion } from './lock-handle.ts'
 import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
+import type { Completion } from './lock-handle.ts'
+import type { LockRecord } from './lock-record.ts'
 
 /** The client cancels so many ms after `timeoutMs`, so that the node usually ends the wait itself. */
 const CANCEL_AFTER_MS = 100
@@ -41,7 +41,7 @@ export async function convertInTime(
   const answer = await raceDeadline(endsAt, converting, signal)
   if (answer !== undefined) return answer
   void lock.cancel()
-  const from = lock.claim()
+  const from = lock.claim
   const range = flags.range === undefined ? from.range : rangeOf(flags.range)
   const isReversible =
     lock.pendingConversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
@@ -70,7 +70,11 @@ function holdBackConversions(lock: LockRecord): () => void {
 }
 
 /** Waits for the late answer. After a grant, converts the lock back to `undo`. */
-async function undoLateGrant(lock: LockRecord, late: Promise<Outcome>, undo?: Claim): Promise<void> {
+async function undoLateGrant(
+  lock: LockRecord,
+  late: Promise<Outcome>,
+  undo?: Claim,
+): Promise<void> {
   const isGranted = (await late) === 'granted'
   // This call fails for a lock that has gone. A pending unlock does not tell that, because the node may refuse it.
   if (isGranted && undo !== undefined)
@@ -78,7 +82,7 @@ async function undoLateGrant(lock: LockRecord, late: Promise<Outcome>, undo?: Cl
 }
 
 /** The value of the promise, or `undefined` when that instant or the abort comes first. */
-function before<Value>(
+function raceDeadline<Value>(
   endsAt: Instant,
   promise: Promise<Value>,
   signal?: AbortSignal,

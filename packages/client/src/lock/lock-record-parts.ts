@@ -48,9 +48,18 @@ export interface KeptLockLink extends MovableLockListener {
  * The state of a lock. The unlock of a subtree is the other call that may unlock it. A `LockEnd` becomes an error only
  * when the program asks for it.
  */
-export type Phase = 'requested' | 'granted' | 'unlocked' | 'unlocked-by-other-call' | LockEnd | LockLostError
+export type Phase =
+  | 'requested'
+  | 'granted'
+  | 'unlocked'
+  | 'unlocked-by-other-call'
+  | LockEnd
+  | LockLostError
 
 /** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
-export function newerToken(own: bigint | undefined, ofNode: bigint | undefined): bigint | undefined {
+export function newerToken(
+  own: bigint | undefined,
+  ofNode: bigint | undefined,
+): bigint | undefined {
   return own !== undefined && ofNode !== undefined && own > ofNode ? own : ofNode
 }

@@ -16,11 +16,17 @@ import { rangeOf } from '../base/name.ts'
 import { ContextAbortController, inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { MovableLockListener, Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
-import type { FirstCall, HandleCallbacks, KeptLockLink, Phase, Extras } from './lock-record-parts.ts'
-import { newerToken } from './lock-record-parts.ts'
-import { type Completion, completionOf, type LockHandle } from './lock-handle.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
-import { willBeRefused, TreePlace } from './tree-place.ts'
+import { type Completion, completionOf, type LockHandle } from './lock-handle.ts'
+import type {
+  Extras,
+  FirstCall,
+  HandleCallbacks,
+  KeptLockLink,
+  Phase,
+} from './lock-record-parts.ts'
+import { newerToken } from './lock-record-parts.ts'
+import { TreePlace, willBeRefused } from './tree-place.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
 export class LockRecord implements LockHandle, MovableLockListener {
@@ -28,7 +34,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
   readonly resource: ResourceName
   /** The session that has the lock. Another session inherits the lock when the connection breaks or the node leaves. */
   home: Session
-  
+
   #mode: LockMode
   #token: bigint | undefined
   #phase: Phase = 'requested'
@@ -154,11 +160,11 @@ export class LockRecord implements LockHandle, MovableLockListener {
   }
 
   /** The mode of the last grant, or the requested one before the first grant. */
-get lastMode(): LockMode {
-return this.#mode
-}
+  get lastMode(): LockMode {
+    return this.#mode
+  }
 
-get mode(): LockMode | undefined {
+  get mode(): LockMode | undefined {
     return this.#certainClaim()?.mode
   }
 
@@ -208,9 +214,10 @@ get mode(): LockMode | undefined {
   abortSignal(): void {
     const controller = this.#extras?.controller
     if (controller === undefined || controller.signal.aborted) return
-    const isByOtherCall = this.#phase === 'unlocked-by-other-call' || this.#extras?.place?.isUnlockingAbove === true
+    const isByOtherCall =
+      this.#phase === 'unlocked-by-other-call' || this.#extras?.place?.isUnlockingAbove === true
     const lost = this.lostError()
-if (lost !== undefined) controller.abort(lost)
+    if (lost !== undefined) controller.abort(lost)
     else if (isByOtherCall) controller.abort(new LockUnlockedError(this.subject()))
   }
 
@@ -292,7 +299,8 @@ if (lost !== undefined) controller.abort(lost)
       if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending - 1
       this.#applyCompletion(call, event)
       const onCompletion = this.#extras?.onCompletion
-      if (onCompletion !== undefined) this.#runCallback(() => onCompletion(completionOf(call, event)))
+      if (onCompletion !== undefined)
+        this.#runCallback(() => onCompletion(completionOf(call, event)))
       settle(event)
     }
     const conversions = this.#extras?.conversions
@@ -301,7 +309,8 @@ if (lost !== undefined) controller.abort(lost)
   }
 
   #send(call: LockCall, to: MovableLockListener, settle: (event: CompletionEvent) => void): void {
-    const freesSubtree = call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
+    const freesSubtree =
+      call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
     const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle
     this.home.call(call, to, finish)
   }
@@ -309,7 +318,7 @@ if (lost !== undefined) controller.abort(lost)
   #newConversions(): Conversions {
     return new Conversions({
       home: () => this.home,
-      claim: () => this.claim(),
+      claim: () => this.claim,
       send: (call, settle) => this.#send(call, this, settle),
     })
   }
@@ -319,7 +328,7 @@ if (lost !== undefined) controller.abort(lost)
     this.#kept?.leave()
   }
 
-  claim(): Claim {
+  get claim(): Claim {
     return { mode: this.#mode, range: this.#extras?.range }
   }
 
@@ -329,9 +338,9 @@ if (lost !== undefined) controller.abort(lost)
   }
 
   /** What the program can rely on, however its pending conversions end. */
-#certainClaim(): Claim | undefined {
+  #certainClaim(): Claim | undefined {
     if (this.#phase === 'requested') return undefined
-    return this.#extras?.conversions?.certainClaim() ?? this.claim()
+    return this.#extras?.conversions?.certainClaim() ?? this.claim
   }
 
   /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */
@@ -358,7 +367,8 @@ if (lost !== undefined) controller.abort(lost)
 
   #applyGrant(call: LockCall, event: CompletionEvent): void {
     const { mode = 'mode' in call ? call.mode : this.#mode, token, range, value, demoted } = event
-    if (demoted === true || forgetsWhatItBlocks(this.claim(), { mode, range })) this.#forgetBlockedMode()
+    if (demoted === true || forgetsWhatItBlocks(this.claim, { mode, range }))
+      this.#forgetBlockedMode()
     if (this.#phase === 'requested') this.#phase = 'granted'
     this.#mode = mode
     this.#token = newerToken(this.#token, token)
@@ -389,7 +399,8 @@ if (lost !== undefined) controller.abort(lost)
 
   heardBlocking(wanted: LockMode): void {
     this.#ensureExtras().blockedMode = wanted
-    for (const [callback] of this.#ensureExtras().onBlocking ?? []) this.#tellBlocking(callback, wanted)
+    for (const [callback] of this.#ensureExtras().onBlocking ?? [])
+      this.#tellBlocking(callback, wanted)
   }
 
   #tellBlocking(callback: unknown, wanted: LockMode): void {

@@ -16,9 +16,9 @@ import { busyError } from '../session/who-has.ts'
 import { type BackUpOptions, backUp } from './back-up.ts'
 import { backupWait } from './back-up-first.ts'
 import { convertInTime } from './convert-in-time.ts'
-import type { LockRecord } from './lock-record.ts'
-import type { LockHandle } from './lock-handle.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
+import type { LockHandle } from './lock-handle.ts'
+import type { LockRecord } from './lock-record.ts'
 import { readValue, type ValueReading, type ValueType } from './values.ts'
 
 declare global {

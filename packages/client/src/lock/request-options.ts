@@ -1,9 +1,9 @@
 /** The options of calls that ask for a lock. */
 import type { LockMode } from '@holdfast/session'
 import type { Name, RangeLike } from '../base/name.ts'
+import type { Flags } from './granted-lock-options.ts'
 import type { Lock } from './lock.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
-import type { Flags } from './granted-lock-options.ts'
 
 /** The options that `acquire` and `enqueue` have in common. */
 interface CommonOptions {

@@ -72,7 +72,8 @@ export function json(check: (parsed: unknown) => unknown = (parsed) => parsed): 
 /** Reads a value block. Throws `ValueFormatError` when a valid value is not of this type. */
 export function readValue<Value>(block: ValueBlock, type: ValueType<Value>): ValueReading<Value> {
   const isEmpty = block.bytes.length === 0
-  if (!block.valid) return { state: 'not-valid', last: isEmpty ? undefined : lastValueOf(block, type) }
+  if (!block.valid)
+    return { state: 'not-valid', last: isEmpty ? undefined : lastValueOf(block, type) }
   if (isEmpty) return { state: 'empty' }
   try {
     return { state: 'valid', value: type.from(block.bytes) }

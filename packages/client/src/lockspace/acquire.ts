@@ -7,7 +7,6 @@
  * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
-import { randomInt } from 'node:crypto'
 import { orphanNotReady } from '@holdfast/lock-engine/rules'
 import type { Millis } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
@@ -15,14 +14,15 @@ import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertObject, assertSignal } from '../base/check-options.ts'
-import { ConnectError, LockDeniedError, LockTimeoutError } from '../base/errors.ts'
+import { LockDeniedError, LockTimeoutError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
+import { growingPauseMs, isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import { endOverdue } from '../keeper/overdue.ts'
-import { LockRecord } from '../lock/lock-record.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
+import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Session } from '../session/session.ts'
 import { busyError, WITHOUT_HOLDER } from '../session/who-has.ts'
@@ -43,9 +43,8 @@ export function acquire(
   assertObject(options, 'a lock', 'mode: "PR"')
   assertSignal(options.signal)
   const { timeoutMs } = options
-  return timeoutMs === undefined
-    ? ask(context, name, options)
-    : askInTime(context, { name, options, timeoutMs }, ask)
+  if (timeoutMs === undefined) return ask(context, name, options)
+  return askInTime(context, { name, options, timeoutMs }, ask)
 }
 
 /** An adoption never waits in a queue, so only the client counts its time limit. */
@@ -72,10 +71,10 @@ async function adopt(
   return acquireLater(context, { kind: 'adopt', name, options, notify: true, alone: false })
 }
 
-/** Pauses for 5 to 10 ms at first, and for 160 to 320 ms at last. */
+/** Repeats an adoption whose orphan was not ready. */
 async function adoptAgain(context: LockspaceContext, wanted: WantedByAcquire): Promise<Lock> {
   const { tries = 0, options } = wanted
-  await abortable(delay(randomInt(5, 11) * 2 ** Math.min(tries, 5)), options.signal)
+  await abortable(delay(growingPauseMs(5, tries, 5)), options.signal)
   return acquireLater(context, { ...wanted, tries: tries + 1 })
 }
 
@@ -122,7 +121,9 @@ function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Pr
     options.signal?.throwIfAborted()
     context.assertOpen?.()
     const lock =
-      options.keep === true ? useKept(context, name, options) : grantByShortcut(context, name, options)
+      options.keep === true
+        ? useKept(context, name, options)
+        : grantByShortcut(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
     const { current } = context.keeper
     const wanted: WantedByAcquire = { kind: 'request', name, options, notify: true, alone: true }
@@ -172,9 +173,6 @@ async function acquireLater(context: LockspaceContext, wanted: WantedByAcquire):
   return acquireIn(context, parent?.home ?? (await waitForSession(context, wanted.options)), wanted)
 }
 
-/** The pause between two searches for a node, in ms. Each search has pauses of its own. */
-const SEARCH_PAUSE_MS = 100
-
 /** Waits for a session until the caller's own limit, also while no node is up. */
 async function waitForSession(
   context: LockspaceContext,
@@ -184,15 +182,18 @@ async function waitForSession(
     try {
       return await nextSession(context, signal)
     } catch (error) {
-      const mayPass = ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
-      if (!mayPass || (noQueue === true && signal === undefined)) throw error
+      if (!isNoNodeUp(error) || (noQueue === true && signal === undefined)) throw error
     }
     await delay(SEARCH_PAUSE_MS)
     signal?.throwIfAborted()
   }
 }
 
-function acquireIn(context: LockspaceContext, session: Session, wanted: WantedByAcquire): Promise<Lock> {
+function acquireIn(
+  context: LockspaceContext,
+  session: Session,
+  wanted: WantedByAcquire,
+): Promise<Lock> {
   return new Promise((resolve, reject) => {
     session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }))
   })
@@ -273,7 +274,10 @@ class WaitingAcquire {
       resolve(adoptAgain(context, wanted))
     } else if (outcome === 'denied' && wanted.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
-    } else if (outcome === 'timed-out' || (outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options))) {
+    } else if (
+      outcome === 'timed-out' ||
+      (outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options))
+    ) {
       const blocked = { ...lock.subject(), range: wanted.options.range, owner: lock.owner }
       void busyError(lock.home, outcome, blocked).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))

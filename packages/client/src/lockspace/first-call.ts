@@ -1,10 +1,10 @@
 /** TaskQueue the options of a program into a lock, and into the call that asks for it. */
 import { textOfName } from '@holdfast/session'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
-import { LockRecord } from '../lock/lock-record.ts'
-import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
+import { LockRecord } from '../lock/lock-record.ts'
+import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'
 import type { Session } from '../session/session.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
@@ -22,7 +22,11 @@ export interface WantedLock {
 /**
  * Creates the lock in the session of its parent, if it has one. Throws `TypeError` for a wrong name or parent.
  */
-export function newLock(context: LockspaceContext, session: Session, wanted: WantedLock): LockRecord {
+export function newLock(
+  context: LockspaceContext,
+  session: Session,
+  wanted: WantedLock,
+): LockRecord {
   const { space, keeper } = context
   const { mode = 'EX', parent: above } = wanted.options
   const parent = parentOf(context, above)
@@ -44,7 +48,11 @@ const NOT_SENT: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof Enque
 ])
 
 /** Throws `RangeError` for a wrong range. */
-export function firstCall(context: LockspaceContext, lock: LockRecord, wanted: WantedLock): FirstCall {
+export function firstCall(
+  context: LockspaceContext,
+  lock: LockRecord,
+  wanted: WantedLock,
+): FirstCall {
   const { kind, options, notify, alone } = wanted
   const { home, number, resource, lastMode } = lock
   const { space, name, path } = resource

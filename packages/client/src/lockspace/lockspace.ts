@@ -3,9 +3,9 @@ import { assertCallback, assertObject } from '../base/check-options.ts'
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { newWithBackup, withBackup } from '../lock/back-up-first.ts'
-import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
+import type { FirstCall } from '../lock/lock-record-parts.ts'
 import type {
   AcquireOptions,
   AcquireOrphanOptions,

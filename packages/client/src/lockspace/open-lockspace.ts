@@ -1,10 +1,11 @@
 import { defined } from '@holdfast/primitives'
 import type { RecoveryEvent } from '@holdfast/session'
-import { type SessionCall, type SpaceAttributes, textOfName } from '@holdfast/session'
+import { type SpaceAttributes, textOfName } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import { CallRefusedError, LockspaceLeftError, SessionClosedError } from '../base/errors.ts'
+import { eitherSignal } from '../base/on-abort.ts'
 import { inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { ReopenableSpace } from '../keeper/open-spaces.ts'
 import { endOverdue } from '../keeper/overdue.ts'
@@ -12,8 +13,6 @@ import type { SessionKeeper } from '../keeper/session-keeper.ts'
 import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
-
-type CallOf<Kind extends SessionCall['kind']> = Extract<SessionCall, { readonly kind: Kind }>
 
 /** The node of one session may lag behind the other node by so many steps of recoveries. */
 const RECENT_NEWS_MAX = 32
@@ -89,7 +88,7 @@ export async function openLockspace(
     limit.abort(new CallRefusedError('open-space', `not opened within ${timeoutMs} ms: ${reason}`))
   const stop =
     timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(keeper, refuse))
-  const end = signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal])
+  const end = eitherSignal(signal, limit.signal)
   return await openUntil(keeper, space, options, end).finally(stop)
 }
 
@@ -107,7 +106,9 @@ async function openUntil(
   const open = (session: Session): Promise<Session> =>
     spaceKeeper.openIn(session, options).then(() => session)
   // A second attempt with `new` could meet the lockspace that the first one has created.
-  const session = await (options.create === 'new' ? open(await next()) : repeatInAnySession(next, open))
+  const session = await (options.create === 'new'
+    ? open(await next())
+    : repeatInAnySession(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
   // The second session must know the attributes before it gets locks there. The program does not wait for that node.
   const { second } = keeper
@@ -157,7 +158,7 @@ class SpaceKeeper implements ReopenableSpace {
       lifecycle: this.#onRecovery !== undefined,
       ...(create === undefined ? {} : { create }),
       ...(attributes === undefined ? {} : { attributes }),
-    } satisfies Omit<CallOf<'open-space'>, 'call'>)
+    })
     asking.catch(() => session.offRecovery(this.#passOnRecovery))
     this.#attributes = (await asking).attributes
   }

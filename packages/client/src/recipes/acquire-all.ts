@@ -6,6 +6,7 @@
  * A call tries all locks at once. It waits for a busy one only with the locks that come before it in the order of the
  * names' bytes. So two calls never wait for each other, in whatever order their names are given.
  */
+
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
@@ -13,8 +14,8 @@ import { delay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { type Name, nameOf } from '../base/name.ts'
-import { abortWith } from '../base/on-abort.ts'
+import { type Name, nameOf, resourceOf } from '../base/name.ts'
+import { abortWith, eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
@@ -61,7 +62,7 @@ export async function acquireAll(
   const byBytes = new Map(names.map((name) => [nameOf(name), name]))
   const held = new Map<string, Lock>()
   const lost = new AbortController()
-  const end = signal === undefined ? lost.signal : AbortSignal.any([signal, lost.signal])
+  const end = eitherSignal(signal, lost.signal)
   const sorted = [...byBytes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, name]) => name)
   const terms = (): AcquireOptions => ({ ...timeLeft(), mode, signal: end })
   const add = (lock: Lock): void => {
@@ -119,11 +120,11 @@ async function tryAll(
   { timeoutMs = Number.POSITIVE_INFINITY, signal, mode = 'EX' }: AcquireOptions,
 ): Promise<readonly PromiseSettledResult<Lock | undefined>[]> {
   const over = new AbortController()
-  const terms = { mode, signal: AbortSignal.any([over.signal, signal ?? over.signal]) }
+  const terms = { mode, signal: eitherSignal(signal, over.signal) }
   const open = new Set(names)
   const stop = waitByTimer(timeoutMs + GRACE_MS, () => {
     const [name = ''] = open
-    const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+    const resource = resourceOf({ space: lockspace.name, name })
     const why = `no node has answered for ${open.size} of the locks`
     over.abort(new LockTimeoutError({ resource, mode }, why))
   })

@@ -5,12 +5,14 @@
  * from. Only the asynchronous stack trace tells whether they await it. Where a trace does not show that, the call waits on.
  * A trace shows no wait through a callback or a shared promise, and under Bun none at all.
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { isCompatible } from '@holdfast/lock-engine/rules'
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { LockDeadlockError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
+import { eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
@@ -74,7 +76,7 @@ export async function waitUnlessSelfBlocked(
   const outer = runningBodies()
   if (locksFor(wanted, outer).length === 0) return await wait({})
   const circle = new AbortController()
-  const waiting = wait({ signal: AbortSignal.any([circle.signal, signal ?? circle.signal]) })
+  const waiting = wait({ signal: eitherSignal(signal, circle.signal) })
   try {
     for (let ms = FIRST_PAUSE_MS; ; ms = Math.min(2 * ms, PAUSE_MS_MAX)) {
       const lock = await Promise.race([waiting, delay(ms, undefined, { ref: false })])

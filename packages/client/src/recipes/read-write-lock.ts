@@ -26,18 +26,24 @@ export interface ReadWriteLock {
 
 /** Gives access to the lock of that name. Takes nothing before `read` or `write` is called. */
 export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
+  const run = async <Result>(
+    call: keyof ReadWriteLock,
+    body: LockBody<Result>,
+    options: WaitOptions | undefined,
+  ): Promise<Result> => {
+    if (options !== undefined) assertOptions(isWaitOptions, options, 'a read-write lock')
+    const { terms, place } = CALLS[call]
+    assertWork(body, place)
+    const lock = await acquireNested(lockspace, name, options ? { ...options, ...terms } : terms)
+    return await runAndUnlock(lockspace, lock, body)
+  }
   return {
-    async read(body, options = {}) {
-      assertOptions(isWaitOptions, options, 'a read-write lock')
-      assertWork(body, 'the first argument of `read`')
-      const lock = await acquireNested(lockspace, name, { ...options, mode: 'PR', keep: true })
-      return await runAndUnlock(lockspace, lock, body)
-    },
-    async write(body, options = {}) {
-      assertOptions(isWaitOptions, options, 'a read-write lock')
-      assertWork(body, 'the first argument of `write`')
-      const lock = await acquireNested(lockspace, name, { ...options, mode: 'EX' })
-      return await runAndUnlock(lockspace, lock, body)
-    },
+    read: (body, options) => run('read', body, options),
+    write: (body, options) => run('write', body, options),
   }
 }
+
+const CALLS = {
+  read: { terms: { mode: 'PR', keep: true }, place: 'the first argument of `read`' },
+  write: { terms: { mode: 'EX' }, place: 'the first argument of `write`' },
+} as const

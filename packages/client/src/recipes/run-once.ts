@@ -7,14 +7,15 @@
  * lock for `atLeastMs`. That must be twice the difference of the clocks, and shorter than the time
  * between two runs. The other half is for the way to a node: a call that takes longer may have missed the run.
  */
+
 import { isShape, option } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { type Name, nameOf } from '../base/name.ts'
-import { untilAbort } from '../base/on-abort.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import { eitherSignal, untilAbort } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { bytes } from '../lock/values.ts'
@@ -78,7 +79,7 @@ export async function runOnce(
   const call = { lockspace, name, timeLeft, reachMs: timeToReach(dueAt, atLeastMs) }
   await using lock = await (takeOver ? waitForTurn(call) : tryInTime(call))
   if (lock === undefined) return false
-  const end = signal === undefined ? lock.signal : AbortSignal.any([signal, lock.signal])
+  const end = eitherSignal(signal, lock.signal)
   const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
   await using mark = new RunMark(lockspace, name, dueAt, atLeastMs)
   if (await mark.isSet(limits)) return false
@@ -149,7 +150,7 @@ async function waitForTurn(call: Call): Promise<Lock | undefined> {
 }
 
 function tooLate({ lockspace, name }: Call): Error {
-  const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+  const resource = resourceOf({ space: lockspace.name, name })
   const why = 'the call is too late for its `atLeastMs`, so the job may have run elsewhere'
   return new LockTimeoutError({ resource, mode: 'EX' }, why)
 }

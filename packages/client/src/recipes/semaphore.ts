@@ -8,15 +8,17 @@
  * any of them. Only one caller does that at a time. The others wait for the lock `exports/turn-of-3`, so all are
  * served in the order in which they came. Each size has its own turn, so no caller waits behind one that knows fewer slots.
  */
+
 import { isShape, option } from '@holdfast/primitives'
 import { assertOptions, assertWork } from '../base/check-options.ts'
 import { deadline, isWaitOptions, TIME_IS_UP, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
-import { nameOf } from '../base/name.ts'
+import { resourceOf } from '../base/name.ts'
+import { eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
-import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
 import { nameBeside } from './name-beside.ts'
+import { runAndUnlock, waitUnlessSelfBlocked } from './nested-calls.ts'
 
 /** The size of a semaphore. */
 export interface SemaphoreOptions {
@@ -100,7 +102,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
 }
 
 function notAllTried(lockspace: Lockspace, name: string): Error {
-  const resource = { space: nameOf(lockspace.name), name: nameOf(name) }
+  const resource = resourceOf({ space: lockspace.name, name })
   return new LockTimeoutError({ resource, mode: 'EX' }, 'all slots that were tried are taken')
 }
 
@@ -111,8 +113,7 @@ async function acquireAny(
   options: WaitOptions,
 ): Promise<Lock> {
   const others = new AbortController()
-  const signals = options.signal === undefined ? [] : [options.signal]
-  const signal = AbortSignal.any([...signals, others.signal])
+  const signal = eitherSignal(options.signal, others.signal)
   const granted: Lock[] = []
   const waits = await Promise.allSettled(
     names.map(async (name) => {

@@ -37,3 +37,16 @@ export async function repeatInAnySession<Result>(
 export function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
   return repeatInAnySession(any, async (session) => ({ session, report: await session.ask(query) }))
 }
+
+/** The pages of an answer, as far as the caller reads. All come from the session that gave the first one. */
+export async function* pagesOf(
+  any: () => Promise<Session>,
+  query: Query,
+): AsyncGenerator<Answered['report'], void, undefined> {
+  let { session, report } = await askAny(any, query)
+  yield report
+  while (report.next !== undefined) {
+    report = await session.ask({ ...query, after: report.next })
+    yield report
+  }
+}

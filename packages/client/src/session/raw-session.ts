@@ -19,7 +19,7 @@ import type {
 import { CLIENT_LIMITS } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
-import { type SubclassOutput, type SessionClock, SessionDriver } from './session-driver.ts'
+import { type SessionClock, SessionDriver, type SubclassOutput } from './session-driver.ts'
 import { systemClock } from './system-clock.ts'
 
 /** The calls that a tool can make. The session makes the others itself. */

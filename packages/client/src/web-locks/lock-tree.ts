@@ -11,16 +11,17 @@
  *
  * Requests and queries are sent in the order of the calls. Each waits for its turn, and for nothing else.
  */
+
 import type { LockReport } from '@holdfast/session'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import {
   CallRefusedError,
-  ConnectError,
   LockDeniedError,
   LockTimeoutError,
   SessionClosedError,
 } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
+import { isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
@@ -36,8 +37,7 @@ const THEFT_MS = 250
 /** A query fails, or misses locks, when the cluster changes meanwhile. The client repeats it so often, after such a pause in ms. */
 const QUERY_TRIES_MAX = 100
 const QUERY_PAUSE_MS = 100
-/** The pause between two searches for a node, in ms. */
-const SEARCH_PAUSE_MS = 100
+
 /** After this time a call that must not wait gives up on a cluster that cannot grant, in ms. */
 const STUCK_MS = 5_000
 
@@ -234,6 +234,5 @@ export class LockTree {
 
 /** True when no node is up or none can grant, and that may change. */
 function mayPass(error: unknown): boolean {
-  if (LockTimeoutError.is(error)) return true
-  return ConnectError.is(error) && error.attempts.every((attempt) => attempt.mayPass)
+  return LockTimeoutError.is(error) || isNoNodeUp(error)
 }

@@ -61,7 +61,8 @@ export function createMailbox(keptBytesMax: number): Mailbox {
     if (!isLive()) return
     flushing = true
     let delivered = 0
-    for (; delivered < queued.length && !paused; delivered += 1) deliver(queued[delivered] as Queued)
+    for (; delivered < queued.length && !paused; delivered += 1)
+      deliver(queued[delivered] as Queued)
     queued = queued.slice(delivered)
     flushing = false
   }

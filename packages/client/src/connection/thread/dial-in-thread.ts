@@ -6,6 +6,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives'
 import type { StandInLimits } from '@holdfast/session'
 import { ConnectError } from '../../base/errors.ts'
+import { eitherSignal } from '../../base/on-abort.ts'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
 import { threadFlags } from './thread-flags.ts'
 import type { DialOrder, DialResult } from './thread-messages.ts'
@@ -76,7 +77,7 @@ export function createThreadDial(limits: StandInLimits): Dial {
 async function dialResult(port: MessagePort, signal: AbortSignal | undefined): Promise<DialResult> {
   const ended = new AbortController()
   port.once('close', () => ended.abort(new Error('the thread of the connection has ended')))
-  const over = AbortSignal.any(signal === undefined ? [ended.signal] : [ended.signal, signal])
+  const over = eitherSignal(signal, ended.signal)
   over.throwIfAborted()
   const [first] = await once(port, 'message', { signal: over }).catch(() => {
     throw over.reason

@@ -1,0 +1,17 @@
+/** When the client tries again, and after which pause. */
+import { randomInt } from 'node:crypto'
+import type { Millis } from '@holdfast/primitives'
+import { ConnectError } from './errors.ts'
+
+/** The pause between two searches for a node, in ms. Each search has pauses of its own. */
+export const SEARCH_PAUSE_MS = 100
+
+/** At least `firstMs` in round 0, and twice as long in each round. It is random, so that clients do not come back together. */
+export function growingPauseMs(firstMs: Millis, round: number, roundMax: number): Millis {
+  return randomInt(firstMs, 2 * firstMs) * 2 ** Math.min(round, roundMax)
+}
+
+/** True when no node could be reached, and each of them may still come up. */
+export function isNoNodeUp(error: unknown): boolean {
+  return ConnectError.is(error) && error.attempts.every(({ mayPass }) => mayPass)
+}

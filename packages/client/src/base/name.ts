@@ -28,11 +28,8 @@ export function nameOf(given: Name): string {
 }
 
 export function resourceOf({ space, name, path }: ResourceAddress): ResourceName {
-  return {
-    space: nameOf(space),
-    name: nameOf(name),
-    ...(path === undefined ? {} : { path: path.map(nameOf) }),
-  }
+  const resource = { space: nameOf(space), name: nameOf(name) }
+  return path === undefined ? resource : { ...resource, path: path.map(nameOf) }
 }
 
 /**

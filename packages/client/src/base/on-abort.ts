@@ -38,26 +38,20 @@ function tellListeners(this: AbortSignal): void {
   }
 }
 
-/**
- * A controller that aborts with the first of these signals, which must be short-lived. Node.js may never free a signal of
- * `AbortSignal.any` that has a listener and does not abort. So use this for a signal that a program gets.
- */
-export function abortingWith(signals: readonly AbortSignal[]): AbortController {
-  const controller = new AbortController()
-  for (const signal of signals) abortWith(controller, signal)
-  return controller
-}
-
 /** A signal that aborts with the caller's signal, if there is one, or with the client's own. */
 export function eitherSignal(given: AbortSignal | undefined, own: AbortSignal): AbortSignal {
   return given === undefined ? own : AbortSignal.any([given, own])
 }
 
-/** Aborts the controller when that signal aborts, which must be short-lived. */
-export function abortWith(controller: AbortController, signal: AbortSignal): void {
+/**
+ * Aborts the controller with that signal, which must be short-lived. Node.js may never free a signal of `AbortSignal.any`
+ * that has a listener and does not abort. So use this for a signal that a program gets.
+ */
+export function abortWith(controller: AbortController, signal: AbortSignal): AbortController {
   const abort = (): void => controller.abort(signal.reason)
   if (signal.aborted) abort()
   else onAbort(signal, abort)
+  return controller
 }
 
 /**

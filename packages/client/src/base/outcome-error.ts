@@ -56,12 +56,7 @@ export function outcomeError(
 }
 
 function refusal(subject: LockSubject, reason: string, code: RefusalCode | undefined): Error {
-  switch (code) {
-    case 'quota':
-      return new LockQuotaError(subject, reason)
-    case 'children':
-      return new LockHasChildrenError(subject, reason)
-    default:
-      return new LockRefusedError(subject, reason)
-  }
+  if (code === 'quota') return new LockQuotaError(subject, reason)
+  if (code === 'children') return new LockHasChildrenError(subject, reason)
+  return new LockRefusedError(subject, reason)
 }

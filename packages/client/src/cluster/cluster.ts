@@ -128,7 +128,7 @@ class ConnectedCluster implements Cluster {
 
   async status(): Promise<NodeStatus> {
     const query = { kind: 'query', what: 'status' } as const
-    const { status } = (await askAny(this.#anySession, query)).report
+    const { status } = await askAny(this.#anySession, query)
     if (status !== undefined) return status
     throw new SessionClosedError({ reason: 'refused', detail: 'the node told no status' })
   }
@@ -137,9 +137,7 @@ class ConnectedCluster implements Cluster {
   locks(query: LockQuery): AsyncIterable<LockReport>
   locks(query?: LockQuery): Promise<readonly LockReport[]> | AsyncIterable<LockReport> {
     const any = this.#anySession
-    return query === undefined
-      ? allOf(listLocks(any, { scope: 'node' }))
-      : listLocks(any, query)
+    return query === undefined ? allOf(listLocks(any, { scope: 'node' })) : listLocks(any, query)
   }
 
   async *sessions(): AsyncGenerator<SessionReport, void, undefined> {

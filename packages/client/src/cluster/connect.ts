@@ -17,32 +17,14 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<Cluster> {
   assertOptions(isConnectOptions, options, 'connect')
-  const {
-    cluster,
-    token,
-    order,
-    tls,
-    patienceMs,
-    outliveMs,
-    signal,
-    mayBlockMs = 0,
-    follow = true,
-    ...clusterOptions
-  } = options
+  const { cluster, token, order, tls, patienceMs, outliveMs, ...others } = options
+  const { signal, mayBlockMs = 0, follow = true, ...clusterOptions } = others
   const list = readAddresses(addresses)
   const dial =
     mayBlockMs > 0 ? createThreadDial({ ...clientLimits(options.limits), mayBlockMs }) : dialOnce
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
-  return await createCluster(
-    {
-      portsMax: list.length,
-      backUpFirst: mayBlockMs > 0,
-      ...following,
-      ...clusterOptions,
-      openPort,
-    },
-    signal,
-  )
+  const defaults = { portsMax: list.length, backUpFirst: mayBlockMs > 0, ...following }
+  return await createCluster({ ...defaults, ...clusterOptions, openPort }, signal)
 }

@@ -42,13 +42,8 @@ export async function* listLocks(
   }
 }
 
-function queryOf({
-  scope = 'cluster',
-  filter,
-  pageSize,
-  onPartial: _,
-  ...others
-}: LockQuery): Query {
+function queryOf(query: LockQuery): Query {
+  const { scope = 'cluster', filter, pageSize, onPartial: _, ...others } = query
   return {
     // Unknown options are sent along, so that the node refuses them by their names.
     ...others,

@@ -39,7 +39,7 @@ async function findReason(keeper: SessionKeeper): Promise<string> {
   const over = delay(REASON_MS, undefined)
   const asking = askAny(() => keeper.any(undefined), { kind: 'query', what: 'status' })
   const answered = await Promise.race([asking.catch(() => over), over])
-  const status = answered?.report.status
+  const status = answered?.status
   if (status === undefined) return refusalIn(keeper) ?? 'no node has answered'
   const trouble = troubleIn(status)
   if (trouble !== undefined) return trouble

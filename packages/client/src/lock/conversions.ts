@@ -10,24 +10,26 @@ import type { CompletionEvent, LockCall } from '@holdfast/session'
 import type { Session } from '../session/session.ts'
 
 type Settle = (completion: CompletionEvent) => void
+type Send = (call: LockCall, settle: Settle) => void
 type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
 /** The lock that is converted. */
 export interface ConvertedLock {
-  home(): Session
+  readonly home: Session
   /** The mode and the range by the last answer. */
-  claim(): Claim
-  send(call: LockCall, settle: Settle): void
+  readonly claim: Claim
 }
 
 export class Conversions {
   readonly #lock: ConvertedLock
+  readonly #send: Send
   readonly #open = new Set<Convert>()
   /** The calls behind a down-conversion without an answer. `undefined` while there is no such conversion. */
   #behind: [LockCall, Settle][] | undefined
 
-  constructor(lock: ConvertedLock) {
+  constructor(lock: ConvertedLock, send: Send) {
     this.#lock = lock
+    this.#send = send
   }
 
   get size(): number {
@@ -36,7 +38,7 @@ export class Conversions {
 
   /** What the lock has, however its conversions end. */
   certainClaim(): Claim {
-    let certain = this.#lock.claim()
+    let certain = this.#lock.claim
     for (const conversion of this.#open) certain = whileConverting(certain, conversion)
     return certain
   }
@@ -48,18 +50,18 @@ export class Conversions {
     if (behind !== undefined && (behind.length > 0 || call.kind === 'convert')) {
       behind.push([call, settle])
     } else if (call.kind === 'convert') this.#convert(call, settle)
-    else this.#lock.send(call, settle)
+    else this.#send(call, settle)
   }
 
   #convert(call: Convert, settle: Settle): void {
-    const [home, from] = [this.#lock.home(), this.#lock.claim()]
+    const { home, claim: from } = this.#lock
     const to = { mode: call.mode, range: call.range ?? from.range }
     const behind: [LockCall, Settle][] | undefined = isDown(from, to) ? [] : undefined
     this.#behind = behind
-    this.#lock.send(call, (completion) => {
+    this.#send(call, (completion) => {
       this.#open.delete(call)
       // The lock may have been demoted in its former session, and the next one does not know that.
-      const mayBeDemoted = call.demote === true && this.#lock.home() !== home
+      const mayBeDemoted = call.demote === true && this.#lock.home !== home
       settle(mayBeDemoted ? { ...completion, demoted: true } : completion)
       if (behind === undefined) return
       this.#behind = undefined

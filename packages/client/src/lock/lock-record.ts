@@ -124,14 +124,9 @@ export class LockRecord implements LockHandle, MovableLockListener {
 
   /** The completion of the grant, made from the present state of the lock. */
   #grantCompletion(): Completion {
-    const { number: lock } = this
+    const { number: lock, value, range } = this
     const grant = { call: 0, lock, outcome: 'granted', of: 'request', mode: this.#mode } as const
-    return defined<Completion>({
-      ...grant,
-      token: this.#token,
-      value: this.value,
-      range: this.range,
-    })
+    return defined<Completion>({ ...grant, token: this.#token, value, range })
   }
 
   /** The unlock that the program waits for. */
@@ -292,7 +287,8 @@ export class LockRecord implements LockHandle, MovableLockListener {
     if (call.kind === 'convert') {
       // The completion of the request shows the lock before this conversion, so it is created now.
       void this.completion
-      this.#ensureExtras().conversions ??= this.#newConversions()
+      const extras = this.#ensureExtras()
+      extras.conversions ??= new Conversions(this, (next, end) => this.#send(next, this, end))
     }
     if (call.kind !== 'request') this.leaveKept()
     const finish = (event: CompletionEvent): void => {
@@ -313,14 +309,6 @@ export class LockRecord implements LockHandle, MovableLockListener {
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
     const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle
     this.home.call(call, to, finish)
-  }
-
-  #newConversions(): Conversions {
-    return new Conversions({
-      home: () => this.home,
-      claim: () => this.claim,
-      send: (call, settle) => this.#send(call, this, settle),
-    })
   }
 
   /** Stops keeping a lock that the program converts, cancels or unlocks itself. The present use is its last. */

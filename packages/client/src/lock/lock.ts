@@ -28,31 +28,16 @@ declare global {
 }
 
 /** A granted lock. */
-export interface Lock extends AsyncDisposable {
-  readonly resource: ResourceName
-  /** The name of the resource, for people. */
-  readonly name: string
+export interface Lock
+  extends AsyncDisposable,
+    Pick<LockHandle, 'resource' | 'name' | 'token' | 'range' | 'value' | 'held' | 'onBlocking'> {
   /**
    * The mode that the program can rely on now: that of the last grant. While a conversion is pending, only the
    * common part of the old mode and of every mode that may be granted.
    */
   readonly mode: LockMode
-  /**
-   * The fencing token. It rises from grant to grant of the resource, whatever happens to the cluster.
-   * `undefined` in NL, CR and PR, which do not allow writing.
-   */
-  readonly token: bigint | undefined
-  /**
-   * The part of the resource that the program can rely on now, as with `mode`. `undefined` for the whole
-   * resource.
-   */
-  readonly range: LockRange | undefined
-  /** The value block at the last grant. Present only with `useValue`. */
-  readonly value: ValueBlock | undefined
   /** The same lock with every call that nodes know, and with outcomes as data. */
   readonly handle: LockHandle
-  /** True while the lock may be trusted. Each read looks at the clock. */
-  readonly held: boolean
   /**
    * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
    * `LockUnlockedError` when the program begins to unlock a subtree that has this lock below its top.
@@ -93,11 +78,6 @@ export interface Lock extends AsyncDisposable {
    * still has the lock then. Rejects with `LockLostError` or `LockUnlockedError` when it does not.
    */
   backUp(options?: BackUpOptions): Promise<boolean>
-  /**
-   * Sets a callback that gets the wanted mode when this lock blocks another session. If it does already, the
-   * callback runs at once. Returns a function that removes the callback.
-   */
-  onBlocking(callback: (wanted: LockMode) => unknown): () => void
 }
 
 /** A granted lock for applications: every outcome but the requested one is an error. */
@@ -170,8 +150,9 @@ export class GrantedLock implements Lock {
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
     const { home, number, owner } = this.handle
     if (completion.outcome === 'timed-out' || completion.outcome === 'denied') {
-      const blocked = { resource, mode, range: options.range ?? this.range, own: number, owner }
-      throw await busyError(home, completion.outcome, blocked)
+      const { range = this.range } = options
+      const blocked = { session: home, resource, mode, range, own: number, owner }
+      throw await busyError(completion.outcome, blocked)
     }
     throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, home.ended)
   }

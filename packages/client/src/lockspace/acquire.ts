@@ -8,7 +8,7 @@
  */
 
 import { orphanNotReady } from '@holdfast/lock-engine/rules'
-import type { Millis } from '@holdfast/primitives'
+
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
@@ -29,7 +29,7 @@ import { busyError, WITHOUT_HOLDER } from '../session/who-has.ts'
 import { firstCall, newLock, parentOf, type WantedLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
 
-interface WantedByAcquire extends WantedLock {
+interface Acquisition extends WantedLock {
   readonly options: AcquireOptions
   /** How often an adoption has found its orphan not ready. */
   readonly tries?: number
@@ -39,27 +39,22 @@ export function acquire(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
+  get: typeof ask = ask,
 ): Promise<Lock> {
   assertObject(options, 'a lock', 'mode: "PR"')
   assertSignal(options.signal)
-  const { timeoutMs } = options
-  if (timeoutMs === undefined) return ask(context, name, options)
-  return askInTime(context, { name, options, timeoutMs }, ask)
+  if (options.timeoutMs === undefined) return get(context, name, options)
+  return askInTime(context, name, options, get)
 }
 
-/** An adoption never waits in a queue, so only the client counts its time limit. */
 export function acquireOrphan(
   context: LockspaceContext,
   name: Name,
-  given: AcquireOptions,
+  options: AcquireOptions,
 ): Promise<Lock> {
-  assertObject(given, 'a lock', 'mode: "PR"')
-  assertSignal(given.signal)
-  const { timeoutMs, persistent = true, ...terms } = given
-  const options = { ...terms, persistent }
-  return timeoutMs === undefined
-    ? adopt(context, name, options)
-    : askInTime(context, { name, options, timeoutMs }, adopt)
+  assertObject(options, 'a lock', 'mode: "PR"')
+  const { persistent = true } = options
+  return acquire(context, name, { ...options, persistent }, adopt)
 }
 
 async function adopt(
@@ -72,28 +67,23 @@ async function adopt(
 }
 
 /** Repeats an adoption whose orphan was not ready. */
-async function adoptAgain(context: LockspaceContext, wanted: WantedByAcquire): Promise<Lock> {
+async function adoptAgain(context: LockspaceContext, wanted: Acquisition): Promise<Lock> {
   const { tries = 0, options } = wanted
   await abortable(delay(growingPauseMs(5, tries, 5)), options.signal)
   return acquireLater(context, { ...wanted, tries: tries + 1 })
 }
 
-interface Limited extends Pick<WantedByAcquire, 'name' | 'options'> {
-  readonly timeoutMs: Millis
-}
-
-/**
- * The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder.
- */
+/** The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder. */
 const TIMER_LAG_MS = 100
 
 /** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
 async function askInTime(
   context: LockspaceContext,
-  { name, options, timeoutMs }: Limited,
+  name: Name,
+  options: AcquireOptions,
   get: typeof ask,
 ): Promise<Lock> {
-  const { signal, mode = 'EX' } = options
+  const { signal, mode = 'EX', timeoutMs = Infinity } = options
   const subject = { resource: { space: context.space, name: nameOf(name) }, mode }
   const limit = new AbortController()
   let isSettled = false
@@ -106,8 +96,8 @@ async function askInTime(
   const stop = waitByTimer(timeoutMs + TIMER_LAG_MS, () => endOverdue(context.keeper, endWait))
   try {
     const asked = { ...options, signal: limit.signal }
-    // With `noQueue` there is no wait for the node to end.
-    if (options.noQueue === true) delete asked.timeoutMs
+    // An adoption, or a call with `noQueue`, has no wait for the node to end.
+    if (get === adopt || options.noQueue === true) delete asked.timeoutMs
     return await get(context, name, asked)
   } finally {
     isSettled = true
@@ -120,13 +110,10 @@ function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Pr
   try {
     options.signal?.throwIfAborted()
     context.assertOpen?.()
-    const lock =
-      options.keep === true
-        ? useKept(context, name, options)
-        : grantByShortcut(context, name, options)
+    const lock = (options.keep === true ? useKept : grantByShortcut)(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
     const { current } = context.keeper
-    const wanted: WantedByAcquire = { kind: 'request', name, options, notify: true, alone: true }
+    const wanted: Acquisition = { kind: 'request', name, options, notify: true, alone: true }
     return current === undefined || options.parent !== undefined
       ? acquireLater(context, wanted)
       : acquireIn(context, current, wanted)
@@ -166,7 +153,7 @@ function grantByShortcut(
 }
 
 /** Asks in the session of the parent, or otherwise in the next session. */
-async function acquireLater(context: LockspaceContext, wanted: WantedByAcquire): Promise<Lock> {
+async function acquireLater(context: LockspaceContext, wanted: Acquisition): Promise<Lock> {
   const parent = parentOf(context, wanted.options.parent)
   // A lost parent takes the locks below it with it, so no lock can be granted there.
   parent?.assertHeld()
@@ -192,7 +179,7 @@ async function waitForSession(
 function acquireIn(
   context: LockspaceContext,
   session: Session,
-  wanted: WantedByAcquire,
+  wanted: Acquisition,
 ): Promise<Lock> {
   return new Promise((resolve, reject) => {
     session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }))
@@ -202,7 +189,7 @@ function acquireIn(
 interface AcquireCall {
   readonly context: LockspaceContext
   readonly session: Session
-  readonly wanted: WantedByAcquire
+  readonly wanted: Acquisition
   readonly resolve: (lock: Lock | Promise<Lock>) => void
   readonly reject: (error: unknown) => void
 }
@@ -279,7 +266,7 @@ class WaitingAcquire {
       (outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options))
     ) {
       const blocked = { ...lock.subject(), range: wanted.options.range, owner: lock.owner }
-      void busyError(lock.home, outcome, blocked).then(reject)
+      void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))
   }
 }
@@ -295,7 +282,7 @@ function crashOf({ asFormer }: Session): SessionEnd | undefined {
  */
 function mayAskElsewhere(
   { outcome, code }: CompletionEvent,
-  { options }: WantedByAcquire,
+  { options }: Acquisition,
   ended: SessionEnd | undefined,
 ): boolean {
   if (code === 'leaving') return options.parent === undefined

@@ -130,7 +130,7 @@ export class NamedLockspace implements Lockspace {
     const resource = { space, name: nameOf(name) }
     return repeatInAnySession(
       () => keeper.any(undefined),
-      (session) => whoHas(session, { resource, mode, range, owner }),
+      (session) => whoHas({ session, resource, mode, range, owner }),
     )
   }
 

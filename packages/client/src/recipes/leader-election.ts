@@ -13,7 +13,7 @@ import { waitByTimer } from '@holdfast/transport'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
-import { abortingWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
+import { abortWith, offAbort, onAbort, untilAbort } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import { json } from '../lock/values.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
@@ -108,7 +108,7 @@ class LockElection implements Election {
     await using lock = await acquireNested(this.#lockspace, this.#name, asked)
     const token = lock.token as bigint
     const shutdown = stopOnAbort ? options.signal : undefined
-    const end = abortingWith([lock.signal])
+    const end = abortWith(new AbortController(), lock.signal)
     const stop = (): void => end.abort(shutdown?.reason)
     const { signal } = shutdown === undefined ? lock : end
     onAbort(shutdown, stop)

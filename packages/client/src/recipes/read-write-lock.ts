@@ -13,6 +13,7 @@
 import { assertOptions, assertWork } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
 import type { Name } from '../base/name.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { acquireNested, runAndUnlock } from './nested-calls.ts'
 
@@ -26,24 +27,25 @@ export interface ReadWriteLock {
 
 /** Gives access to the lock of that name. Takes nothing before `read` or `write` is called. */
 export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
-  const run = async <Result>(
-    call: keyof ReadWriteLock,
-    body: LockBody<Result>,
-    options: WaitOptions | undefined,
-  ): Promise<Result> => {
-    if (options !== undefined) assertOptions(isWaitOptions, options, 'a read-write lock')
-    const { terms, place } = CALLS[call]
-    assertWork(body, place)
-    const lock = await acquireNested(lockspace, name, options ? { ...options, ...terms } : terms)
-    return await runAndUnlock(lockspace, lock, body)
-  }
   return {
-    read: (body, options) => run('read', body, options),
-    write: (body, options) => run('write', body, options),
+    async read(body, options) {
+      const terms = termsOf(READ, options)
+      assertWork(body, 'the first argument of `read`')
+      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, terms), body)
+    },
+    async write(body, options) {
+      const terms = termsOf({ mode: 'EX' }, options)
+      assertWork(body, 'the first argument of `write`')
+      return await runAndUnlock(lockspace, await acquireNested(lockspace, name, terms), body)
+    },
   }
 }
 
-const CALLS = {
-  read: { terms: { mode: 'PR', keep: true }, place: 'the first argument of `read`' },
-  write: { terms: { mode: 'EX' }, place: 'the first argument of `write`' },
-} as const
+const READ: AcquireOptions = { mode: 'PR', keep: true }
+
+/** Most reads have no options. A check and a copy would cost a kept read a third of its time. */
+function termsOf(terms: AcquireOptions, options: WaitOptions | undefined): AcquireOptions {
+  if (options === undefined) return terms
+  assertOptions(isWaitOptions, options, 'a read-write lock')
+  return { ...options, ...terms }
+}

@@ -4,11 +4,8 @@ import type { Session } from './session.ts'
 
 export type Query = Omit<Extract<PlainCall, { readonly kind: 'query' }>, 'call'>
 
-/** A node's answer, and the session that has the further pages. */
-export interface Answered {
-  readonly session: Session
-  readonly report: AnswerTo<Extract<PlainCall, { readonly kind: 'query' }>>
-}
+type Report = AnswerTo<Extract<PlainCall, { readonly kind: 'query' }>>
+type AnySession = () => Promise<Session>
 
 /** A node may end its session because it has lost its authority, and so may the next one. */
 const SESSIONS_MAX = 5
@@ -18,7 +15,7 @@ const SESSIONS_MAX = 5
  * the answer. Rejects like `any`, or like the call.
  */
 export async function repeatInAnySession<Result>(
-  any: () => Promise<Session>,
+  any: AnySession,
   call: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   for (let sessions = 1; ; ) {
@@ -34,19 +31,17 @@ export async function repeatInAnySession<Result>(
 }
 
 /** A question changes nothing, so it may be asked again. Rejects like `any`, or with `CallRefusedError`. */
-export function askAny(any: () => Promise<Session>, query: Query): Promise<Answered> {
-  return repeatInAnySession(any, async (session) => ({ session, report: await session.ask(query) }))
+export function askAny(any: AnySession, query: Query): Promise<Report> {
+  return repeatInAnySession(any, (session) => session.ask(query))
 }
 
 /** The pages of an answer, as far as the caller reads. All come from the session that gave the first one. */
-export async function* pagesOf(
-  any: () => Promise<Session>,
-  query: Query,
-): AsyncGenerator<Answered['report'], void, undefined> {
-  let { session, report } = await askAny(any, query)
-  yield report
-  while (report.next !== undefined) {
-    report = await session.ask({ ...query, after: report.next })
+export async function* pagesOf(any: AnySession, query: Query): AsyncGenerator<Report, void> {
+  const ask = async (session: Session) => ({ session, report: await session.ask(query) })
+  const first = await repeatInAnySession(any, ask)
+  for (let { report } = first; ; ) {
     yield report
+    if (report.next === undefined) return
+    report = await first.session.ask({ ...query, after: report.next })
   }
 }

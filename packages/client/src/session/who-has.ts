@@ -18,6 +18,7 @@ const QUESTIONS_MAX = 256
 
 /** A call that could not be granted in time. */
 interface BlockedCall extends LockSubject {
+  readonly session: Session
   readonly range?: RangeLike | undefined
   /** The number of the lock that was to be converted. */
   readonly own?: number
@@ -28,20 +29,15 @@ interface BlockedCall extends LockSubject {
  * A text such as `PR is held by billing-7 on host-3 (pid 412) for 12 s`. `undefined` when no granted lock
  * conflicts with the call.
  */
-export async function whoHas(session: Session, blocked: BlockedCall): Promise<string | undefined> {
-  return textOfHolder(await locksFor(session, blocked, Number.POSITIVE_INFINITY), blocked, session)
+export async function whoHas(blocked: BlockedCall): Promise<string | undefined> {
+  return textOfHolder(await locksFor(blocked, Number.POSITIVE_INFINITY), blocked)
 }
 
 /** Reads the locks on the resource, up to one that blocks the call or that waits itself. */
-async function locksFor(
-  session: Session,
-  blocked: BlockedCall,
-  pagesMax: number,
-): Promise<readonly LockReport[]> {
-  const filter = { resource: blocked.resource }
-  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
-  const isEnough = (lock: LockReport): boolean =>
-    lock.queue === 'waiting' || blocks(lock, blocked, session)
+async function locksFor(blocked: BlockedCall, pagesMax: number): Promise<readonly LockReport[]> {
+  const { session, resource } = blocked
+  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter: { resource } } as const
+  const isEnough = (lock: LockReport): boolean => lock.queue === 'waiting' || blocks(lock, blocked)
   const all: LockReport[] = []
   let page = await session.ask({ ...query, limit: FIRST_PAGE })
   for (let pages = 1; ; pages += 1) {
@@ -52,12 +48,8 @@ async function locksFor(
   }
 }
 
-function textOfHolder(
-  locks: readonly LockReport[],
-  blocked: BlockedCall,
-  session: Session,
-): string | undefined {
-  const holders = locks.filter((lock) => blocks(lock, blocked, session))
+function textOfHolder(locks: readonly LockReport[], blocked: BlockedCall): string | undefined {
+  const holders = locks.filter((lock) => blocks(lock, blocked))
   const [first] = holders.toSorted((a, b) => b.forMs - a.forMs)
   if (first === undefined) return undefined
   const more = holders.length > 1 ? ', and by others' : ''
@@ -65,23 +57,19 @@ function textOfHolder(
 }
 
 /** A call that conflicts with no holder waits behind an earlier call. */
-function textOfWaiter(
-  locks: readonly LockReport[],
-  blocked: BlockedCall,
-  session: Session,
-): string | undefined {
-  const first = locks.find((lock) => lock.wanted !== undefined && !isOwn(lock, blocked, session))
+function textOfWaiter(locks: readonly LockReport[], blocked: BlockedCall): string | undefined {
+  const first = locks.find((lock) => lock.wanted !== undefined && !isOwn(lock, blocked))
   if (first === undefined) return undefined
   return `${textOfProgram(first)} is ahead in the queue, and waits for ${first.wanted}${textOfRange(first.wantedRange)}`
 }
 
-function isOwn(held: LockReport, { own }: BlockedCall, session: Session): boolean {
+function isOwn(held: LockReport, { own, session }: BlockedCall): boolean {
   return held.lock === own && `${held.node}/${held.session}` === session.opened.session
 }
 
-function blocks(held: LockReport, blocked: BlockedCall, session: Session): boolean {
+function blocks(held: LockReport, blocked: BlockedCall): boolean {
   const { mode, range, owner } = blocked
-  if (isOwn(held, blocked, session) || (owner !== undefined && held.owner === owner)) return false
+  if (isOwn(held, blocked) || (owner !== undefined && held.owner === owner)) return false
   const isApart = range !== undefined && !overlaps(held.range, rangeOf(range))
   return !isApart && !isCompatible(held.granted ?? 'NL', mode)
 }
@@ -95,12 +83,11 @@ export const WITHOUT_HOLDER: unique symbol = Symbol('without holder')
 
 /** The error for a call that was not to wait, or not that long. It takes a moment to learn which program has the lock. */
 export async function busyError(
-  session: Session,
   outcome: 'denied' | 'timed-out',
   blocked: BlockedCall,
 ): Promise<Error> {
-  const locks = await sharedList(session, blocked)
-  const holder = textOfHolder(locks, blocked, session) ?? textOfWaiter(locks, blocked, session)
+  const locks = await sharedList(blocked)
+  const holder = textOfHolder(locks, blocked) ?? textOfWaiter(locks, blocked)
   if (outcome === 'timed-out') return new LockTimeoutError(blocked, holder)
   return new LockDeniedError(blocked, busyReason(holder))
 }
@@ -109,14 +96,14 @@ export async function busyError(
 const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
 
 /** The locks on a resource; empty without a timely answer. Many calls may time out at once, so they share questions. */
-function sharedList(session: Session, blocked: BlockedCall): Promise<readonly LockReport[]> {
-  const { resource } = blocked
+function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
+  const { session, resource } = blocked
   const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
   questions.set(session, open)
   const key = JSON.stringify([resource.space, resource.path, resource.name])
   const known = open.get(key)
   if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
-  const answer = locksFor(session, blocked, PAGES_MAX)
+  const answer = locksFor(blocked, PAGES_MAX)
     .catch(() => [])
     .finally(() => open.delete(key))
   const list = Promise.race([answer, delay(ANSWER_MS, [], { ref: false })])

@@ -1,4 +1,4 @@
-import { abortingWith } from '../base/on-abort.ts'
+import { abortWith } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockMode, LockRequest } from './arguments.ts'
 import { asInterface } from './web-idl.ts'
@@ -57,7 +57,7 @@ export async function runUnder(
   // The lock may have been lost since its grant. In that case the callback does not run.
   lock.assertHeld()
   request.signal?.throwIfAborted()
-  const theft = abortingWith([lock.signal])
+  const theft = abortWith(new AbortController(), lock.signal)
   lock.onBlocking((wanted) => {
     if (wanted === 'EX') theft.abort(stolen(request.name))
   })

@@ -10,6 +10,8 @@ const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
 const inVirtualTime = [
   'packages/{lock-engine,membership,primitives,recovery,session,simulator}/test/**/*.test.ts',
   'apps/node/test/machine/*.test.ts',
+  // These wait for real timers, but each test has its own nodes and its own ports.
+  'packages/{client,transport,transport-ws}/test/**/*.test.ts',
   'tooling/{swarm,tidy}/test/**/*.test.ts',
 ]
 /** A file that replaces modules or methods through `vi` shares no process. */

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { SeveralNodes } from './several-nodes.ts'
 
 test('each callback runs in the context of the call that gave it', async () => {
@@ -53,9 +53,10 @@ test('each callback runs in the context of the call that gave it', async () => {
 
 test('a callback that is set twice runs once', async () => {
   const cluster = await new SeveralNodes(['n1']).connect()
-  const callback = vi.fn()
+  const ends: unknown[] = []
+  const callback = (end: unknown) => ends.push(end)
   cluster.onClosed(callback)
   cluster.onClosed(callback)
   await cluster.close()
-  expect(callback).toHaveBeenCalledOnce()
+  expect(ends).toHaveLength(1)
 })

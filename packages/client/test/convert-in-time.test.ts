@@ -9,6 +9,9 @@ import {
 } from '../src/index.ts'
 import { pause, SeveralNodes, until } from './several-nodes.ts'
 
+/** Most of these tests wait for a time limit, so they wait together. */
+const it = test.concurrent
+
 /** The node grants the next conversion, and its answer is late. */
 async function slowNode() {
   const nodes = new SeveralNodes(['n1'])
@@ -19,7 +22,7 @@ async function slowNode() {
   return { nodes, space, lock, [Symbol.asyncDispose]: () => cluster.close() }
 }
 
-test('the call ends at its time limit, and the client undoes the late grant', async () => {
+it('the call ends at its time limit, and the client undoes the late grant', async () => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
   await expect(lock.convert('EX', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
@@ -28,7 +31,7 @@ test('the call ends at its time limit, and the client undoes the late grant', as
   expect([lock.held, lock.mode]).toEqual([true, 'PR'])
 })
 
-test('the call ends with its signal, and the next conversion comes after the undoing', async () => {
+it('the call ends with its signal, and the next conversion comes after the undoing', async () => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
   const impatience = new AbortController()
@@ -43,7 +46,7 @@ test('the call ends with its signal, and the next conversion comes after the und
   expect(lock.mode).toBe('PW')
 })
 
-test('the client does not undo a conversion that the program makes right after an abort', async () => {
+it('the client does not undo a conversion that the program makes right after an abort', async () => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
   const aborted = lock.convert('EX', { signal: AbortSignal.timeout(1) }).catch(() => undefined)
@@ -62,7 +65,7 @@ async function doubtOf(converting: Promise<void>): Promise<LockInDoubtError> {
   throw new Error(`the conversion ended with ${error}`)
 }
 
-test('a conversion that gives something up is in doubt at its time limit', async () => {
+it('a conversion that gives something up is in doubt at its time limit', async () => {
   await using play = await slowNode()
   const { nodes, lock } = play
   const { outcome } = await doubtOf(lock.convert('CW', { timeoutMs: 1 }))
@@ -74,7 +77,7 @@ test('a conversion that gives something up is in doubt at its time limit', async
   expect(lock.mode).toBe('PW')
 })
 
-test('a conversion that writes a value is in doubt when its signal aborts', async () => {
+it('a conversion that writes a value is in doubt when its signal aborts', async () => {
   await using play = await slowNode()
   const { nodes, space } = play
   nodes.goOn()
@@ -87,7 +90,7 @@ test('a conversion that writes a value is in doubt when its signal aborts', asyn
   expect((await space.acquire('b', { useValue: true })).value?.bytes).toEqual(value)
 })
 
-test('a conversion waits for all earlier ones that are in doubt', async () => {
+it('a conversion waits for all earlier ones that are in doubt', async () => {
   await using play = await slowNode()
   const { nodes, lock } = play
   const [first] = await Promise.all([
@@ -103,7 +106,7 @@ test('a conversion waits for all earlier ones that are in doubt', async () => {
   expect(nodes.line(0).calls.filter(({ kind }) => kind === 'convert')).toHaveLength(2)
 })
 
-test('a purge without an answer says that it is in doubt', async () => {
+it('a purge without an answer says that it is in doubt', async () => {
   await using play = await slowNode()
   const { nodes, space } = play
   nodes.stalls = (_, { kind }) => kind === 'purged'
@@ -116,7 +119,7 @@ test('a purge without an answer says that it is in doubt', async () => {
   })
 })
 
-test('an adoption ends at its time limit, and the orphan stays', async () => {
+it('an adoption ends at its time limit, and the orphan stays', async () => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
   nodes.goOn()
@@ -129,7 +132,7 @@ test('an adoption ends at its time limit, and the orphan stays', async () => {
   expect((await space.acquireOrphan('a', { mode: 'PR' })).held).toBe(true)
 })
 
-test('the client undoes the late grant also behind an unlock that the node refuses', async () => {
+it('the client undoes the late grant also behind an unlock that the node refuses', async () => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
   const below = space.acquire('b', { parent: lock })
@@ -141,7 +144,7 @@ test('the client undoes the late grant also behind an unlock that the node refus
   expect(lock.mode).toBe('PR')
 })
 
-test('an unlock ends a conversion that waits for the undoing', async () => {
+it('an unlock ends a conversion that waits for the undoing', async () => {
   await using play = await slowNode()
   const { nodes, lock } = play
   await expect(lock.convert('EX', { timeoutMs: 1 })).rejects.toThrow(LockTimeoutError)
@@ -151,7 +154,7 @@ test('an unlock ends a conversion that waits for the undoing', async () => {
   await expect(next).rejects.toThrow(LockUnlockedError)
 })
 
-test.each([
+it.each([
   ['before', (lock: Lock) => [lock.convert('PW'), lock.convert('EX', { timeoutMs: 1 })]],
   ['after', (lock: Lock) => [lock.convert('EX', { timeoutMs: 1 }), lock.convert('PW')]],
 ])('the client undoes no conversion that the program has made %s the late one', async (_, both) => {

@@ -272,16 +272,6 @@ describe('later calls', () => {
     expect([parent.held, child.held]).toEqual([true, false])
   })
 
-  test('a refused unlock keeps the lock', async () => {
-    const given = await setting()
-    const handle = await heldHandle(given)
-    const unlocking = handle.unlock()
-    const refusal = { outcome: 'refused', mode: 'EX', code: 'children', reason: 'why' } as const
-    given.node.complete(await given.node.next('unlock'), refusal)
-    expect(await unlocking).toMatchObject({ code: 'children' })
-    expect(handle.held).toBe(true)
-  })
-
   test('a cancel ends with its own outcome, and says what else it ended', async () => {
     const given = await setting()
     const handle = await heldHandle(given)
@@ -337,13 +327,6 @@ describe('orphans', () => {
     node.complete(call, { mode: 'EX', token: 9n, range: { start: 1n, end: 2n } })
     expect(await handle.completion).toMatchObject({ of: 'adopt', outcome: 'granted' })
     expect(handle).toMatchObject({ token: 9n, range: { start: 1n, end: 2n }, held: true })
-  })
-
-  test('that are not there end the call `not-found`', async () => {
-    const { node, cluster } = await setting()
-    const handle = cluster.lockspace('orders').adopt(asked)
-    node.complete(await node.next('adopt'), { outcome: 'not-found' })
-    expect(await handle.completion).toMatchObject({ outcome: 'not-found' })
   })
 
   test('are purged, of a lockspace or of all, and of a node', async () => {

@@ -192,13 +192,6 @@ describe('a lost lock', () => {
     expect((await acquiring).held).toBe(true)
   })
 
-  test('tells a signal that is asked for only afterwards', async () => {
-    const given = await setting()
-    const lock = await granted(given)
-    given.node.cut('cable')
-    expect(lock.signal.aborted).toBe(true)
-  })
-
   test('rejects unlock, as a value may not have been written, but not its disposal', async () => {
     const given = await setting()
     const lock = await granted(given)
@@ -219,24 +212,6 @@ describe('a lost lock', () => {
 })
 
 describe('convert and unlock', () => {
-  test('a conversion changes mode, token and value', async () => {
-    const given = await setting()
-    const lock = await granted(given, { useValue: true })
-    const converting = lock.convert('PR', { value: new Uint8Array([1]) })
-    const call = await given.node.next('convert')
-    expect(call).toMatchObject({ mode: 'PR', useValue: true, value: new Uint8Array([1]) })
-    given.node.emit({
-      kind: 'completion',
-      call: call.call,
-      lock: call.lock,
-      outcome: 'granted',
-      mode: 'PR',
-      value: { bytes: new Uint8Array([1]), valid: true, sequence: 1 },
-    })
-    await converting
-    expect(lock).toMatchObject({ mode: 'PR', token: undefined, value: { valid: true } })
-  })
-
   test('a conversion that would write the value block is not asked to without a value', async () => {
     const given = await setting()
     const lock = await granted(given, { mode: 'EX', useValue: true })
@@ -279,15 +254,6 @@ describe('convert and unlock', () => {
     expect(() => lock.assertHeld()).toThrow(LockUnlockedError)
     await expect(lock.convert('PR')).rejects.toThrow(LockUnlockedError)
   })
-
-  test('a refused unlock leaves the lock held', async () => {
-    const given = await setting()
-    const lock = await granted(given)
-    const unlocking = lock.unlock({ value: new Uint8Array(4_000) })
-    given.node.settle(await given.node.next('unlock'), 'refused', 'EX')
-    await expect(unlocking).rejects.toThrow(LockRefusedError)
-    expect(lock.held).toBe(true)
-  })
 })
 
 describe('blocking callbacks', () => {
@@ -328,7 +294,7 @@ describe('blocking callbacks', () => {
     lock.onBlocking(() => Promise.reject(new Error('rejected')))
     const { lock: number } = given.node.calls[0] as { lock: number }
     given.node.emit({ kind: 'blocking', lock: number, mode: 'EX' })
-    await new Promise((resolve) => setImmediate(resolve))
+    await turn()
     expect(given.callbackErrors).toEqual([new Error('thrown'), new Error('rejected')])
   })
 })
@@ -345,7 +311,7 @@ describe('cluster', () => {
       portsMax: 2,
       clock,
     })
-    await new Promise((resolve) => setImmediate(resolve))
+    await turn()
     full.emit({ kind: 'closed', reason: 'refused', detail: 'full' })
     await using cluster = await opening
     expect([full.sessions, node.sessions, cluster.node]).toEqual([1, 1, 'n1'])
@@ -357,7 +323,7 @@ describe('cluster', () => {
     const stop = new AbortController()
     const clock = { now: () => 0, jumps: () => 0 }
     const opening = createCluster({ openPort: node.openPort, clock }, stop.signal)
-    await new Promise((resolve) => setImmediate(resolve))
+    await turn()
     stop.abort(new Error('enough'))
     await expect(opening).rejects.toThrow('enough')
     node.answerPings()

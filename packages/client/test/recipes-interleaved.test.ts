@@ -10,8 +10,8 @@ import {
 import { webLocks } from '../src/web-locks/index.ts'
 import { playSeeds, Room } from './interleavings.ts'
 
-/** Enough for each planted mistake that the tests were tried with. */
-const seeds = 60
+/** `pnpm sweep` plays enough for each planted mistake that the tests were tried with. */
+const seeds = process.env['MODE'] === 'on-demand' ? 60 : 12
 
 test('requestAll: nobody shares a name, and nobody waits in a circle', async () => {
   await playSeeds(seeds, () => {

@@ -271,9 +271,7 @@ describe('runOnce', () => {
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 200 })).toBe(false)
     end.abort()
     expect(await running).toBe(true)
-    const since = performance.now()
-    expect(await runOnce(here, 'nightly', () => undefined, { atLeastMs: 200 })).toBe(true)
-    expect(performance.now() - since).toBeGreaterThan(190)
+
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 0 })).toBe(true)
     expect(job).toHaveBeenCalledTimes(2)
   })

@@ -1,24 +1,15 @@
 import { expect, test } from 'vitest'
-import { setting, turn } from './setting.ts'
+import { ReopenPace } from '../src/keeper/reopen-pace.ts'
+import { turn } from './setting.ts'
 import { inTime, pause, SeveralNodes, until } from './several-nodes.ts'
 
-test('sessions that end soon one after the other are opened with longer and longer pauses', async () => {
-  const given = await setting()
-  const { node, cluster } = given
-  const acquiring = cluster.lockspace('orders').acquire('x')
-  const outcome = acquiring.catch((error: unknown) => error)
-  const cutting = (async () => {
-    while (node.sessions < 5) {
-      await node.next('request')
-      node.cut('turned away')
-    }
-  })()
-  const began = performance.now()
-  await cutting
-  // At once, and then after 50, 100 and 200 ms.
-  expect(performance.now() - began).toBeGreaterThan(300)
-  await cluster.close()
-  expect(await outcome).toMatchObject({ code: 'session-closed' })
+test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
+  const pace = new ReopenPace()
+  const pauses = [1, 1, 1, 1, 5_000].map((lastedMs) => {
+    pace.ended(lastedMs)
+    return pace.pauseMs
+  })
+  expect(pauses).toEqual([0, 50, 100, 200, 0])
 })
 
 test('these pauses do not delay the move of a lock', async () => {

@@ -16,6 +16,7 @@ vi.mock('@holdfast/transport/timers', () => {
 const periodMs = 10_000
 const periods = 4
 const stepMs = 100
+const isSweep = process.env['MODE'] === 'on-demand'
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
@@ -25,7 +26,7 @@ afterEach(() => {
 })
 
 test('runs once a period on one of the machines, when the clocks differ by less than atLeastMs', async () => {
-  for (let seed = 1; seed <= 10; seed += 1) {
+  for (let seed = 1; seed <= (isSweep ? 10 : 2); seed += 1) {
     const random = createRandom(seed)
     const node = createEngineNode(seed)
     const runs = Array.from({ length: periods }, () => 0)
@@ -44,10 +45,7 @@ test('runs once a period on one of the machines, when the clocks differ by less 
     const untilTime = (ms: number): Promise<void> =>
       after(Math.max(0, start + ms - performance.now()))
     const machines = Promise.all([0, 1, 2].map(() => machine(1_000 + random.below(2_000))))
-    while (performance.now() - start < periods * periodMs) {
-      await vi.advanceTimersByTimeAsync(stepMs)
-      for (let turns = 0; turns < 20; turns += 1) await turn()
-    }
+    await pass(periods * periodMs)
     await machines
     expect(runs, `seed ${seed}`).toEqual(runs.map(() => 1))
   }
@@ -80,6 +78,16 @@ test.each([false, true])(
     expect(await Promise.all(runs)).toEqual([true, 'lock-timed-out'])
   },
 )
+
+test('the call ends when others may start the job, however short the job is', async () => {
+  const space = (await createEngineNode().connect()).lockspace('jobs')
+  const ended = vi.fn()
+  void runOnce(space, 'nightly', () => undefined, { atLeastMs: 1_000 }).then(ended)
+  await pass(900)
+  expect(ended).not.toHaveBeenCalled()
+  await pass(600)
+  expect(ended).toHaveBeenCalledWith(true)
+})
 
 test('a process that stands still during its call does not run the job later', async () => {
   const space = (await createEngineNode().connect()).lockspace('jobs')

@@ -34,7 +34,7 @@ test('a lock goes on in a third session when both connections break in one turn'
   nodes.outliveMs = 60_000
   const { cluster, lock } = await backedUp(nodes)
   for (const line of nodes.open) nodes.breakOff(line)
-  await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n3/3')
+  await expect.poll(() => lock.handle.session).toBe('n3/3')
   expect(lock.held).toBe(true)
   await cluster.close()
 })
@@ -49,7 +49,7 @@ test('a lock and a waiting request go on in a fourth session when the third one 
   for (const line of nodes.open) nodes.breakOff(line)
   await until(() => nodes.stalled.length > 0)
   nodes.breakOff(nodes.line(2))
-  await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n4/4')
+  await expect.poll(() => lock.handle.session).toBe('n4/4')
   await lock.unlock()
   expect(await inTime(next)).toMatchObject({ held: true })
   await cluster.close()
@@ -72,7 +72,7 @@ test.each(['holds', 'unlocks'])(
     const unlocked = deed === 'unlocks' ? repeated.unlock() : undefined
     await pause(20)
     nodes.breakOff(nodes.line(2))
-    await expect.poll(() => lock.handle.session, { timeout: 10_000 }).toBe('n4/4')
+    await expect.poll(() => lock.handle.session).toBe('n4/4')
     await Promise.all([lock.unlock(), unlocked ?? repeated.unlock()])
     await cluster.close()
   },
@@ -90,7 +90,7 @@ test('a request that waits on a leaving node moves to a third session when the s
     return !line.isOpen
   }
   nodes.leave('n1')
-  await expect.poll(() => nodes.lines.length, { timeout: 10_000 }).toBe(4)
+  await expect.poll(() => nodes.lines.length).toBe(4)
   await held.unlock()
   expect(await inTime(asked)).toMatchObject({ held: true })
   await Promise.all([cluster.close(), other.close()])

@@ -16,5 +16,5 @@ test("a program that never blocks still reads its thread's news, so that they do
     limits: { pingMsMax: 5 },
   })
   const before = reads
-  await expect.poll(() => reads, { timeout: 10_000 }).toBeGreaterThan(before)
+  await expect.poll(() => reads).toBeGreaterThan(before)
 })

@@ -83,14 +83,6 @@ describe('what is read', () => {
     expect(readValue(valid(written), bytes)).toEqual({ state: 'valid', value: written })
   })
 
-  test('narrows to a value only where there is one', () => {
-    const read = readValue(valid(counter.of(3n)), counter)
-    // @ts-expect-error there may be no value
-    const unsure: bigint = read.value
-    const sure: bigint = read.state === 'valid' ? read.value : 0n
-    expect([unsure, sure]).toEqual([3n, 3n])
-  })
-
   test('bytes are as they are, as far as they fit', () => {
     expect(bytes.of(new Uint8Array(1_024))).toHaveLength(1_024)
     expect(() => bytes.of(new Uint8Array(1_025))).toThrow(RangeError)

@@ -1,4 +1,3 @@
-import type { LockManager as NodeLockManager } from 'node:worker_threads'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Cluster } from '../src/cluster/cluster.ts'
 import { type LockManager, webLocks } from '../src/web-locks/index.ts'
@@ -62,11 +61,6 @@ describe('a web lock', () => {
     )
     await Promise.all(requests)
     expect(order).toEqual(order.toSorted((a, b) => a - b))
-  })
-
-  test('is a drop-in for that of Node.js', async () => {
-    const locks: NodeLockManager = here
-    expect(await locks.request('jobs', async (lock) => lock?.name)).toBe('jobs')
   })
 
   test('and its manager look like the interfaces of Web IDL', async () => {

@@ -1,9 +1,15 @@
 /** Each call can end while nodes answer and none can grant. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { CallRefusedError, LockTimeoutError } from '../src/base/errors.ts'
 import { requestAll, runOnce } from '../src/recipes/index.ts'
 import { webLocks } from '../src/web-locks/index.ts'
 import { inTime, SeveralNodes } from './several-nodes.ts'
+
+// A web lock that must not wait gives up after an interval of 5 s.
+vi.mock('@holdfast/transport/timers', async (original) => ({
+  ...(await original<object>()),
+  setInterval: (task: () => void, ms: number) => setInterval(task, ms / 100),
+}))
 
 function withoutMajority(): SeveralNodes {
   const nodes = new SeveralNodes(['n1'])

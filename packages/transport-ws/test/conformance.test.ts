@@ -1,6 +1,6 @@
 import { describeTransport } from '@holdfast/transport/conformance'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { tokens } from './identity.ts'
+import { longHandshake, tokens } from './identity.ts'
 
 describeTransport('the WebSocket transport', {
   capabilities: { ordered: true, reliable: true },
@@ -9,6 +9,6 @@ describeTransport('the WebSocket transport', {
       identity,
       tokens,
       listen: { host: '127.0.0.1', port: 0 },
-      ...(limits === undefined ? {} : { limits }),
+      limits: { ...longHandshake, ...limits },
     }),
 })

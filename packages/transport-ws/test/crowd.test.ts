@@ -1,10 +1,10 @@
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { PeerIdentity, Transport } from '@holdfast/transport'
+import type { PeerIdentity } from '@holdfast/transport'
 import { type AdmissionLimits, admissionLimits, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, it } from 'vitest'
 import { networkOf } from '../src/network.ts'
-import { identity, tokens } from './identity.ts'
+import { identity, longHandshake, tokens } from './identity.ts'
 import { rawSocket } from './raw-socket.ts'
 
 const open: { close(): Promise<void> | void }[] = []
@@ -18,6 +18,7 @@ const listen = async (admission: Partial<AdmissionLimits> = {}): Promise<string>
     tokens,
     listen: { host: '127.0.0.1', port: 0 },
     admission,
+    limits: longHandshake,
   })
   open.push(server)
   server.onChannel((channel) =>
@@ -31,7 +32,11 @@ const dial = async (
   node: string,
   role: PeerIdentity['role'] = 'client',
 ): Promise<void> => {
-  const client: Transport = webSocketTransport({ identity: identity(node, role), tokens })
+  const client = webSocketTransport({
+    identity: identity(node, role),
+    tokens,
+    limits: longHandshake,
+  })
   open.push(client)
   await client.dial({ address })
 }

@@ -56,11 +56,17 @@ describe('the WebSocket transport', () => {
     ['unreachable', 'nonsense'],
     ['unreachable', 'ws://127.0.0.1:1/#part'],
     ['unreachable', 'ws://user:word@127.0.0.1:1'],
-    ['refused', 'ws://192.0.2.1:7400'],
   ])('answers %s to a dial of %s', async (code, address) => {
     const transport = webSocketTransport({ identity, tokens })
     await expect(transport.dial({ address })).rejects.toMatchObject({ code, address })
     await transport.close()
+  })
+
+  it('sends nothing without TLS to an address that is not loopback', async () => {
+    const node = webSocketTransport({ identity, tokens, listen: { host: '127.0.0.1', port: 0 } })
+    const address = (await node.listen()).replace('127.0.0.1', '0.0.0.0')
+    await expect(node.dial({ address })).rejects.toThrow('the token would travel readable')
+    await node.close()
   })
 
   it('is refused by a node that wants another token, and says so', async () => {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { describeTransport } from '@holdfast/transport/conformance'
 import { type TlsSettings, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { identity, tokens } from './identity.ts'
+import { identity, longHandshake, tokens } from './identity.ts'
 
 const listen = { host: '127.0.0.1', port: 0 }
 const pem = (name: string): string =>
@@ -17,13 +17,7 @@ const strange = { cert: pem('stranger-cert'), key: pem('stranger-key'), ca } sat
 describeTransport('the WebSocket transport over TLS', {
   capabilities: { ordered: true, reliable: true },
   createTransport: (identity, limits) =>
-    webSocketTransport({
-      identity,
-      tokens,
-      tls,
-      listen,
-      ...(limits === undefined ? {} : { limits }),
-    }),
+    webSocketTransport({ identity, tokens, tls, listen, limits: { ...longHandshake, ...limits } }),
 })
 
 describe('over TLS', () => {
@@ -66,7 +60,11 @@ describe('over TLS', () => {
       accepted.receive({ onFrame: () => undefined, onClose: () => undefined }),
     )
     const peer = webSocketTransport({ identity: identity('n2'), tokens, tls })
-    const channel = await peer.dial({ address: await brisk.listen() })
+    const target = { address: await brisk.listen() }
+    let channel = await peer.dial(target).catch(() => undefined)
+    // A busy machine may need several attempts.
+    while (!channel) channel = await peer.dial(target).catch(() => undefined)
+    refused.length = 0
     const ended = new Promise((resolve) =>
       channel.receive({ onFrame: () => undefined, onClose: resolve }),
     )

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import { runSeed } from '../src/run/run-seed.ts'
 
-test.each([3, 7])('seed %i played twice ends with one digest and no violation', async (seed) => {
+const seeds = process.env['MODE'] === 'on-demand' ? [3, 7] : [7]
+
+test.each(seeds)('seed %i played twice ends with one digest and no violation', async (seed) => {
   const first = await runSeed(seed)
   const second = await runSeed(seed)
   expect(first.failure).toBeUndefined()

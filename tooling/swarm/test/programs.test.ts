@@ -12,12 +12,15 @@ async function play(from: number, seeds: number, plant?: string): Promise<readon
   return all
 }
 
-test('the client library keeps its promises in each kind of world, and a seed repeats its world', async () => {
-  const all = await play(1, 21)
+/** `pnpm sweep` plays each kind of world twice. The test command plays two kinds of moves. */
+const worlds = process.env['MODE'] === 'on-demand' ? 21 : 2
+
+test('the client library keeps its guarantees, and a seed repeats its world', async () => {
+  const all = await play(1, worlds)
   expect(all.filter(({ failure }) => failure !== undefined)).toEqual([])
-  expect(all.reduce((sum, { counts }) => sum + counts.grants, 0)).toBeGreaterThan(3_000)
-  expect(all.reduce((sum, { counts }) => sum + counts.lostLocks, 0)).toBeGreaterThan(10)
-  const [again] = await play(21, 1)
+  expect(all.reduce((sum, { counts }) => sum + counts.grants, 0)).toBeGreaterThan(143 * worlds)
+  expect(all.reduce((sum, { counts }) => sum + counts.lostLocks, 0)).toBeGreaterThan(worlds / 2)
+  const [again] = await play(worlds, 1)
   expect(again?.digest).toBe(all.at(-1)?.digest)
 })
 

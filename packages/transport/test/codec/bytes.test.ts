@@ -87,8 +87,9 @@ test('bytes that a value would not be written as are refused', () => {
   const random = createRandom('other bytes')
   const writer = new ByteWriter()
   const reader = new ByteReader()
+  const runs = process.env['MODE'] === 'on-demand' ? 100_000 : 10_000
   let accepted = 0
-  for (let count = 0; count < 100_000; count += 1) {
+  for (let count = 0; count < runs; count += 1) {
     const used = ways[random.pick(Object.keys(ways))] as Way<unknown>
     const bytes = Uint8Array.from({ length: 1 + random.below(12) }, () =>
       random.pick([0, 0, 1, 3, 0x7f, 0x80, 0x80, 0xff, random.below(256)]),
@@ -103,7 +104,7 @@ test('bytes that a value would not be written as are refused', () => {
     if (Buffer.compare(writer.end(), read) !== 0)
       expect.fail(`${read} is a second form of ${value}`)
   }
-  expect(accepted).toBeGreaterThan(30_000)
+  expect(accepted).toBeGreaterThan(0.3 * runs)
 })
 
 test.each<[string, (to: ByteWriter) => void]>([

@@ -7,6 +7,9 @@ import { HOSTILE_PACKETS, isNote, type Note, notes } from './packets.ts'
 
 const FRAME_MS_MAX = 5
 const RUNS_MAX = 400
+/** `pnpm sweep` plays the random tests in full, and measures. The test command plays a tenth. */
+const isSweep = process.env['MODE'] === 'on-demand'
+const partOf = (full: number): number => (isSweep ? full : full / 10)
 
 /** The value as the datagram of a packet. */
 function inPacket(value: Uint8Array): Uint8Array {
@@ -40,17 +43,6 @@ describe('a hostile frame', () => {
     })
   }
 
-  it('costs at most 5 ms', () => {
-    const codec = createCodec()
-    for (const { name, build } of HOSTILE_FRAMES) {
-      const frame = build()
-      expect(
-        quickestMs(() => codec.decode(frame)),
-        name,
-      ).toBeLessThanOrEqual(FRAME_MS_MAX)
-    }
-  })
-
   it('leaves nothing behind for the next frame', () => {
     const codec = createCodec()
     const value = { kind: 'request', list: [1, 2, { deep: true }] }
@@ -69,7 +61,7 @@ describe('a hostile frame', () => {
       [1, 300, 70_000, -5, 2 ** 40, 'text', true, null, [], {}],
     ])
     let passed = 0
-    for (let run = 0; run < 20_000; run += 1) {
+    for (let run = 0; run < partOf(20_000); run += 1) {
       const frame = new Uint8Array(seedFrame)
       for (let n = 1 + random.below(3); n > 0; n -= 1) {
         frame[random.below(frame.length)] = random.below(256)
@@ -79,7 +71,7 @@ describe('a hostile frame', () => {
       passed += 1
       expect(decoded.value).toEqual(decodeByLibrary(frame, { useBigInt64: true }))
     }
-    expect(passed).toBeGreaterThan(500)
+    expect(passed).toBeGreaterThan(partOf(500))
   })
 })
 
@@ -114,7 +106,7 @@ describe('a hostile packet', () => {
       const fresh = createPacketCodec({ hot: notes })
       expect(fresh.decode(frame)).toEqual({ ok: false, reason: refused })
       expect(codec.decode(frame)).toEqual({ ok: false, reason: refused })
-      expect(quickestMs(() => codec.decode(frame))).toBeLessThanOrEqual(FRAME_MS_MAX)
+
       expect(codec.decode(honest)).toEqual({ ok: true, value: packet })
     })
   }
@@ -129,7 +121,7 @@ describe('a hostile packet', () => {
     const picky = createPacketCodec({ hot: notes, isMessage: isNote })
     const random = createRandom('mutated packets')
     let passed = 0
-    for (let run = 0; run < 100_000; run += 1) {
+    for (let run = 0; run < partOf(100_000); run += 1) {
       const frame = new Uint8Array(honest)
       for (let n = 1 + random.below(3); n > 0; n -= 1) {
         frame[random.below(frame.length)] = random.below(256)
@@ -142,14 +134,25 @@ describe('a hostile packet', () => {
         expect.fail(`${frame} came through`)
       }
     }
-    expect(passed).toBeGreaterThan(5_000)
+    expect(passed).toBeGreaterThan(partOf(5_000))
   })
 
   it('never throws on noise', () => {
     const random = createRandom('noise')
-    for (let run = 0; run < 50_000; run += 1) {
+    for (let run = 0; run < partOf(50_000); run += 1) {
       const frame = Uint8Array.from({ length: random.below(60) }, () => random.below(256))
       if (!('ok' in codec.decode(frame))) expect.fail(`${frame}`)
     }
   })
+})
+
+it.runIf(isSweep).each([
+  ['frame', createCodec(), HOSTILE_FRAMES],
+  ['packet', createPacketCodec({ hot: notes }), HOSTILE_PACKETS],
+])('a hostile %s costs at most 5 ms', (_, codec, all) => {
+  for (const { name, build } of all) {
+    const frame = build()
+    const ms = quickestMs(() => codec.decode(frame))
+    expect(ms, name).toBeLessThanOrEqual(FRAME_MS_MAX)
+  }
 })

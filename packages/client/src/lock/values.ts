@@ -9,7 +9,7 @@
 import type { ValueBlock } from '@holdfast/session'
 import { ValueFormatError } from '../base/errors.ts'
 
-/** TaskQueue values of one type into the bytes of a value block, and back. */
+/** Turns values of one type into the bytes of a value block, and back. */
 export interface ValueType<Value> {
   /** The bytes to write. Throws `TypeError` or `RangeError` for a value without bytes, or with too many. */
   of(value: Value): Uint8Array

@@ -1,4 +1,4 @@
-/** TaskQueue the options of a program into a lock, and into the call that asks for it. */
+/** Turns the options of a program into a lock, and into the call that asks for it. */
 import { textOfName } from '@holdfast/session'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
 import type { Lock } from '../lock/lock.ts'

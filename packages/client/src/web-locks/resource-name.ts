@@ -1,5 +1,5 @@
 /**
- * TaskQueue the names of web locks into those of resources. A web lock may have any text as its name: an empty one,
+ * Turns the names of web locks into those of resources. A web lock may have any text as its name: an empty one,
  * a very long one, or one with a lone surrogate. A resource has 1 to 255 bytes. Most names are used as their
  * UTF-8. The others get a name that begins with `-`, which no web lock may have:
  *

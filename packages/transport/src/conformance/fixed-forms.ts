@@ -44,12 +44,12 @@ export function rarely(draw: Draw): Draw {
 export function recordOf(draws: Readonly<Record<string, Draw>>): Draw {
   const fields = Object.entries(draws)
   return (random) => {
-    const record: Record<string, unknown> = {}
+    const drawn: Record<string, unknown> = {}
     for (const [field, draw] of fields) {
       const value = draw(random)
-      if (value !== undefined) record[field] = value
+      if (value !== undefined) drawn[field] = value
     }
-    return record
+    return drawn
   }
 }
 

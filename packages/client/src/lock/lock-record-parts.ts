@@ -36,7 +36,7 @@ export interface Extras {
   unlocksPending?: number
 }
 
-/** The kept lock, as the record of one use sees it. It hears the lock's events, and passes them on to the present use. */
+/** The kept lock, as the record of one use sees it. It passes the lock's events on to the present use. */
 export interface KeptLockLink extends MovableLockListener {
   /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
   endUse(): boolean
@@ -44,17 +44,8 @@ export interface KeptLockLink extends MovableLockListener {
   leave(): void
 }
 
-/**
- * The state of a lock. The unlock of a subtree is the other call that may unlock it. A `LockEnd` becomes an error only
- * when the program asks for it.
- */
-export type Phase =
-  | 'requested'
-  | 'granted'
-  | 'unlocked'
-  | 'unlocked-by-other-call'
-  | LockEnd
-  | LockLostError
+/** The state of a lock. `freed-above`: the unlock of a lock above freed it. `lostError` turns a `LockEnd` into an error. */
+export type Phase = 'requested' | 'granted' | 'unlocked' | 'freed-above' | LockEnd | LockLostError
 
 /** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
 export function newerToken(

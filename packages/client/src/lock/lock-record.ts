@@ -209,11 +209,11 @@ export class LockRecord implements LockHandle, MovableLockListener {
   abortSignal(): void {
     const controller = this.#extras?.controller
     if (controller === undefined || controller.signal.aborted) return
-    const isByOtherCall =
-      this.#phase === 'unlocked-by-other-call' || this.#extras?.place?.isUnlockingAbove === true
+    const isFreedAbove =
+      this.#phase === 'freed-above' || this.#extras?.place?.isUnlockingAbove === true
     const lost = this.lostError()
     if (lost !== undefined) controller.abort(lost)
-    else if (isByOtherCall) controller.abort(new LockUnlockedError(this.subject()))
+    else if (isFreedAbove) controller.abort(new LockUnlockedError(this.subject()))
   }
 
   /** The error is created only when the program asks for it, because a program may lose a million locks at once. */
@@ -227,7 +227,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
   }
 
   get isUnlocked(): boolean {
-    return this.#phase === 'unlocked' || this.#phase === 'unlocked-by-other-call'
+    return this.#phase === 'unlocked' || this.#phase === 'freed-above'
   }
 
   /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */
@@ -316,6 +316,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
     this.#kept?.leave()
   }
 
+  /** A getter, because the session machine reads it as a field of its listener. */
   get claim(): Claim {
     return { mode: this.#mode, range: this.#extras?.range }
   }
@@ -373,7 +374,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
 
   heardUnlocked(): void {
     // A program that unlocked this lock itself needs no news of that.
-    this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'unlocked-by-other-call'
+    this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'freed-above'
     this.#extras?.place?.leave()
     this.abortSignal()
   }

@@ -214,9 +214,7 @@ export class GrantedLock implements Lock {
   }
 
   release(): void {
-    if (this.handle.unlocking !== undefined) return
-    const unlocking = this.unlock()
-    if (unlocking !== RESOLVED) unlocking.catch((error: unknown) => this.#reportFailure(error))
+    if (this.handle.unlocking === undefined) void this[Symbol.asyncDispose]()
   }
 
   backUp(options: BackUpOptions = {}): Promise<boolean> {
@@ -229,8 +227,10 @@ export class GrantedLock implements Lock {
   }
 
   /** Never rejects, because its error would hide that of the block which it ends. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.unlock().catch((error: unknown) => this.#reportFailure(error))
+  [Symbol.asyncDispose](): Promise<void> {
+    const unlocking = this.unlock()
+    if (unlocking === RESOLVED) return RESOLVED
+    return unlocking.catch((error: unknown) => this.#reportFailure(error))
   }
 
   #reportFailure(error: unknown): void {

@@ -225,7 +225,7 @@ class WaitingAcquire {
     }
   }
 
-  /** Runs when the signal aborts. Rejects without waiting for the node. If the node grants the lock all the same, the client gives it back. */
+  /** On an abort, rejects without waiting for the node. If the node still grants the lock, the client gives it back. */
   handleEvent(): void {
     const { wanted, reject } = this.#call
     reject(this.#signal?.reason)
@@ -254,6 +254,7 @@ class WaitingAcquire {
       return
     }
     if (this.#signal?.aborted === true) return
+    const namesHolder = outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options)
     // The session granted nothing, so another session can safely ask again.
     if (context.keeper.reconnect && mayAskElsewhere(completion, wanted, ended)) {
       resolve(acquireLater(context, wanted))
@@ -261,10 +262,7 @@ class WaitingAcquire {
       resolve(adoptAgain(context, wanted))
     } else if (outcome === 'denied' && wanted.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
-    } else if (
-      outcome === 'timed-out' ||
-      (outcome === 'denied' && !(WITHOUT_HOLDER in wanted.options))
-    ) {
+    } else if (outcome === 'timed-out' || namesHolder) {
       const blocked = { ...lock.subject(), range: wanted.options.range, owner: lock.owner }
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))

@@ -43,7 +43,7 @@ export function readWriteLock(lockspace: Lockspace, name: Name): ReadWriteLock {
 
 const READ: AcquireOptions = { mode: 'PR', keep: true }
 
-/** Most reads have no options. A check and a copy would cost a kept read a third of its time. */
+/** Most reads have no options, and then need no check and no copy. */
 function termsOf(terms: AcquireOptions, options: WaitOptions | undefined): AcquireOptions {
   if (options === undefined) return terms
   assertOptions(isWaitOptions, options, 'a read-write lock')

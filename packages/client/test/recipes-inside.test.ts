@@ -101,3 +101,48 @@ test('the same name in another cluster is another lock', async () => {
   await busy.unlock()
   expect(await nested).toBe('done')
 })
+
+test('reads that each start the next one do not starve a writer', async () => {
+  const node = createEngineNode()
+  const [mine, theirs] = [await node.connect(), await node.connect()]
+  let reads = 0
+  let hasWritten = false
+  const crawl = (): Promise<unknown> =>
+    read(mine.lockspace('s'), async () => {
+      reads += 1
+      if (!hasWritten && reads < 200) void crawl()
+      await delay(10)
+    })
+  await crawl()
+  await write(theirs.lockspace('s'), () => {
+    hasWritten = true
+  })
+  expect(reads).toBeLessThan(200)
+})
+
+test('a read that outlives the read that started it can await a further one', async () => {
+  const node = createEngineNode()
+  const [mine, theirs] = [
+    (await node.connect()).lockspace('s'),
+    (await node.connect()).lockspace('s'),
+  ]
+  const outerEnd = Promise.withResolvers<void>()
+  let later: Promise<unknown> | undefined
+  let writing: Promise<unknown> | undefined
+  await read(mine, () => {
+    later = read(mine, async () => {
+      await outerEnd.promise
+      writing = write(theirs, () => 'wrote')
+      await theirs.whoHas('x')
+      return await read(mine, () => 'read')
+    })
+  })
+  outerEnd.resolve()
+  expect([await later, await writing]).toEqual(['read', 'wrote'])
+})
+
+test('a nested call with a time limit ends by that limit', async () => {
+  const lock = readWriteLock((await createEngineNode().connect()).lockspace('s'), 'x')
+  const nested = lock.read(() => lock.write(() => 0, { timeoutMs: 200 }))
+  await expect(nested).rejects.toMatchObject({ code: 'lock-timed-out' })
+})

@@ -319,11 +319,11 @@ describe('runOnce', () => {
   })
 
   test.each([false, true])(
-    'runs once although its program ends early (takeOver: %s)',
+    'with `leaveMark`, runs once although its program ends early (takeOver: %s)',
     async (takeOver) => {
       const job = vi.fn()
       const name = 'n'.repeat(255)
-      const options = { atLeastMs: 3_600_000, takeOver }
+      const options = { atLeastMs: 3_600_000, takeOver, leaveMark: true }
       const running = runOnce(here, name, job, options)
       await expect.poll(() => job.mock.calls.length + node.busyCount).toBe(3)
       await here.whoHas(name)
@@ -332,11 +332,20 @@ describe('runOnce', () => {
       expect(await runOnce(there, name, job, options)).toBe(false)
       expect(job).toHaveBeenCalledOnce()
       // The next run removes the mark.
-      const next = { atLeastMs: 1, dueAt: Date.now() + options.atLeastMs }
+      const next = { atLeastMs: 1, leaveMark: true, dueAt: Date.now() + options.atLeastMs }
       expect(await runOnce(there, name, job, next)).toBe(true)
       await expect.poll(() => node.lockCount).toBe(0)
     },
   )
+
+  test('without `leaveMark`, a program that ends early leaves nothing', async () => {
+    const job = vi.fn()
+    const running = runOnce(here, 'nightly', job, { atLeastMs: Number.POSITIVE_INFINITY })
+    await expect.poll(() => job.mock.calls.length).toBe(1)
+    await cluster.close()
+    await running
+    await expect.poll(() => node.lockCount, { timeout: 5_000 }).toBe(0)
+  })
 
   test('refuses a call that was due long ago, as after a slow connect', async () => {
     const late = runOnce(here, 'nightly', never, { atLeastMs: 3_000, dueAt: Date.now() - 13_000 })

@@ -10,6 +10,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { isCompatible } from '@holdfast/lock-engine/rules'
 import type { LockMode } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
+import type { WaitOptions } from '../base/deadline.ts'
 import { LockDeadlockError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { eitherSignal } from '../base/on-abort.ts'
@@ -34,6 +35,8 @@ interface Wanted {
 const bodies = new AsyncLocalStorage<readonly RunningBody[]>()
 /** The functions that await a call, by that call. */
 const awaiting = new Map<Wanted, readonly RunningBody[]>()
+/** The locks that were allowed to pass the queue. */
+const passers = new WeakSet<Lock>()
 /** The pauses between two looks at a call that waits, in ms. They double. */
 const FIRST_PAUSE_MS = 50
 const PAUSE_MS_MAX = 2_000
@@ -61,27 +64,46 @@ export function acquireNested(
   const wanted = { lockspace, names: [name], mode: options.mode ?? 'EX' }
   const own = locksFor(wanted, runningBodies())
   if (own.length === 0) return lockspace.acquire(name, options)
-  const anyOrder = own.every(({ mode }) => isCompatible(mode, wanted.mode))
-  return waitUnlessSelfBlocked(wanted, options.signal, (limit) =>
-    lockspace.acquire(name, { ...options, ...limit, keep: false, anyOrder }),
-  )
+  const ask = (more: AcquireOptions): Promise<Lock> =>
+    lockspace.acquire(name, { ...options, ...more, keep: false })
+  const isShared = own.every(({ mode }) => isCompatible(mode, wanted.mode))
+  return isShared ? share(wanted, own, ask) : waitUnlessSelfBlocked(wanted, options, ask)
 }
 
-/** Waits with `wait`. Rejects with `LockDeadlockError` when each name is held by a function that awaits such a call. */
+/** A lock that has passed the queue lets only an awaited call pass. Otherwise a chain of reads would starve a writer. */
+async function share(
+  wanted: Wanted,
+  own: readonly Lock[],
+  ask: (more: AcquireOptions) => Promise<Lock>,
+): Promise<Lock> {
+  if (own.every((lock) => passers.has(lock))) {
+    const outer = runningBodies()
+    await delay(0)
+    if (locksFor(wanted, awaitingAmong(outer)).length === 0) return await ask({})
+  }
+  const lock = await ask({ anyOrder: true })
+  passers.add(lock)
+  return lock
+}
+
+/**
+ * Waits with `wait`. Rejects with `LockDeadlockError` when each name is held by a function that awaits such a call.
+ * A call with `timeoutMs` ends by itself, and its program may count on that error.
+ */
 export async function waitUnlessSelfBlocked(
   wanted: Wanted,
-  signal: AbortSignal | undefined,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions,
   wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Lock>,
 ): Promise<Lock> {
   const outer = runningBodies()
-  if (locksFor(wanted, outer).length === 0) return await wait({})
+  if (Number.isFinite(timeoutMs) || locksFor(wanted, outer).length === 0) return await wait({})
   const circle = new AbortController()
   const waiting = wait({ signal: eitherSignal(signal, circle.signal) })
   try {
     for (let ms = FIRST_PAUSE_MS; ; ms = Math.min(2 * ms, PAUSE_MS_MAX)) {
       const lock = await Promise.race([waiting, delay(ms, undefined, { ref: false })])
       if (lock !== undefined) return lock
-      awaiting.set(wanted, outer.filter(isRunning).slice(0, countAwaiting()))
+      awaiting.set(wanted, awaitingAmong(outer))
       const error = selfDeadlockOf(wanted)
       if (error === undefined) continue
       // The next call of the circle must not fail, too.
@@ -122,8 +144,8 @@ function locksFor({ lockspace, names }: Wanted, some: readonly RunningBody[]): r
     .flatMap(({ locks }) => locks.filter((lock) => wanted.has(lock.resource.name) && lock.held))
 }
 
-/** How many functions of recipes await the caller. Call this after an `await`. */
-function countAwaiting(): number {
+/** Those of the functions that await the caller. Call this after an `await`. */
+function awaitingAmong(outer: readonly RunningBody[]): readonly RunningBody[] {
   const { stackTraceLimit, prepareStackTrace } = Error
   const count = (_: Error, frames: readonly NodeJS.CallSite[]): number =>
     frames.filter((frame) => frame.getFunctionName() === runInsideRecipe.name).length
@@ -133,7 +155,7 @@ function countAwaiting(): number {
   const counted: unknown = new Error('who awaits this').stack
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
   Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
-  return typeof counted === 'number' ? counted : 0
+  return outer.filter(isRunning).slice(0, typeof counted === 'number' ? counted : 0)
 }
 
 /** Runs `body` under a lock, and gives the lock back, like `request` of a lockspace. */

@@ -1,5 +1,5 @@
 /**
- * The mark of a run of `runOnce`: a persistent lock on `nightly/ran`, whose range is the time of day that the run stands for.
+ * The mark of `runOnce` with `leaveMark`: a persistent lock on `nightly/ran`, whose range is the time of day that the run stands for.
  * The program unlocks it after `atLeastMs`. When the program dies or is cut off before that, the mark stays as an orphan.
  * It then blocks only the calls for the same time, and the next run removes it.
  *
@@ -20,6 +20,7 @@ export class RunMark implements AsyncDisposable {
   readonly #name: Name
   readonly #range: RangeLike | undefined
 
+  /** With `forMs` 0 there is no mark. */
   constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
     this.#lockspace = lockspace
     this.#name = nameBeside(job, 'ran')

@@ -38,15 +38,26 @@ export interface RunOnceOptions {
    * and a failed job is not repeated.
    */
   readonly takeOver?: boolean
+  /**
+   * Keeps the others away for `atLeastMs` also when this program dies before. It then leaves the orphan `NAME/ran`, which
+   * the next run removes. All machines must give this option. A node that is alone backs up no lock during the call.
+   */
+  readonly leaveMark?: boolean
   /** Gives the lock back as soon as the job has ended. Before the job, it ends the call. */
   readonly signal?: AbortSignal
-  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. Default: see `runOnce`. */
+  /** How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot lengthen the limit of `runOnce`. */
   readonly timeoutMs?: number
 }
 
 const isRunOnceOptions = isShape<RunOnceOptions>(
   { atLeastMs: option.millis },
-  { dueAt: option.millis, takeOver: option.flag, signal: isSignal, timeoutMs: isTimeLeft },
+  {
+    dueAt: option.millis,
+    takeOver: option.flag,
+    leaveMark: option.flag,
+    signal: isSignal,
+    timeoutMs: isTimeLeft,
+  },
 )
 
 /**
@@ -63,8 +74,8 @@ const REACH_MS_MIN = 1_000
  * it ran here. Rejects with the error of the job, and with `LockLostError` when the lock was lost meanwhile.
  * Rejects with `LockTimeoutError` when no node could grant within half of `atLeastMs`, or within a second if that is more.
  *
- * The promise settles when others may start the job. A program that ends before that leaves an orphan, which the next
- * run removes.
+ * The promise settles when others may start the job. Until then the process must live, and its connection must
+ * stay open, unless it gives `leaveMark`.
  */
 export async function runOnce(
   lockspace: Lockspace,
@@ -74,14 +85,14 @@ export async function runOnce(
 ): Promise<boolean> {
   assertWork(job, 'the third argument of `runOnce`')
   assertOptions(isRunOnceOptions, options, 'runOnce')
-  const { atLeastMs, takeOver = false, signal, dueAt = timeOfDay() } = options
+  const { atLeastMs, takeOver = false, leaveMark = false, signal, dueAt = timeOfDay() } = options
   const timeLeft = deadline(options)
   const call = { lockspace, name, timeLeft, reachMs: timeToReach(dueAt, atLeastMs) }
   await using lock = await (takeOver ? waitForTurn(call) : tryInTime(call))
   if (lock === undefined) return false
   const end = eitherSignal(signal, lock.signal)
   const limits = (): WaitOptions => ({ ...timeLeft(), signal: end })
-  await using mark = new RunMark(lockspace, name, dueAt, atLeastMs)
+  await using mark = new RunMark(lockspace, name, dueAt, leaveMark ? atLeastMs : 0)
   if (await mark.isSet(limits)) return false
   if (!takeOver) await mark.set(limits())
   lock.assertHeld()

@@ -86,7 +86,7 @@ export function semaphore(lockspace: Lockspace, name: string, size: SemaphoreOpt
   const acquire = async (options: WaitOptions = {}): Promise<Lock> => {
     assertOptions(isWaitOptions, options, 'a slot')
     const wait = (limit: WaitOptions): Promise<Lock> => waitInTurn({ ...options, ...limit })
-    return await waitUnlessSelfBlocked({ lockspace, names, mode: 'EX' }, options.signal, wait)
+    return await waitUnlessSelfBlocked({ lockspace, names, mode: 'EX' }, options, wait)
   }
   return {
     acquire,

@@ -6,7 +6,7 @@ import { createPortOpener, openRawSession } from '@holdfast/client/raw-session'
 import { createCallWriter, createEventReader } from '@holdfast/client/wire'
 import { expect, onTestFinished, test } from 'vitest'
 import { withDefaults } from '../src/daemon/deprecated.ts'
-import { KEPT_BYTES_MAX, pausable } from '../src/gateway/pausable.ts'
+import { BUFFERED_BYTES_MAX, pausable } from '../src/gateway/pausable.ts'
 import { createNode } from '../src/index.ts'
 
 const fixture = new URL(
@@ -102,7 +102,7 @@ test('the frames of a paused client wait up to a bound, and come after the pause
   expect(channel.queuedBytes).toBe(0)
 
   channel.pause()
-  const frame = new Uint8Array(KEPT_BYTES_MAX / 32)
+  const frame = new Uint8Array(BUFFERED_BYTES_MAX / 32)
   for (let count = 0; count < 32; count += 1) adapter.onFrame(frame)
   expect([frames, floods]).toEqual([0, 1])
   channel.resume()

@@ -2,6 +2,7 @@
 import { unwatchFile, watchFile } from 'node:fs'
 import { readPemFile } from '@holdfast/driver'
 import type { Millis } from '@holdfast/primitives'
+import { messageOf } from '../options/errors.ts'
 import type { NodeTls } from '../options/options.ts'
 import type { Node } from '../run/create-node.ts'
 import type { Log } from './log.ts'
@@ -9,23 +10,23 @@ import type { TlsSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
 
 /**
- * Calls `renew` when the files have changed and then rested, so that a new certificate meets its new key. It polls,
+ * Calls `renew` when the files have changed and then stayed as they are for two polls, so that a new certificate is not read with the old key. It polls,
  * because Kubernetes swaps a link on the way to the files, which `fs.watch` misses. Returns a function that ends the watch.
  */
 export function watchCertificates(
   { tlsCert, tlsKey, tlsCa }: TlsSettings,
   renew: () => void,
-  lookMs: Millis = 1_000,
+  pollMs: Millis = 1_000,
 ): () => void {
   const paths = [...new Set([tlsCert, tlsKey, tlsCa])].filter((path) => path !== undefined)
-  let rest: NodeJS.Timeout | undefined
+  let settling: NodeJS.Timeout | undefined
   const onChange = (): void => {
-    clearTimeout(rest)
-    rest = setTimeout(renew, 2 * lookMs).unref()
+    clearTimeout(settling)
+    settling = setTimeout(renew, 2 * pollMs).unref()
   }
-  for (const path of paths) watchFile(path, { interval: lookMs, persistent: false }, onChange)
+  for (const path of paths) watchFile(path, { interval: pollMs, persistent: false }, onChange)
   return () => {
-    clearTimeout(rest)
+    clearTimeout(settling)
     for (const path of paths) unwatchFile(path, onChange)
   }
 }
@@ -44,7 +45,7 @@ export async function renewCertificates(
     await node.renewTls(tls)
     log.write('info', 'tls-renewed', { message: 'has read its certificates again' })
   } catch (error) {
-    const { message: reason } = error as Error
+    const reason = messageOf(error)
     const message = `keeps its old certificates: ${reason}`
     log.write('error', 'tls-not-renewed', { message, fields: { reason } })
   }

@@ -73,7 +73,8 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
       log.write('warn', 'left-without-handover', { message: said, fields: { why: how } })
     }
   }
-  const { why, reason } = await closed(node)
+  await node.close()
+  const { why, reason } = await node.stopped
   stop.forget()
   const message = `has ended: ${reason}`
   log.write(why === 'halted' ? 'error' : 'info', 'ended', { message, fields: { why, reason } })
@@ -103,11 +104,6 @@ async function startNode(
     })
     return undefined
   }
-}
-
-async function closed(node: Node): ReturnType<() => Node['stopped']> {
-  await node.close()
-  return node.stopped
 }
 
 interface StopOrders {

@@ -10,24 +10,19 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { createCallWriter, createEventReader } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { webSocketTransport } from '@holdfast/transport-ws'
+import { randomToken } from '../host/client-token.ts'
 import { createNode } from '../run/create-node.ts'
 
 const PAIRS = 1_000
 const FRAME = { frameBytesMax: 65_536 }
 
 /** A call without its number. */
-type Numberless = SessionCall extends infer Call
-  ? Call extends unknown
-    ? Omit<Call, 'call'>
-    : never
-  : never
-
-const secret = (): string => randomBytes(24).toString('base64url')
+type Numberless<Call = SessionCall> = Call extends unknown ? Omit<Call, 'call'> : never
 
 /** Resolves with the number of locks that the node granted and freed. */
 export async function rehearse(pairs: number = PAIRS): Promise<number> {
   const cluster = `rehearsal-${randomBytes(8).toString('hex')}`
-  const tokens = { client: secret(), peer: secret() }
+  const tokens = { client: randomToken(), peer: randomToken() }
   const node = await createNode({
     name: 'rehearsal',
     cluster,

@@ -1,4 +1,4 @@
-import { NodeError } from '../options/errors.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
 
 /** Reads the file that the setting `key` names. Rejects with `NodeError`. */
 export async function readSettingFile(
@@ -9,10 +9,7 @@ export async function readSettingFile(
   try {
     return await read(path)
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
-    throw new NodeError(`${key}: the file cannot be read: ${detail}`, {
-      code: 'bad-options',
-      cause,
-    })
+    const detail = `${key}: the file cannot be read: ${messageOf(cause)}`
+    throw new NodeError(detail, { code: 'bad-options', cause })
   }
 }

@@ -67,7 +67,7 @@ export function createGateway(options: GatewayOptions): Gateway {
   }
 }
 
-interface ClientEvents {
+interface GatewayCallbacks {
   onSent(): void
   onEnd(): void
 }
@@ -80,29 +80,29 @@ class ClientChannel implements Reader {
   readonly #session: number
   readonly #writer: ReturnType<typeof createEventWriter>
   readonly #reader: ReturnType<typeof createCallReader>
-  readonly #happens: ClientEvents
+  readonly #gateway: GatewayCallbacks
   readonly #watch: SessionWatch
   #events: SessionEvent[] = []
-  #pending = 0
+  #unansweredCalls = 0
   #ended = false
   #stuck = false
   /**
    * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
-   * the node keep those locks for longer (W4 of `saving-ahead.ts`). So the node waits until the promise of W1 has expired.
+   * the node keep those locks for longer (W4 of `machine/restart/saving-ahead.ts`). So the node waits until the promise of W1 has expired.
    */
   #closingMs = CLOSING_MS
   /**
    * Why the node does not read from this client: many of its calls wait for the node, or many answers wait for
    * the client.
    */
-  readonly #waiting = { calls: false, answers: false }
+  readonly #pausedFor = { calls: false, answers: false }
 
-  constructor(channel: Channel, options: GatewayOptions, happens: ClientEvents) {
+  constructor(channel: Channel, options: GatewayOptions, gateway: GatewayCallbacks) {
     const { desk, frameBytesMax } = options
     this.#channel = pausable(channel, () => this.turnAway('the client sends calls too fast'))
     this.#client = channel.remote.node
     this.#options = options
-    this.#happens = happens
+    this.#gateway = gateway
     this.#watch = new SessionWatch(channel, options.onSession)
     this.#writer = createEventWriter({ frameBytesMax })
     this.#reader = createCallReader({ frameBytesMax })
@@ -112,8 +112,8 @@ class ClientChannel implements Reader {
       for (const event of events) this.#send(event)
     }
     this.#session = desk.open(program, onEvents, {
-      pause: () => this.#wait('calls', true),
-      resume: () => this.#wait('calls', false),
+      pause: () => this.#setPaused('calls', true),
+      resume: () => this.#setPaused('calls', false),
     })
     this.#channel.receive({
       onFrame: (frame) => this.#onFrame(frame),
@@ -126,16 +126,16 @@ class ClientChannel implements Reader {
   }
 
   pause(): void {
-    this.#wait('answers', true)
+    this.#setPaused('answers', true)
   }
 
   resume(): void {
-    this.#wait('answers', false)
+    this.#setPaused('answers', false)
   }
 
-  #wait(what: 'calls' | 'answers', doWait: boolean): void {
-    this.#waiting[what] = doWait
-    if (this.#waiting.calls || this.#waiting.answers) this.#channel.pause()
+  #setPaused(cause: 'calls' | 'answers', isPaused: boolean): void {
+    this.#pausedFor[cause] = isPaused
+    if (this.#pausedFor.calls || this.#pausedFor.answers) this.#channel.pause()
     else this.#channel.resume()
   }
 
@@ -157,8 +157,8 @@ class ClientChannel implements Reader {
       desk.call(this.#session, call)
       return
     }
-    this.#pending += 1
-    if (this.#pending <= sessionCallsMax || call.kind === 'unlock') {
+    this.#unansweredCalls += 1
+    if (this.#unansweredCalls <= sessionCallsMax || call.kind === 'unlock') {
       desk.call(this.#session, call)
       return
     }
@@ -170,7 +170,7 @@ class ClientChannel implements Reader {
   #send(event: SessionEvent): void {
     this.#watch.onEvent(event)
     if (this.#ended || this.#stuck) return
-    if (endsCall(event)) this.#pending -= 1
+    if (endsCall(event)) this.#unansweredCalls -= 1
     if (event.kind === 'saved') this.#closingMs = Math.max(CLOSING_MS, event.keptMs / 2)
     if (this.#events.push(event) === 1) queueMicrotask(() => this.#flush())
   }
@@ -185,7 +185,7 @@ class ClientChannel implements Reader {
       this.#onStuck()
       return
     }
-    this.#happens.onSent()
+    this.#gateway.onSent()
     // The client closes the channel when it has read that event. The node does not wait for longer than
     // `#closingMs`.
     if (events.some(({ kind }) => kind === 'closed')) {
@@ -221,7 +221,7 @@ class ClientChannel implements Reader {
     this.#options.desk.gone(this.#session)
     this.#watch.onEnd('gone', reason)
     this.#ended = true
-    this.#happens.onEnd()
+    this.#gateway.onEnd()
   }
 
   #end(reason: string): void {
@@ -229,7 +229,7 @@ class ClientChannel implements Reader {
     this.#ended = true
     this.#options.desk.abandon(this.#session)
     this.#channel.close(reason)
-    this.#happens.onEnd()
+    this.#gateway.onEnd()
   }
 }
 

@@ -7,11 +7,11 @@ import {
 } from '@holdfast/transport'
 import { queueMicrotask } from '@holdfast/transport/timers'
 
-/** How many bytes of frames the node keeps for one paused client. */
-export const KEPT_BYTES_MAX: number = 32 * 1_024 * 1_024
-/** The memory that a kept frame needs besides its bytes. */
+/** How many bytes of frames the node buffers for one paused client. */
+export const BUFFERED_BYTES_MAX: number = 32 * 1_024 * 1_024
+/** The memory that a buffered frame needs besides its bytes. */
 const FRAME_OVERHEAD_BYTES = 128
-/** What a full channel counts as. Its adapter tells no number. */
+/** `queuedBytes` of a channel that reports `full`, because its adapter tells no number. */
 const FULL_BYTES = 8 * 1_024 * 1_024
 
 /** What the gateway uses of a channel. */
@@ -21,18 +21,18 @@ export interface Pausable extends Pick<Channel, 'send' | 'receive' | 'close'> {
   resume(): void
 }
 
-/** `onFlood` is called when a paused client has sent more than the node keeps. */
+/** `onFlood` is called when a paused client has sent more than the node buffers. */
 export function pausable(channel: Channel, onFlood: () => void): Pausable {
-  return channel.pause === undefined ? new KeepingChannel(channel, onFlood) : (channel as Pausable)
+  return channel.pause === undefined ? new BufferingChannel(channel, onFlood) : (channel as Pausable)
 }
 
 /** The adapter goes on reading during a pause, so the frames wait here. */
-class KeepingChannel implements Pausable {
+class BufferingChannel implements Pausable {
   queuedBytes = 0
   readonly #channel: Channel
   readonly #onFlood: () => void
-  readonly #mailbox = createMailbox(KEPT_BYTES_MAX)
-  #keptBytes = 0
+  readonly #mailbox = createMailbox(BUFFERED_BYTES_MAX)
+  #bufferedBytes = 0
   #isPaused = false
 
   constructor(channel: Channel, onFlood: () => void) {
@@ -52,15 +52,15 @@ class KeepingChannel implements Pausable {
     }
     this.#mailbox.receive({
       onFrame: (frame) => {
-        this.#keptBytes -= frame.length + FRAME_OVERHEAD_BYTES
+        this.#bufferedBytes -= frame.length + FRAME_OVERHEAD_BYTES
         events.onFrame(frame)
       },
       onClose: (reason) => events.onClose(reason),
     })
     this.#channel.receive({
       onFrame: (frame) => {
-        this.#keptBytes += frame.length + FRAME_OVERHEAD_BYTES
-        if (this.#keptBytes <= KEPT_BYTES_MAX) this.#mailbox.frame(frame)
+        this.#bufferedBytes += frame.length + FRAME_OVERHEAD_BYTES
+        if (this.#bufferedBytes <= BUFFERED_BYTES_MAX) this.#mailbox.frame(frame)
         else this.#onFlood()
       },
       onWritable,

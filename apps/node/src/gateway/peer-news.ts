@@ -11,11 +11,11 @@ const PEERS_MAX = 1_024
  * How long a peer may be unreachable before that is reported. Nodes that start together miss each other for a
  * moment.
  */
-const LASTING_MS: Millis = 1_000
+const GRACE_MS: Millis = 1_000
 
 interface Absence {
   readonly since: Instant
-  isTold: boolean
+  isReported: boolean
 }
 
 /**
@@ -44,7 +44,7 @@ export class PeerWatch {
 
   onFact(fact: PeerFact | MembershipFact): void {
     if (fact.kind === 'dial-failed' && this.#members?.includes(fact.node) !== false) {
-      this.#onFailure(fact.node, fact.reason, LASTING_MS)
+      this.#onFailure(fact.node, fact.reason, GRACE_MS)
     }
     // A node that restarts suspects the members of its last view, and itself as it was then.
     if (fact.kind === 'suspect' && this.#members !== undefined) {
@@ -54,20 +54,20 @@ export class PeerWatch {
     if (fact.kind === 'channel-opened' || fact.kind === 'reachable') this.#onBack(fact.node)
   }
 
-  #onFailure(node: NodeName, reason: string, lastingMs: Millis): void {
+  #onFailure(node: NodeName, reason: string, graceMs: Millis): void {
     const now = this.#now()
-    const absence = this.#absent.get(node) ?? { since: now, isTold: false }
+    const absence = this.#absent.get(node) ?? { since: now, isReported: false }
     if (this.#absent.size >= PEERS_MAX) this.#absent.clear()
     this.#absent.set(node, absence)
-    if (absence.isTold || now - absence.since < lastingMs) return
-    absence.isTold = true
+    if (absence.isReported || now - absence.since < graceMs) return
+    absence.isReported = true
     this.#tell({ kind: 'peer-gone', node, reason })
   }
 
   #onBack(node: NodeName): void {
     const absence = this.#absent.get(node)
     this.#absent.delete(node)
-    if (absence?.isTold !== true) return
+    if (absence?.isReported !== true) return
     const awayMs = Math.round(this.#now() - absence.since)
     this.#tell({ kind: 'peer-back', node, awayMs })
   }

@@ -33,7 +33,7 @@ export class SessionWatch {
   #client: string
   #opened: { readonly session: string; readonly since: Instant } | undefined
   /** The opening is reported with the first call, which names the program. */
-  #isTold = false
+  #isAnnounced = false
 
   constructor(channel: Channel, tell: (news: SessionNews) => void) {
     this.#channel = channel
@@ -42,27 +42,27 @@ export class SessionWatch {
   }
 
   onCall(call: SessionCall): void {
-    if (this.#isTold) return
+    if (this.#isAnnounced) return
     if (call.kind === 'introduce') this.#client = wordsOfProgram(call)
-    this.#tellOpened()
+    this.#announce()
   }
 
   onEvent(event: SessionEvent): void {
     if (event.kind === 'opened') {
       this.#opened = { session: event.session, since: performance.now() }
-      if (this.#isTold) this.#tellOpened()
+      if (this.#isAnnounced) this.#announce()
     }
     if (event.kind === 'closed') this.onEnd(event.reason, event.detail)
   }
 
-  #tellOpened(): void {
-    this.#isTold = true
+  #announce(): void {
+    this.#isAnnounced = true
     const program = this.#program()
     if (program !== undefined) this.#tell({ kind: 'session-opened', ...program })
   }
 
   onEnd(reason: string, detail?: string): void {
-    if (!this.#isTold) this.#tellOpened()
+    if (!this.#isAnnounced) this.#announce()
     const program = this.#program()
     if (program === undefined || this.#opened === undefined) return
     const forMs = Math.round(performance.now() - this.#opened.since)

@@ -26,18 +26,19 @@ export interface UnreadLimits {
 }
 
 /** How often the node checks the clients that are behind, in ms. */
-const LOOK_MS = 50
+const CHECK_MS = 50
 /**
  * How long a client may read nothing, in ms. The node counts its checks and not the time, so a pause of the
  * node itself does not count.
  */
-const STILL_MS = 5_000
+const STALLED_MS_MAX = 5_000
 
 interface Behind {
+  /** How many bytes may wait for this client. The node reads from it again at half of that. */
   readonly share: number
   /** How many bytes the client had read at the last check. */
-  leftBytes: number
-  stillMs: number
+  bytesRead: number
+  stalledMs: number
 }
 
 export class UnreadAnswers {
@@ -57,8 +58,8 @@ export class UnreadAnswers {
     const { clientUnreadMax, allUnreadMax } = this.#limits
     const share = Math.min(clientUnreadMax, allUnreadMax / readers)
     if (reader.queuedBytes <= share || this.#behind.has(reader)) return
-    this.#behind.set(reader, { share, leftBytes: leftBytes(reader), stillMs: 0 })
-    this.#timer ??= setInterval(() => this.#look(), LOOK_MS).unref()
+    this.#behind.set(reader, { share, bytesRead: bytesRead(reader), stalledMs: 0 })
+    this.#timer ??= setInterval(() => this.#check(), CHECK_MS).unref()
     reader.pause()
   }
 
@@ -68,33 +69,33 @@ export class UnreadAnswers {
     this.#timer = undefined
   }
 
-  #look(): void {
-    this.#cutTheWorst()
+  #check(): void {
+    this.#turnAwayLargest()
     for (const [reader, behind] of this.#behind) {
-      const left = leftBytes(reader)
-      behind.stillMs = left > behind.leftBytes ? 0 : behind.stillMs + LOOK_MS
-      behind.leftBytes = left
+      const read = bytesRead(reader)
+      behind.stalledMs = read > behind.bytesRead ? 0 : behind.stalledMs + CHECK_MS
+      behind.bytesRead = read
       if (2 * reader.queuedBytes <= behind.share) {
         this.forget(reader)
         reader.resume()
-      } else if (behind.stillMs >= STILL_MS) {
+      } else if (behind.stalledMs >= STALLED_MS_MAX) {
         reader.turnAway('the client does not read its answers')
       }
     }
   }
 
-  #cutTheWorst(): void {
+  #turnAwayLargest(): void {
     let sum = 0
-    let worst: Reader | undefined
+    let largest: Reader | undefined
     for (const reader of this.#behind.keys()) {
       sum += reader.queuedBytes
-      if (reader.queuedBytes > (worst?.queuedBytes ?? 0)) worst = reader
+      if (reader.queuedBytes > (largest?.queuedBytes ?? 0)) largest = reader
     }
     if (sum <= this.#limits.allUnreadMax) return
-    worst?.turnAway('clients have more unread answers than the node can keep')
+    largest?.turnAway('clients have more unread answers than the node can keep')
   }
 }
 
-function leftBytes(reader: Reader): number {
+function bytesRead(reader: Reader): number {
   return reader.sentBytes - reader.queuedBytes
 }

@@ -2,7 +2,11 @@ import { randomBytes } from 'node:crypto'
 import { open, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { readTextFile } from '@holdfast/driver'
-import { NodeError } from '../options/errors.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
+
+export function randomToken(): string {
+  return randomBytes(24).toString('base64url')
+}
 
 export function clientTokenPath(dataDir: string): string {
   return join(dataDir, 'client-token')
@@ -12,22 +16,22 @@ export function clientTokenPath(dataDir: string): string {
  * The client token of a data folder. The first start creates it, readable by its user only. Call this when the
  * folder belongs to this process. Rejects with `NodeError`.
  */
-export async function keepClientToken(dataDir: string | undefined): Promise<string> {
-  const fresh = randomBytes(24).toString('base64url')
+export async function ensureClientToken(dataDir: string | undefined): Promise<string> {
+  const fresh = randomToken()
   if (dataDir === undefined) return fresh
   const path = clientTokenPath(dataDir)
-  const kept = await inFolder(path, () => readKept(path))
-  if (kept === '') {
-    await inFolder(path, () => writeFresh(path, fresh))
+  const stored = await orStoreError(path, () => readStored(path))
+  if (stored === '') {
+    await orStoreError(path, () => writeToken(path, fresh))
     return fresh
   }
-  if (kept.length >= 16) return kept
+  if (stored.length >= 16) return stored
   const detail = `${path} holds no token; remove it and start again`
   throw new NodeError(detail, { code: 'store-unusable' })
 }
 
 /** Returns an empty text when there is no token. */
-async function readKept(path: string): Promise<string> {
+async function readStored(path: string): Promise<string> {
   try {
     return (await readTextFile(path)).trim()
   } catch (error) {
@@ -37,7 +41,7 @@ async function readKept(path: string): Promise<string> {
 }
 
 /** Writes a draft and renames it. If a start is killed in between, the next start writes the draft again. */
-async function writeFresh(path: string, token: string): Promise<void> {
+async function writeToken(path: string, token: string): Promise<void> {
   const draft = `${path}.draft`
   const file = await open(draft, 'w', 0o600)
   try {
@@ -51,11 +55,10 @@ async function writeFresh(path: string, token: string): Promise<void> {
   await folder.sync().finally(() => folder.close())
 }
 
-async function inFolder<Value>(path: string, task: () => Promise<Value>): Promise<Value> {
+async function orStoreError<Value>(path: string, task: () => Promise<Value>): Promise<Value> {
   try {
     return await task()
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
-    throw new NodeError(`${path}: ${detail}`, { code: 'store-unusable', cause })
+    throw new NodeError(`${path}: ${messageOf(cause)}`, { code: 'store-unusable', cause })
   }
 }

@@ -5,8 +5,8 @@ import type { NodeEvent } from '../options/events.ts'
 import { heapBytesMax, MIB } from './heap-size.ts'
 
 /**
- * A lone lock takes less than a tenth of this. But it grows to this size with a conversion, with a second lock on its name, or
- * when it moves. The node cannot refuse all of these, so it reserves the room.
+ * The memory that the node reserves for each lock. A lone lock takes less than a tenth of it. But a lock grows to this size with a
+ * conversion, with a second lock on its name, or when it moves, and the node cannot refuse all of these.
  */
 const LOCK_BYTES = 3_072
 
@@ -41,7 +41,7 @@ export interface MemoryWatch {
 export function watchMemory({ put, tell }: MemoryWatch): () => void {
   const bytesMax = heapBytesMax()
   let isShort = false
-  const look = (): void => {
+  const check = (): void => {
     const part = oldBytes() / bytesMax
     const wasShort = isShort
     const verdict = isShortAt(part)
@@ -59,7 +59,7 @@ export function watchMemory({ put, tell }: MemoryWatch): () => void {
     }
   }
   const observer = new PerformanceObserver((list) => {
-    if (list.getEntries().some(isFullCollection)) look()
+    if (list.getEntries().some(isFullCollection)) check()
   })
   observer.observe({ entryTypes: ['gc'] })
   return () => observer.disconnect()

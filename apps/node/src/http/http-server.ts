@@ -1,7 +1,7 @@
 /** Serves the health and the metrics of a node over HTTP, for monitoring. It accepts no orders. */
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { NodeError } from '../options/errors.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
 import type { HttpOptions } from '../options/options.ts'
 import type { Measured, Page } from './metrics.ts'
 
@@ -48,10 +48,9 @@ export async function startHttpServer(
   try {
     await listen(server, host, wanted)
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
     const advice = 'choose another port for health and metrics'
     if (port !== undefined) {
-      throw new NodeError(`http: ${detail}; ${advice}`, { code: 'listen-failed', cause })
+      throw new NodeError(`http: ${messageOf(cause)}; ${advice}`, { code: 'listen-failed', cause })
     }
     await listen(server, host, 0)
   }
@@ -102,8 +101,7 @@ function answersOf(node: Measured): Answers {
     try {
       return await page()
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
-      return { status: 503, text: `not ready: ${reason}\n` }
+      return { status: 503, text: `not ready: ${messageOf(error)}\n` }
     }
   }
 }

@@ -53,13 +53,13 @@ const counters: readonly Family[] = [
     name: 'lock_lost_total',
     help: 'Locks that this node took from its sessions, by reason',
     labels: ['why'],
-    read: ({ tally }) => byWord(tally.locksLost, 'why'),
+    read: ({ tally }) => byLabel(tally.locksLost, 'why'),
   },
   {
     name: 'conversions_total',
     help: 'Conversions that have ended, by result',
     labels: ['result'],
-    read: ({ tally }) => byWord(tally.conversions, 'result'),
+    read: ({ tally }) => byLabel(tally.conversions, 'result'),
   },
   {
     name: 'session_expired_total',
@@ -75,7 +75,7 @@ const counters: readonly Family[] = [
     name: 'transport_bytes_total',
     help: 'Bytes of the frames from and to other nodes',
     labels: ['dir'],
-    read: ({ tally }) => byWord(tally.bytes, 'dir'),
+    read: ({ tally }) => byLabel(tally.bytes, 'dir'),
   },
   {
     name: 'blocking_callbacks_total',
@@ -91,7 +91,7 @@ const counters: readonly Family[] = [
     name: 'session_ended_total',
     help: 'Sessions that this node ended or that were closed, by reason',
     labels: ['reason'],
-    read: ({ tally }) => byWord(tally.sessionsEnded, 'reason'),
+    read: ({ tally }) => byLabel(tally.sessionsEnded, 'reason'),
   },
   {
     name: 'recoveries_total',
@@ -119,7 +119,7 @@ const gauges: readonly Family[] = [
     read(_, { members }) {
       const counts: Record<string, number> = { member: 0, suspect: 0, leaving: 0, drained: 0 }
       for (const { state } of members) counts[state] = (counts[state] ?? 0) + 1
-      return byWord(counts, 'state')
+      return byLabel(counts, 'state')
     },
   },
   {
@@ -127,13 +127,7 @@ const gauges: readonly Family[] = [
     help: 'Votes of the cluster: heard by this node, needed to go on, and all',
     labels: ['which'],
     read: (_, { votes }) =>
-      votes === undefined
-        ? []
-        : [
-            [votes.heard, { which: 'heard' }],
-            [votes.needed, { which: 'needed' }],
-            [votes.total, { which: 'total' }],
-          ],
+      votes ? byLabel({ heard: votes.heard, needed: votes.needed, total: votes.total }, 'which') : [],
   },
   {
     name: 'session_active',
@@ -149,13 +143,13 @@ const gauges: readonly Family[] = [
     name: 'recovery_seconds',
     help: 'From the last new view to its activation, and to the recovery of all its locks',
     labels: ['stage'],
-    read: ({ tally }) => byWord(tally.recoverySeconds, 'stage'),
+    read: ({ tally }) => byLabel(tally.recoverySeconds, 'stage'),
   },
   {
     name: 'locks_held',
     help: 'Granted locks that this node masters, by mode',
     labels: ['mode'],
-    read: ({ census }) => byWord(census.held, 'mode'),
+    read: ({ census }) => byLabel(census.held, 'mode'),
   },
   {
     name: 'lock_waiters',
@@ -171,7 +165,7 @@ const gauges: readonly Family[] = [
     name: 'resources',
     help: 'Resources that this node masters, and trees of other masters that it uses',
     labels: ['role'],
-    read: ({ census }) => byWord({ master: census.mastered, copy: census.remote }, 'role'),
+    read: ({ census }) => byLabel({ master: census.mastered, copy: census.remote }, 'role'),
   },
   {
     name: 'session_stall_seconds',
@@ -203,16 +197,16 @@ export function createMetrics(node: Measured): () => Promise<Page> {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   addTimeMetrics(registry, () => node.running()?.machine.engine.times)
-  const made = [
-    ...counters.map((family) => ({ family, metric: new Counter(shapeOf(family, registry)) })),
-    ...gauges.map((family) => ({ family, metric: new Gauge(shapeOf(family, registry)) })),
+  const metrics = [
+    ...counters.map((family) => ({ family, metric: new Counter(metricOptions(family, registry)) })),
+    ...gauges.map((family) => ({ family, metric: new Gauge(metricOptions(family, registry)) })),
   ]
   return async () => {
     const status = await node.status()
     const running = node.running()
     if (running === undefined) throw new Error('the node starts again')
     const reading = { ...running, tally: node.tally, census: await countLocks(running.machine) }
-    for (const { family, metric } of made) {
+    for (const { family, metric } of metrics) {
       metric.reset()
       for (const [value, labels = {}] of family.read(reading, status)) metric.inc(labels, value)
     }
@@ -237,13 +231,13 @@ export interface Page {
   readonly text: string
 }
 
-function shapeOf(
+function metricOptions(
   { name, help, labels = [] }: Family,
   registry: Registry,
 ): { name: string; help: string; labelNames: string[]; registers: Registry[] } {
   return { name: `holdfast_${name}`, help, labelNames: [...labels], registers: [registry] }
 }
 
-function byWord(counts: Counts, label: string): readonly Sample[] {
+function byLabel(counts: Counts, label: string): readonly Sample[] {
   return Object.entries(counts).map(([word, count]) => [count, { [label]: word }] as const)
 }

@@ -68,7 +68,7 @@ export class LockLayer {
   readonly #views: View[] = []
   /** The newest epoch that recovery knows to be active. */
   #activated: Epoch = 0
-  /** What is left of the portion. Each call, message, record and output of the engine is a piece. */
+  /** What is left of the portion. Each call, message, entry of a transfer and output of the engine is a piece. */
   #piecesLeft = 0
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
@@ -141,7 +141,7 @@ export class LockLayer {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
     if (this.recovery.isBusy()) return at
-    return this.links.isCrowded ? undefined : this.links.patiently(at)
+    return this.links.isCrowded ? undefined : this.links.delayWhileBacklogged(at)
   }
 
   tick(now: Instant): void {
@@ -224,7 +224,7 @@ export class LockLayer {
    * nodes.
    */
   send(to: NodeId, message: unknown, now: Instant): void {
-    // In a newer view the number may stand for another process.
+    // While a newer view waits, `to` may mean another process in the membership, so that one is not reported.
     if (this.links.push(to, message) || this.#views.length > 0) return
     const { membership } = this.#node
     membership.handle({ kind: 'unreachable', node: nameOf(membership.view, to) }, now)

@@ -7,7 +7,7 @@
  *   message for its earlier start reaches it.
  * - A message of a newer epoch than the installed one waits, and so do all behind it. The message may need a view
  *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
- * - Messages also wait while the node may not act, because a node without authority must promise nothing.
+ * - Messages also wait while the node may not act, because a node without authority must not act on them.
  */
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
@@ -30,7 +30,7 @@ export interface Arrival {
 /** A link with so many waiting messages is crowded. The rest of its room is for answers and for recovery. */
 const CROWDED_FROM = LINK_LIMITS.outboxMax / 4
 /** How long transfers wait while a peer has much to read. */
-const PATIENCE_MS = 20
+const BACKLOG_DELAY_MS = 20
 
 interface Entry {
   readonly peer: LinkPeer
@@ -45,6 +45,7 @@ export class PeerLinks {
   readonly #arrived = new Set<Entry>()
   readonly #crowded = new Set<Entry>()
   #installed: Epoch = 0
+  /** The earliest deadline of any link. */
   #earliest: Instant | undefined
 
   /** Installs the other members of the new view. Links to all other processes end. */
@@ -139,11 +140,11 @@ export class PeerLinks {
     return sum
   }
 
-  /** When to push messages that can wait: at that time, or a little later while a peer has much to read. */
-  patiently(at: Instant | undefined): Instant | undefined {
+  /** Puts off the deadline of transfers a little while a peer has more than a window of messages to read. */
+  delayWhileBacklogged(at: Instant | undefined): Instant | undefined {
     if (at === undefined) return undefined
     for (const { link } of this.#byId.values()) {
-      if (link.pending > LINK_LIMITS.windowMax) return at + PATIENCE_MS
+      if (link.pending > LINK_LIMITS.windowMax) return at + BACKLOG_DELAY_MS
     }
     return at
   }

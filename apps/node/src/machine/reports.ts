@@ -11,7 +11,8 @@ import type {
 } from '@holdfast/membership'
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { LockReport, MemberReport, MissingReport, NodeStatus } from '@holdfast/session'
-import type { Answers } from './answers.ts'
+import type { DialResults } from './dial-results.ts'
+import { nameOf } from './engine-view.ts'
 import type { Releases } from './operators/releases.ts'
 import type { NodeFact } from './outputs.ts'
 import { troubleOf } from './trouble.ts'
@@ -19,7 +20,7 @@ import { troubleOf } from './trouble.ts'
 interface StatusSource {
   readonly self: NodeName
   readonly membership: Membership
-  readonly answers: Answers
+  readonly dialResults: DialResults
   readonly releases: Releases
   readonly acting: boolean
   readonly isWitness: boolean
@@ -92,30 +93,30 @@ function memberReport(member: MemberStatus, releases: Releases): MemberReport {
 
 /** The voters that this node does not hear. A joining node also lists other nodes that it has to hear first. */
 function missingNodes(
-  { self, answers }: StatusSource,
+  { self, dialResults }: StatusSource,
   { seat, unheard, members }: MembershipStatus,
   { voters }: QuorumReport,
 ): readonly MissingReport[] {
-  const isOut = seat === 'joining' || seat === 'outside'
+  const isJoining = seat === 'joining' || seat === 'outside'
   const isMissing = (node: NodeName): boolean =>
-    node !== self && isOut && (unheard.includes(node) || answers.of(node) !== undefined)
-  const isAway = ({ isMember, isWitness }: VoterStatus): boolean =>
+    node !== self && isJoining && (unheard.includes(node) || dialResults.of(node) !== undefined)
+  const isShutOut = ({ isMember, isWitness }: VoterStatus): boolean =>
     seat === 'member' && !isMember && !isWitness
   const answerOf = (node: NodeName): string => {
     const voter = voters.find((one) => one.node === node)
     if (voter?.hasOtherDisk) return 'runs with another data folder than the one that has its vote'
-    return voter?.isHeard && isAway(voter)
+    return voter?.isHeard && isShutOut(voter)
       ? 'was heard a moment ago, but is no member; see its log'
       : 'no answer'
   }
   const others = members.filter(({ node }) => !voters.some((voter) => voter.node === node))
   return [
-    ...voters.filter((voter) => !voter.isHeard || isAway(voter) || isMissing(voter.node)),
+    ...voters.filter((voter) => !voter.isHeard || isShutOut(voter) || isMissing(voter.node)),
     ...others.filter(({ node }) => isMissing(node)),
   ]
     .slice(0, MISSING_MAX)
     .map(({ node, address, votes }) => {
-      return { node, address, votes, answer: answers.of(node) ?? answerOf(node) }
+      return { node, address, votes, answer: dialResults.of(node) ?? answerOf(node) }
     })
 }
 
@@ -123,7 +124,7 @@ function missingNodes(
  * The facts that the node reports for a fact of its membership. When two processes use one name, it adds the
  * addresses of both.
  */
-export function told(fact: MembershipFact): NodeFact[] {
+export function reportedFacts(fact: MembershipFact): NodeFact[] {
   const facts: NodeFact[] = [{ kind: 'membership', fact }]
   if (fact.kind !== 'conflict') return facts
   const addresses = new Set(fact.addresses)
@@ -136,9 +137,7 @@ export function lockReports(
   now: Instant,
 ): readonly LockReport[] {
   const { self, engine, view } = source
-  const names = new Map(view?.members.map((member) => [member.id, member.node]))
   return engine.locks(limit).map(({ holder, since, ...lock }) => {
-    const node = names.get(holder) ?? `node ${holder}`
-    return { ...lock, node, master: self, forMs: Math.max(0, now - since) }
+    return { ...lock, node: nameOf(view, holder), master: self, forMs: Math.max(0, now - since) }
   })
 }

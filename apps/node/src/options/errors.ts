@@ -24,3 +24,7 @@ export class NodeError extends Error {
     return value instanceof Error && value.name === 'NodeError' && 'code' in value
   }
 }
+
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown)
+}

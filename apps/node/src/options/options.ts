@@ -99,7 +99,7 @@ export interface NodeOptions extends NodeEntryOptions, NodeCredentials {
   /**
    * Stops another node for certain, for example with a power switch, and resolves with what it has stopped.
    *
-   * - `'node'`: the cluster still waits until the promises to that node have run out, because its remote
+   * - `'node'`: the cluster still waits until its support for that node has run out, because its remote
    *   clients trust their locks until then.
    * - `'node-and-clients'`: the cluster grants the locks again at once. Use it only if every client of that
    *   node is stopped, on whatever machine.

@@ -8,13 +8,13 @@ import { checkNodeVersion, defined, type NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
 import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
-import { keepClientToken } from '../host/client-token.ts'
+import { ensureClientToken } from '../host/client-token.ts'
 import { locksForHeap } from '../host/memory.ts'
 import { openRecordStore, type RecordStore } from '../host/record-store.ts'
 import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
-import { NodeError } from '../options/errors.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
 import { beginStart, type Start, type StartEnd } from './start.ts'
 import { renewTls, type StartOptions } from './way-in.ts'
@@ -63,7 +63,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
   checkOptions(options)
   const store = await openRecordStore(options.dataDir)
   try {
-    const clientToken = options.clientToken ?? (await keepClientToken(options.dataDir))
+    const clientToken = options.clientToken ?? (await ensureClientToken(options.dataDir))
     const limits = { locksMax: locksForHeap(), ...defined(options.limits ?? {}) }
     const { clientsMax } = admissionLimits()
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
@@ -221,7 +221,7 @@ class RunningNode implements Node {
     const { onEvent } = this.#options
     if (end.why === 'evicted') {
       onEvent?.({ kind: 'restarting', reason: end.reason })
-      // The given timing was for the operator's start. An order may have changed that of the cluster since.
+      // The next start adopts the cluster's timing, because an operator's order may have replaced that of the options.
       const { timing: _, ...options } = this.#options
       this.#options = options
       this.begin().catch((error: unknown) => this.#giveUp(error))
@@ -232,7 +232,7 @@ class RunningNode implements Node {
   }
 
   #giveUp(error: unknown): void {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     this.#beginning = undefined
     this.#options.onEvent?.({ kind: 'stopped', why: 'halted', reason })
     this.#over.resolve({ why: 'halted', reason })

@@ -11,9 +11,9 @@ import type { NodeOptions } from '../options/options.ts'
  *
  * - The node may belong to a cluster already. The members then dial it again and again, so it hears one even with
  *   `quickStart`.
- * - An earlier start of this node may have made promises that no record remembers. A node that hangs, or a client that
- *   is cut off, relies on them until they run out. An order may have changed the timing since the options were written,
- *   so the node expects the longest promise.
+ * - An earlier start of this node may have supported a member, or promised locks to a program, and no record remembers
+ *   that. A node that hangs, or a client that is cut off, relies on it until it runs out. An order may have changed the
+ *   timing since the options were written, so the node expects the longest one.
  *
  * A node without peers that serves only its own machine does not wait. Only saved locks outlast such a node, and a mark
  * tells of those (`saved-mark.ts`). A new container has lost the marks, and a read-only root takes none, so there the node waits all the same.
@@ -34,8 +34,8 @@ async function mayMissMark({ dataDir, limits, quickStart }: NodeOptions): Promis
 }
 
 /**
- * The voters without whom this node would found a cluster. Listening does not help while the node is cut off
- * from them. With an empty folder it cannot tell that from its very first start, so only `join` is safe.
+ * The voters of the cluster that the options do not list. On an empty folder, and cut off from them, this node would
+ * found a second cluster, because that looks like its very first start. Only the option `join` prevents it.
  */
 export function unlistedVoters(options: NodeOptions, view: View | undefined): readonly string[] {
   const { name, peers = [], join = false } = options

@@ -51,6 +51,7 @@ import {
   type PacketSource,
 } from '../machine/index.ts'
 import { timingOf } from '../options/check-options.ts'
+import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { listenMsOf, unlistedVoters } from './listen-first.ts'
 import { defaultTransport, listen, publishToken, type StartOptions } from './way-in.ts'
@@ -94,10 +95,10 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   }
 }
 
-/** Keeps channels that come before the machine exists: the machine needs its own address first. */
+/** Queues channels that come before the machine exists: the machine needs its own address first. */
 class Arrivals {
   #accept: ((channel: Channel) => void) | undefined
-  #early: Channel[] = []
+  readonly #early: Channel[] = []
 
   take(channel: Channel): void {
     if (this.#accept === undefined) this.#early.push(channel)
@@ -106,8 +107,7 @@ class Arrivals {
 
   handTo(accept: (channel: Channel) => void): void {
     this.#accept = accept
-    for (const channel of this.#early) accept(channel)
-    this.#early = []
+    for (const channel of this.#early.splice(0)) accept(channel)
   }
 }
 
@@ -139,8 +139,9 @@ export class Start {
   #machine: NodeMachine | undefined
   #closing: Promise<void> | undefined
   #takesPackets = true
+  /** True once the node has warned that the cluster has voters which its options do not list. */
   #isOutgrown = false
-  #endWatch: (() => void) | undefined
+  #endMemoryWatch: (() => void) | undefined
 
   constructor(parts: Parts) {
     const { options, transport } = parts
@@ -215,7 +216,7 @@ export class Start {
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     })
     this.#machine = machine
-    this.#keepTiming()
+    this.#adjustPeerLimits()
     this.#driver = drive<NodeInput, NodeOutput>({
       machine,
       clock: this.#clock,
@@ -223,7 +224,7 @@ export class Start {
       clockJumped: () => ({ kind: 'clock-jumped' }),
       lanes: { ...nodeLanes, hasRoom: (lane) => this.#hasRoom(lane) },
     })
-    this.#endWatch = watchMemory({
+    this.#endMemoryWatch = watchMemory({
       put: (input) => this.put(input),
       tell: (event) => this.#tell(event),
     })
@@ -317,7 +318,7 @@ export class Start {
   }
 
   #onInstalled(): void {
-    this.#keepTiming()
+    this.#adjustPeerLimits()
     this.#peerWatch.onMembers((this.#machine?.view?.members ?? []).map(({ node }) => node))
     if (this.#isOutgrown) return
     const voters = unlistedVoters(this.#parts.options, this.#machine?.view)
@@ -331,7 +332,7 @@ export class Start {
    * proof of the token, for the upgrade and for the greeting. They may fill half of `suspectMs`. Before its first view the
    * node must expect a cluster that is far away.
    */
-  #keepTiming(): void {
+  #adjustPeerLimits(): void {
     const { heartbeatMs, suspectMs } =
       this.#machine?.view?.timing ?? timingOf(this.#parts.options) ?? TIMINGS.wan
     this.#peers.adjust({
@@ -346,7 +347,7 @@ export class Start {
       if (hasSaved !== undefined) await markSaved(this.#parts.listened, hasSaved)
       this.put({ kind: 'stored', write, timeOfDay: timeOfDay() })
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = messageOf(error)
       this.#tell({ kind: 'store-failed', reason })
       this.put({ kind: 'store-failed', write, reason })
     }
@@ -357,14 +358,14 @@ export class Start {
       const fenced = await this.#parts.options.fence?.(node, incarnation)
       this.put({ kind: 'fenced', node, incarnation, withClients: fenced === 'node-and-clients' })
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = messageOf(error)
       this.#tell({ kind: 'fence-failed', node, reason })
       this.put({ kind: 'fence-failed', node, incarnation })
     }
   }
 
   async #close(end: StartEnd): Promise<void> {
-    this.#endWatch?.()
+    this.#endMemoryWatch?.()
     this.#driver?.stop()
     // The last messages to sessions and peers were sent in this turn, and need a turn of the event loop to
     // leave.

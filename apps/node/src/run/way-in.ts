@@ -1,5 +1,4 @@
 /** Lets peers and clients reach one start of a node. */
-import { randomBytes } from 'node:crypto'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
 import {
   loopbackPort,
@@ -7,8 +6,9 @@ import {
   type RenewableTransport,
   webSocketTransport,
 } from '@holdfast/transport-ws'
+import { randomToken } from '../host/client-token.ts'
 import type { Tally } from '../http/tally.ts'
-import { NodeError } from '../options/errors.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
 
 export type StartOptions = NodeOptions & { readonly clientToken: string; readonly tally?: Tally }
@@ -22,7 +22,7 @@ export function defaultTransport(options: StartOptions, identity: PeerIdentity):
     listen: { host, port },
     // A node without peers gets a random token for them, which no other process knows.
     tokens: {
-      peer: peerToken ?? randomBytes(24).toString('base64url'),
+      peer: peerToken ?? randomToken(),
       client: clientToken,
       sparePeer: options.sparePeerToken,
       spareClient: options.spareClientToken,
@@ -50,7 +50,7 @@ export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls
     if (!('renewTls' in transport)) throw new TypeError('the transport cannot renew certificates')
     transport.renewTls(tls)
   } catch (cause) {
-    throw new NodeError(`tls: ${(cause as Error).message}`, { code: 'bad-options', cause })
+    throw new NodeError(`tls: ${messageOf(cause)}`, { code: 'bad-options', cause })
   }
 }
 
@@ -65,8 +65,7 @@ export async function publishToken(
     return await publishLoopbackToken(port, clientToken)
   } catch (error) {
     // Clients can still get the token as an option, so the node goes on.
-    const reason = error instanceof Error ? error.message : String(error)
-    onEvent?.({ kind: 'token-not-published', reason })
+    onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
     return async () => undefined
   }
 }

@@ -6,36 +6,36 @@
  *
  * 1. The *time to drain*, in which sessions finish or move. While locks are still moving, this time begins again, for up
  *    to a minute. A program that blocks its event loop counts as moving, because it cannot move its locks yet.
- * 2. At most `promiseMs`, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
+ * 2. At most `supportMs`, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
  *
- * `promiseMs` is how long a voter's support for a member lasts. After a crash the other nodes wait that long, less the age of
+ * `supportMs` (`promiseMs` of the timing) is how long a voter's support for a member lasts. After a crash the other nodes wait that long, less the age of
  * the last heartbeat. An orderly stop must hand a lock on sooner, also when its program cannot move it. So the default time to
- * drain is a fraction of `promiseMs`, and the node's promises reach little beyond that time.
+ * drain is a fraction of `supportMs`, and the node's promises reach little beyond that time.
  */
 
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 import { MOVE_MS_MAX } from '../sessions/endings.ts'
 
-/** The default time to drain, as a part of the agreed `promiseMs`. */
+/** The default time to drain, as a part of `supportMs`. */
 const DRAIN_TIME_PART = 7 / 12
-/** The most for that default. It lets a distant client move, and a daemon end within its usual 5 s. */
+/** The upper limit of that default: enough for a distant client to move, and a daemon still ends within its usual 5 s. */
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
 const PROMISED_DRAIN_TIMES = 4 / 3
-/** The thread of a program that stands still pings at least twice in this time. */
-const STAND_IN_PAUSE_MS: Millis = 1_000
-/** From this many locks on, a node whose move is slow makes longer promises. With fewer, its machine is merely busy. */
+/** While a program blocks its event loop, its connection's thread pings at least twice in this time. */
+const BLOCKED_PING_MS: Millis = 1_000
+/** A slow move of so many locks earns longer promises. A slow move of fewer only shows a busy computer. */
 const MANY_LOCKS = 1_000
 
 export class DepartureTimes {
   readonly #givenDrainMs: Millis | undefined
   #drainMs: Millis = 0
-  readonly #promiseMs: () => Millis
+  readonly #supportMs: () => Millis
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
-  /** A program that stands still counts as moving until then. */
-  #awaitedUntil: Instant | undefined
+  /** A program that blocks its event loop counts as moving until then. */
+  #blockedUntil: Instant | undefined
   #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has said goodbye. */
@@ -43,10 +43,10 @@ export class DepartureTimes {
   /** The last view in which every member that stays has opened the resources of this node. */
   handedOverIn: Epoch | undefined
 
-  /** `promiseMs` is the longest time for which the program of a closed session may trust its locks. */
-  constructor(drainMs: Millis | undefined, promiseMs: () => Millis) {
+  /** `supportMs` is also the longest time for which the program of a closed session may trust its locks. */
+  constructor(drainMs: Millis | undefined, supportMs: () => Millis) {
     this.#givenDrainMs = drainMs
-    this.#promiseMs = promiseMs
+    this.#supportMs = supportMs
   }
 
   get isHandedOver(): boolean {
@@ -62,7 +62,7 @@ export class DepartureTimes {
     if (this.underWay) return false
     this.#hasManyLocks = locks >= MANY_LOCKS
     this.#drainMs =
-      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_TIME_PART * this.#promiseMs()))
+      this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_TIME_PART * this.#supportMs()))
     this.#startedAt = now
     return true
   }
@@ -82,15 +82,15 @@ export class DepartureTimes {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
     const isLongMove =
-      isMoving || isSlow || this.#awaitedUntil !== undefined || this.#prolongedMs > 0
+      isMoving || isSlow || this.#blockedUntil !== undefined || this.#prolongedMs > 0
     const lengthMs =
-      isLongMove || this.#isDrainTimeOver ? this.#boundMs : PROMISED_DRAIN_TIMES * this.#drainMs
+      isLongMove || this.#isDrainTimeOver ? this.#stayMsMax : PROMISED_DRAIN_TIMES * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
   }
 
-  /** Call this for each sign of life of a program that has locks and stands still. */
+  /** Call this for each sign of life of a program that has locks and blocks its event loop. */
   awaitProgram(now: Instant): void {
-    this.#awaitedUntil = now + STAND_IN_PAUSE_MS
+    this.#blockedUntil = now + BLOCKED_PING_MS
   }
 
   /**
@@ -98,7 +98,7 @@ export class DepartureTimes {
    * bridges the pause between the move of the resources and that of the sessions.
    */
   prolong(isMoving: boolean, now: Instant): boolean {
-    if (isMoving || now < (this.#awaitedUntil ?? now)) this.#movedAt = now
+    if (isMoving || now < (this.#blockedUntil ?? now)) this.#movedAt = now
     if (this.#isDrainTimeOver || this.isGone || this.leavesIn(now) !== 0) return false
     if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
@@ -116,16 +116,17 @@ export class DepartureTimes {
   /** True once: when the node may leave. `isDone`: the node masters nothing, and its sessions have no locks. */
   mayGo(isDone: boolean, now: Instant): boolean {
     if (this.#startedAt === undefined || this.isGone) return false
-    this.isGone = isDone || now >= this.#startedAt + this.#boundMs
+    this.isGone = isDone || now >= this.#startedAt + this.#stayMsMax
     return this.isGone
   }
 
   deadline(): Instant | undefined {
     if (this.#startedAt === undefined || this.isGone) return undefined
-    return this.#startedAt + (this.#isDrainTimeOver ? this.#boundMs : this.#drainMs)
+    return this.#startedAt + (this.#isDrainTimeOver ? this.#stayMsMax : this.#drainMs)
   }
 
-  get #boundMs(): Millis {
-    return this.#drainMs + Math.max(this.#drainMs, this.#promiseMs())
+  /** The length of both parts of the wait. */
+  get #stayMsMax(): Millis {
+    return this.#drainMs + Math.max(this.#drainMs, this.#supportMs())
   }
 }

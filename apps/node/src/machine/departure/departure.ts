@@ -96,13 +96,13 @@ export class Departure {
   /** A node that is alone stays the master of its orphans, also after it has saved them. */
   get #isQuiet(): boolean {
     const { desk, locks, saving } = this.#node
-    if (!desk.quiet) return false
+    if (!desk.isQuiet) return false
     return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
   }
 
   /**
-   * A master keeps an orphan as it knows it, and only in an open tree. No answer confirms a down-conversion or the end of
-   * a session, so the node waits for its links.
+   * True when the masters of this node's orphans have their last state, and have opened their trees. No master confirms a
+   * down-conversion or the end of a session, so the node waits until its links are empty.
    */
   get #doMastersKnowOrphans(): boolean {
     const { membership, locks } = this.#node

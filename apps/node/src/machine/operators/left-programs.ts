@@ -5,8 +5,8 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
-import { programOf } from './lock-programs.ts'
-import { type Question, SESSIONS_TOLD_MAX, type SessionProgram } from './questions.ts'
+import { knownFieldsOf } from './lock-programs.ts'
+import { type Question, SESSIONS_PER_MESSAGE, type SessionProgram } from './questions.ts'
 
 type Leaving = Extract<Question, { readonly kind: 'leaving' }>
 
@@ -14,8 +14,8 @@ type Leaving = Extract<Question, { readonly kind: 'leaving' }>
 const PROGRAMS_MAX = 10_000
 
 export function* inPortions(all: readonly SessionProgram[]): Iterable<Leaving> {
-  for (let at = 0; at < Math.min(all.length, PROGRAMS_MAX); at += SESSIONS_TOLD_MAX) {
-    yield { kind: 'leaving', isFirst: at === 0, programs: all.slice(at, at + SESSIONS_TOLD_MAX) }
+  for (let at = 0; at < Math.min(all.length, PROGRAMS_MAX); at += SESSIONS_PER_MESSAGE) {
+    yield { kind: 'leaving', isFirst: at === 0, programs: all.slice(at, at + SESSIONS_PER_MESSAGE) }
   }
 }
 
@@ -27,7 +27,7 @@ export class LeftPrograms {
     if (isFirst) this.#byNode.set(from, new Map())
     const known = this.#byNode.get(from)
     if (known === undefined || known.size >= PROGRAMS_MAX) return
-    for (const { session, program } of programs) known.set(session, programOf(program))
+    for (const { session, program } of programs) known.set(session, knownFieldsOf(program))
   }
 
   get(node: NodeId, session: SessionNumber): Program | undefined {

@@ -4,7 +4,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import type { LockName, LockReport, Program } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
-import { SESSIONS_TOLD_MAX } from './questions.ts'
+import { SESSIONS_PER_MESSAGE } from './questions.ts'
 
 /** How many sessions of one report get the names of their programs. Locks of further sessions have none. */
 const NAMED_MAX = 1_000
@@ -24,7 +24,7 @@ export function portionsOf(locks: readonly LockReport[]): readonly Portion[] {
       if (seen.size >= NAMED_MAX || seen.has(`${node}/${session}`)) continue
       seen.add(`${node}/${session}`)
       let portion = newest.get(node)
-      if (portion === undefined || portion.sessions.length === SESSIONS_TOLD_MAX) {
+      if (portion === undefined || portion.sessions.length === SESSIONS_PER_MESSAGE) {
         portion = { node, sessions: [] }
         newest.set(node, portion)
         portions.push(portion)
@@ -48,7 +48,7 @@ export function withPrograms(lock: LockReport, programs: ReadonlyMap<string, Pro
   })
 }
 
-/** The known fields of a program. A later release may have sent more. */
-export function programOf({ name, host, pid, from }: Program): Program {
+/** Copies only the known fields of a program. A later release may have sent more. */
+export function knownFieldsOf({ name, host, pid, from }: Program): Program {
   return defined<Program>({ name, host, pid, from })
 }

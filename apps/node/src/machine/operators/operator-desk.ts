@@ -25,18 +25,18 @@ import type { Revocation } from '../sessions/revocations.ts'
 import type { SessionDesk, SessionOrder, SessionQuery } from '../sessions/session-desk.ts'
 import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
-import { portionsOf, programOf, withPrograms } from './lock-programs.ts'
+import { portionsOf, knownFieldsOf, withPrograms } from './lock-programs.ts'
 import {
   type Answer,
   type Question,
   type QuestionMessage,
   Questions,
-  SESSIONS_TOLD_MAX,
+  SESSIONS_PER_MESSAGE,
   type SessionFacts,
 } from './questions.ts'
 import { Releases } from './releases.ts'
 
-type Asking = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
+type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
@@ -60,14 +60,14 @@ export class OperatorDesk {
   readonly questions: Questions
   readonly releases: Releases
   readonly #context: OperatorDeskContext
-  readonly #left = new LeftPrograms()
+  readonly #leftPrograms = new LeftPrograms()
 
   constructor(context: OperatorDeskContext) {
     this.#context = context
     this.questions = new Questions({
       send: (to, message, now) => context.send(to, message, now),
       answer: (question, from, now) => {
-        if (question.kind === 'leaving') this.#left.note(from, question)
+        if (question.kind === 'leaving') this.#leftPrograms.note(from, question)
         else if (question.kind === 'release') this.releases.note(from, question)
         else return this.#answer(question, now)
         return {}
@@ -96,31 +96,31 @@ export class OperatorDesk {
     else this.#revoke(session, order, now)
   }
 
-  /** Answers with the sessions of one member, and with the place of the next page. */
+  /** Answers with the sessions of one member, and with the cursor of the next page. */
   #sessions(session: SessionNumber, { call, after }: SessionQuery, now: Instant): void {
     const { self } = this.#context
-    const place = readPlace(after)
+    const cursor = parseCursor(after)
     const all = this.#members().toSorted((a, b) => a.id - b.id)
     // A node that may not act still reports its own sessions, because operators ask when the cluster stands
     // still.
     const isAlone = all.length === 0
-    const members = isAlone ? [{ id: place?.member ?? 0, node: self }] : all
-    const [member, next] = members.filter(({ id }) => id >= (place?.member ?? 0))
-    if (place === undefined || member === undefined) {
+    const members = isAlone ? [{ id: cursor?.member ?? 0, node: self }] : all
+    const [member, next] = members.filter(({ id }) => id >= (cursor?.member ?? 0))
+    if (cursor === undefined || member === undefined) {
       this.#tell(session, refusalOf({ call }, '`after` is not the `next` of a report: begin again'))
       return
     }
-    const behind = member.id === place.member ? place.session : 0
-    const question = { kind: 'sessions', after: behind } as const
+    const lastListed = member.id === cursor.member ? cursor.session : 0
+    const question = { kind: 'sessions', after: lastListed } as const
     this.#ask(member.node, question, now, (answer) => {
       const { sessions = [] } = answer ?? {}
-      const last = sessions.length < SESSIONS_TOLD_MAX ? undefined : sessions.at(-1)
-      const goOn = last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
+      const last = sessions.length < SESSIONS_PER_MESSAGE ? undefined : sessions.at(-1)
+      const nextCursor = last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
       this.#tell(session, {
         kind: 'report',
         call,
         sessions: sessions.map((facts) => reportOf(member.node, facts)),
-        ...(goOn === undefined ? {} : { next: goOn }),
+        ...(nextCursor === undefined ? {} : { next: nextCursor }),
         ...(answer === undefined || isAlone ? { partial: true } : {}),
       })
     })
@@ -140,7 +140,7 @@ export class OperatorDesk {
     for (const { node, sessions } of portions) {
       this.#ask(node, { kind: 'programs', sessions }, now, (answer) => {
         for (const one of answer?.programs ?? []) {
-          programs.set(`${node}/${one.session}`, programOf(one.program))
+          programs.set(`${node}/${one.session}`, knownFieldsOf(one.program))
         }
         waitsFor -= 1
         if (waitsFor === 0) end()
@@ -181,14 +181,14 @@ export class OperatorDesk {
 
   #ask(
     node: NodeName,
-    question: Asking,
+    question: AnsweredQuestion,
     now: Instant,
-    heard: (answer: Answer | undefined) => void,
+    onAnswer: (answer: Answer | undefined) => void,
   ): void {
     const to = this.#members().find((member) => member.node === node)?.id
-    if (node === this.#context.self) heard(this.#answer(question, now))
-    else if (to === undefined) heard(undefined)
-    else this.questions.ask(to, question, heard, now)
+    if (node === this.#context.self) onAnswer(this.#answer(question, now))
+    else if (to === undefined) onAnswer(undefined)
+    else this.questions.ask(to, question, onAnswer, now)
   }
 
   #tell(session: SessionNumber, event: SessionEvent): void {
@@ -202,7 +202,7 @@ export class OperatorDesk {
 
   // --- orphans of nodes that leave -------------------------------------------------------------------
 
-  /** Call this when the node begins to leave. */
+  /** Tells the other members which programs have locks here. Call this when the node begins to leave. */
   namePrograms(now: Instant): void {
     const { self, engine } = this.#context
     const { programs = [] } = this.#answer(
@@ -219,13 +219,13 @@ export class OperatorDesk {
     from,
     former,
   }: Extract<EngineOutput, { kind: 'orphans-taken' }>): void {
-    const program = this.#left.get(from, former)
+    const program = this.#leftPrograms.get(from, former)
     if (program !== undefined) this.#context.desk.remember(session, program)
   }
 
   // --- answering -------------------------------------------------------------------------------------
 
-  #answer(question: Asking, now: Instant): Answer {
+  #answer(question: AnsweredQuestion, now: Instant): Answer {
     const { desk } = this.#context
     switch (question.kind) {
       case 'programs':
@@ -238,22 +238,22 @@ export class OperatorDesk {
       case 'sessions':
         return { sessions: this.#page(question.after, now) }
       default:
-        return this.#carryOut(question, now)
+        return this.#revokeHere(question, now)
     }
   }
 
   #page(after: SessionNumber, now: Instant): readonly SessionFacts[] {
     const page: SessionFacts[] = []
-    for (const { session, program, openedAt, at } of this.#context.desk.known()) {
+    for (const { session, program, openedAt, heardAt } of this.#context.desk.openSessions()) {
       if (session <= after) continue
-      const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - at) }
+      const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - heardAt) }
       page.push({ session, program, ...times, ...this.#context.engine.countsOf(session) })
-      if (page.length === SESSIONS_TOLD_MAX) break
+      if (page.length === SESSIONS_PER_MESSAGE) break
     }
     return page
   }
 
-  #carryOut(revocation: Revocation, now: Instant): Answer {
+  #revokeHere(revocation: Revocation, now: Instant): Answer {
     const { desk, outbox, self } = this.#context
     const { session, lock, detail } = revocation
     const program = this.#nameOf(session)
@@ -265,18 +265,19 @@ export class OperatorDesk {
   }
 }
 
-interface Place {
+/** Where a list of sessions goes on: at this member, after this session. Written as `member-session`. */
+interface Cursor {
   readonly member: NodeId
   readonly session: SessionNumber
 }
 
-function readPlace(after = '0-0'): Place | undefined {
+function parseCursor(after = '0-0'): Cursor | undefined {
   const [, member, session] = /^(\d{1,15})-(\d{1,15})$/.exec(after) ?? []
   return member === undefined ? undefined : { member: Number(member), session: Number(session) }
 }
 
 function reportOf(node: NodeName, facts: SessionFacts): SessionReport {
   const { session, program, forMs, silentMs, held, waiting } = facts
-  const known = { program: programOf(program), forMs, silentMs, held, waiting }
+  const known = { program: knownFieldsOf(program), forMs, silentMs, held, waiting }
   return { node, session: String(session), ...known }
 }

@@ -25,7 +25,7 @@ import type { Program, SessionReport } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 
 /** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
-export const SESSIONS_TOLD_MAX = 100
+export const SESSIONS_PER_MESSAGE = 100
 
 export type Question =
   /** Asks for the programs of these sessions. */
@@ -73,7 +73,7 @@ export type QuestionMessage =
 interface Pending {
   readonly to: NodeId
   readonly until: Instant
-  readonly heard: (answer: Answer | undefined, now: Instant) => void
+  readonly onAnswer: (answer: Answer | undefined) => void
 }
 
 const LIMIT_MS: Millis = 1_000
@@ -94,14 +94,14 @@ export class Questions {
     this.#context = context
   }
 
-  /** Sends a question. `heard` is called once: with the answer, or with `undefined` when none came in time. */
-  ask(to: NodeId, question: Question, heard: Pending['heard'], now: Instant): void {
+  /** Sends a question. `onAnswer` is called once: with the answer, or with `undefined` when none came in time. */
+  ask(to: NodeId, question: Question, onAnswer: Pending['onAnswer'], now: Instant): void {
     if (this.#pending.size >= PENDING_MAX) {
-      heard(undefined, now)
+      onAnswer(undefined)
       return
     }
     this.#lastAsk += 1
-    this.#pending.set(this.#lastAsk, { to, until: now + LIMIT_MS, heard })
+    this.#pending.set(this.#lastAsk, { to, until: now + LIMIT_MS, onAnswer })
     this.#context.send(to, { kind: 'node-question', ask: this.#lastAsk, question }, now)
   }
 
@@ -118,7 +118,7 @@ export class Questions {
       if (message.ask > 0)
         this.#context.send(from, { kind: 'node-answer', ask: message.ask, answer }, now)
     } else if (this.#pending.get(message.ask)?.to === from) {
-      this.#end(message.ask, message.answer, now)
+      this.#end(message.ask, message.answer)
     }
     return true
   }
@@ -126,7 +126,7 @@ export class Questions {
   expire(now: Instant): void {
     for (const [ask, { until }] of this.#pending) {
       if (until > now) break
-      this.#end(ask, undefined, now)
+      this.#end(ask, undefined)
     }
   }
 
@@ -136,10 +136,10 @@ export class Questions {
     return oldest?.until
   }
 
-  #end(ask: number, answer: Answer | undefined, now: Instant): void {
+  #end(ask: number, answer: Answer | undefined): void {
     const pending = this.#pending.get(ask)
     this.#pending.delete(ask)
-    pending?.heard(answer, now)
+    pending?.onAnswer(answer)
   }
 }
 
@@ -155,9 +155,9 @@ const sessionProgram = { session: number, program: isProgram }
 const isSessionProgram = hasShape<SessionProgram>(sessionProgram, {})
 
 const isQuestion = isOpenUnion<Question>({
-  programs: [{ sessions: isListOf(number, SESSIONS_TOLD_MAX) }, {}],
+  programs: [{ sessions: isListOf(number, SESSIONS_PER_MESSAGE) }, {}],
   sessions: [{ after: number }, {}],
-  leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_TOLD_MAX) }, {}],
+  leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
   release: [{ release: isText(64), joined: number }, {}],
   revoke: [{ session: number, detail: isWords }, { lock: number }],
 })
@@ -170,8 +170,8 @@ const isSessionFacts = hasShape<SessionFacts>(
 const isAnswer = hasShape<Answer>(
   {},
   {
-    programs: isListOf(isSessionProgram, SESSIONS_TOLD_MAX),
-    sessions: isListOf(isSessionFacts, SESSIONS_TOLD_MAX),
+    programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
+    sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
     fault: isWords,
   },
 )

@@ -6,15 +6,15 @@ import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { Question, Questions } from './questions.ts'
 
-type Told = Extract<Question, { readonly kind: 'release' }>
+type ReleaseNotice = Extract<Question, { readonly kind: 'release' }>
 
 export class Releases {
   readonly own: string | undefined
   readonly #self: NodeName
   readonly #questions: Questions
-  readonly #told = new Map<NodeId, Told>()
+  readonly #notices = new Map<NodeId, ReleaseNotice>()
   /** The members that were admitted up to this view know the release of this node. */
-  #knownUntil: Epoch = 0
+  #informedUpTo: Epoch = 0
 
   constructor(self: NodeName, own: string | undefined, questions: Questions) {
     this.#self = self
@@ -27,19 +27,19 @@ export class Releases {
     const { joined = 0 } = members.find(({ node }) => node === this.#self) ?? {}
     for (const member of members) {
       if (this.own === undefined || member.node === this.#self) continue
-      if (member.joined <= this.#knownUntil) continue
+      if (member.joined <= this.#informedUpTo) continue
       this.#questions.tell(member.id, { kind: 'release', release: this.own, joined }, now)
     }
-    this.#knownUntil = epoch
+    this.#informedUpTo = epoch
   }
 
-  note(from: NodeId, told: Told): void {
-    this.#told.set(from, told)
+  note(from: NodeId, notice: ReleaseNotice): void {
+    this.#notices.set(from, notice)
   }
 
   of({ node, id, joined }: { node: NodeName; id: NodeId; joined: Epoch }): string | undefined {
     if (node === this.#self) return this.own
-    const told = this.#told.get(id)
-    return told?.joined === joined ? told.release : undefined
+    const notice = this.#notices.get(id)
+    return notice?.joined === joined ? notice.release : undefined
   }
 }

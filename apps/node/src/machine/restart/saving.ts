@@ -39,7 +39,7 @@ export class Saving {
   begin(now: Instant): void {
     const { engine, desk } = this.#node
     const { awaited, keptUntil = now } = this.#restoring
-    const connected = [...desk.known()].filter(({ isEmbedded }) => !isEmbedded)
+    const connected = [...desk.openSessions()].filter(({ isEmbedded }) => !isEmbedded)
     const promised = [...awaited, ...this.#ahead.promised]
     const all = new Set([...promised, ...connected.map(({ session }) => session)])
     const saved = engine.save(all, { withOrphans: true })

@@ -9,13 +9,13 @@ export function countsAfterEnd({ kind }: EngineCall): boolean {
   return ['unlock', 'convert', 'cancel', 'leave-space', 'purge'].includes(kind)
 }
 
-/** True for a call that a leaving node refuses. A session may still need a lock below its own, to finish its work. */
-export function isForThoseWhoStay(call: EngineCall): boolean {
+/** A leaving node refuses new work. A lock below one that the session has is none: the program may need it to finish. */
+export function isNewWork(call: EngineCall): boolean {
   return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
 }
 
-/** Filters are only for locks. In a query for the status they would be ignored, so they are refused. */
-export function statusFault({ what, scope, filter, after, limit }: Query): string | undefined {
+/** Why the node refuses a query: it has options that only a query for locks takes. `undefined` for a good query. */
+export function queryFault({ what, scope, filter, after, limit }: Query): string | undefined {
   if (what === 'locks') return undefined
   const isPlain = filter === undefined && limit === undefined
   if (what === 'sessions') {
@@ -27,7 +27,10 @@ export function statusFault({ what, scope, filter, after, limit }: Query): strin
   return 'a status is that of one node: `scope` cluster, `filter`, `after` and `limit` are for locks'
 }
 
-/** A node that may not act still lists the locks that it masters, because operators ask when the cluster stands still. */
+/**
+ * True for a query that waits for the lock engine. A node that may not act answers a plain one at once, with the locks that it
+ * masters, because operators ask when the cluster stands still.
+ */
 export function isForEngine({ what, scope, filter, after }: Query, mayAct: boolean): boolean {
   const isPlain = scope !== 'cluster' && filter === undefined && after === undefined
   return what === 'locks' && (mayAct || !isPlain)

@@ -1,24 +1,23 @@
 import type { Membership } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 
-/** Every client allows each clock to differ from real time by this much: see `trust.ts` of the session. */
+/** Every client assumes that no clock drifts by more than this: see `machine/trust.ts` in `@holdfast/session`. */
 const CLIENT_RHO = 0.01
 
 /**
- * The length that a pong tells a client, for a length of this node's clock. A client subtracts what its own
- * clock and this one may differ by, with a fixed bound. Where the cluster allows for worse clocks (`rho`), the
- * node subtracts the rest. So the client is right without knowing `rho`, even when it changes.
+ * Shortens the lease in a pong when the cluster allows more clock drift (`rho`) than the client's 1 %. The client
+ * subtracts its own share, so it needs no word of `rho`, even when an operator changes that.
  */
-export function lengthForClients(length: Millis, rho: number): Millis {
-  return length * Math.min(1, slowest(rho) / slowest(CLIENT_RHO))
+export function shortenForDrift(leaseMs: Millis, rho: number): Millis {
+  return leaseMs * Math.min(1, slowToFastRatio(rho) / slowToFastRatio(CLIENT_RHO))
 }
 
-/** How much the rate of any clock may differ from real time. The former timing counts until no node uses it. */
-export function rhoOf({ timing, view }: Membership): number {
+/** The clock drift that the cluster allows. After a change of the timing, the previous one counts until no node uses it. */
+export function clockDriftOf({ timing, view }: Membership): number {
   return Math.max(timing.rho, view?.former?.rho ?? 0)
 }
 
-/** The part of a length that the slowest clock counts while the fastest one counts all of it. */
-function slowest(rho: number): number {
+/** The rate of the slowest clock, divided by that of the fastest. */
+function slowToFastRatio(rho: number): number {
   return (1 - rho) / (1 + rho)
 }

@@ -76,7 +76,7 @@ export class Endings {
     }
   }
 
-  /** The connection of the session has ended. */
+  /** The connection has ended. The locks are due at once if the program ended with it, or has moved them all. */
   gone(session: SessionNumber): void {
     this.#moving.delete(session)
     const { outlives, isTaken } = this.#trusted.get(session) ?? {}
@@ -104,7 +104,7 @@ export class Endings {
     if (this.#moving.delete(session)) this.#onMoved(session)
   }
 
-  /** Notes that time has passed. */
+  /** Marks the sessions as due whose programs no longer trust their locks. */
   pass(now: Instant): void {
     if (now < this.#nextAt) return
     this.#nextAt = Number.POSITIVE_INFINITY

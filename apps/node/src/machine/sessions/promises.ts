@@ -1,7 +1,7 @@
 import { type Instant, Schedule } from '@holdfast/primitives'
 import type { SessionNumber } from '../inputs.ts'
 
-interface Made {
+interface PromiseEnd {
   readonly session: SessionNumber
   readonly until: Instant
 }
@@ -12,7 +12,7 @@ interface Made {
  */
 export class Promises {
   readonly #untils = new Map<SessionNumber, Instant>()
-  readonly #ends = new Schedule<Made>(({ session, until }) => this.until(session) === until)
+  readonly #ends = new Schedule<PromiseEnd>(({ session, until }) => this.until(session) === until)
   /** Sessions whose last promise has ended, so that their programs trust no lock. */
   readonly #over = new Set<SessionNumber>()
 

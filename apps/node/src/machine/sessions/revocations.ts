@@ -1,7 +1,7 @@
 /**
  * Takes a session, or some of its locks, from its program. The node notifies the program at once, and frees single
  * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
- * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it in its turn.
+ * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it without asking.
  */
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
@@ -26,8 +26,8 @@ export interface RevocationsContext {
   isOpen(session: SessionNumber): boolean
   /** Ends the session, and keeps its locks for as long as its program may trust them. */
   end(session: SessionNumber, detail: string, now: Instant): void
-  /** Gives the input to the engine when that may get it. */
-  inTurn(input: OrphanRevoked): void
+  /** Puts the input behind the calls that wait for the lock engine. */
+  enqueue(input: OrphanRevoked): void
 }
 
 export class Revocations {
@@ -37,12 +37,12 @@ export class Revocations {
     this.#desk = desk
   }
 
-  /** Returns the reason in words when the revocation is impossible. */
+  /** Notifies the program. Returns the reason in words when the revocation is impossible. */
   begin({ session, lock, detail }: Revocation, now: Instant): string | undefined {
     const { engine, outbox, isOpen, isSaving } = this.#desk
     if (isSaving()) return 'its node stops: try again after the next start'
     if (lock !== undefined && engine.isOrphan(session, lock)) {
-      this.#desk.inTurn({ kind: 'orphan-revoked', session, lock })
+      this.#desk.enqueue({ kind: 'orphan-revoked', session, lock })
       return undefined
     }
     if (!isOpen(session))
@@ -60,7 +60,7 @@ export class Revocations {
     return undefined
   }
 
-  /** Frees the locks, unless the program may not have heard of one that was granted below them in the meantime. */
+  /** Frees the locks that a program gives up. If the session has got a further lock below them, the node asks again for all. */
   onGivenUp(session: SessionNumber, { locks, lost = [] }: GiveUp, now: Instant): void {
     const { engine, outbox, isOpen } = this.#desk
     const all = new Set<number>()
@@ -76,7 +76,7 @@ export class Revocations {
     else outbox.tell(session, { kind: 'revoking', locks: [...all], detail })
   }
 
-  /** Without its ticket no other session can continue this one. */
+  /** Ends a session and drops its ticket, so that no other session can continue it. */
   #takeSession(session: SessionNumber, detail: string, now: Instant): void {
     this.#desk.engine.handle({ kind: 'session-ticket', session }, now)
     this.#desk.end(session, detail, now)

@@ -14,12 +14,12 @@ import { refusalOf } from '@holdfast/session'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
 import type { NodeLimits } from '../options.ts'
 import type { Outbox } from '../outbox.ts'
-import { countsAfterEnd, isForEngine, isForThoseWhoStay, statusFault } from './call-rules.ts'
-import { lengthForClients } from './client-clocks.ts'
+import { countsAfterEnd, isForEngine, isNewWork, queryFault } from './call-rules.ts'
+import { shortenForDrift } from './client-clocks.ts'
 import { Endings } from './endings.ts'
 import { Promises } from './promises.ts'
 import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
-import { type KnownSession, Sessions } from './sessions.ts'
+import { type OpenSession, Sessions } from './sessions.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** The calls with which an operator changes something. */
@@ -59,8 +59,8 @@ export interface SessionDeskContext {
 /** A drained node keeps the locks of its sessions for as long as their programs want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
 
-/** A call for the lock engine, or the end of its session. */
-interface HeldCall {
+/** A call for the lock engine. Without a `call` it stands for the end of the session. */
+interface WaitingCall {
   readonly session: SessionNumber
   readonly call: EngineCall | GiveUp | OrphanRevoked | undefined
 }
@@ -75,10 +75,10 @@ export class SessionDesk {
     this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' }),
   )
   /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
-  readonly #held: Inbox<HeldCall> = new Inbox<HeldCall>({
-    // The end of a session goes first if it can, because its program may have told others already.
+  readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
+    // The end of a session passes other sessions' calls, because its program may have told others that its locks are free.
     laneOf: ({ session, call }) =>
-      call === undefined && !this.#held.has(session) ? undefined : session,
+      call === undefined && !this.#backlog.has(session) ? undefined : session,
     overtakes: () => false,
   })
   readonly #promises = new Promises()
@@ -91,7 +91,7 @@ export class SessionDesk {
       ...context,
       isOpen: (session) => this.#sessions.has(session),
       end: (session, detail, now) => this.#endByNode(session, 'revoked', now, detail),
-      inTurn: (call) => this.#held.put({ session: call.session, call }),
+      enqueue: (call) => this.#backlog.put({ session: call.session, call }),
     })
   }
 
@@ -104,7 +104,7 @@ export class SessionDesk {
       outbox.tell(session, { kind: 'closed', reason: 'refused', detail })
       return
     }
-    // A connection may claim any name, and other nodes get it, so it is cut.
+    // The client chooses the label, and other nodes accept only 64 characters of it.
     const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }) }
     this.#sessions.open({ session, program, isEmbedded }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
@@ -118,7 +118,7 @@ export class SessionDesk {
   /** Tells all sessions that the node leaves. */
   leave(forMs: Millis): void {
     const { outbox, willSave } = this.#context
-    for (const { session, isEmbedded } of this.#sessions.known()) {
+    for (const { session, isEmbedded } of this.#sessions.values()) {
       const saves = willSave() && !isEmbedded ? { saves: true } : {}
       outbox.tell(session, { kind: 'leaving', forMs, ...saves })
     }
@@ -137,15 +137,15 @@ export class SessionDesk {
     if (isDrained === this.#isDrained) return
     this.#isDrained = isDrained
     if (isDrained) this.leave(DRAINED_FOR_MS)
-    else this.#comeBack(now)
+    else this.#endIdleSessions(now)
   }
 
   /**
    * Ends the sessions without locks that were told to use another node, so that their programs can connect again.
    */
-  #comeBack(now: Instant): void {
+  #endIdleSessions(now: Instant): void {
     const { engine } = this.#context
-    for (const session of [...this.#sessions.all()]) {
+    for (const session of [...this.#sessions.numbers()]) {
       const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
       const detail = 'the node takes new locks again: connect anew'
       if (isIdle) this.#endByNode(session, 'node-stopped', now, detail)
@@ -185,7 +185,7 @@ export class SessionDesk {
         this.#context.save(session, call)
         break
       case 'give-up':
-        this.#held.put({ session, call })
+        this.#backlog.put({ session, call })
         break
       default:
         this.#lockCall(session, call, now)
@@ -206,20 +206,20 @@ export class SessionDesk {
 
   /**
    * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
-   * Or the program may live on and continue the session. Then the locks are kept for as long as it may trust
+   * Or the program may live on and continue the session. Then the locks stay for as long as it may trust
    * them.
    */
   gone(session: SessionNumber, now: Instant): void {
     const outlives = this.#sessions.outlivesFor(session) > 0
     const until = outlives ? this.#promises.until(session) : now
-    if (this.#sessions.end(session)) this.#free(session, until ?? now, outlives)
+    if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
     this.#endings.gone(session)
   }
 
   /** Another session continues this one, and takes its locks one by one. Only pings get an answer meanwhile. */
   continued(session: SessionNumber, now: Instant): void {
     if (!this.#sessions.end(session)) return
-    this.#free(session, this.#promises.until(session) ?? now, true)
+    this.#freeAt(session, this.#promises.until(session) ?? now, true)
     this.#endings.beginMove(session, now)
     this.#context.outbox.tell(session, { kind: 'moving' })
   }
@@ -234,12 +234,12 @@ export class SessionDesk {
     this.#endings.taken(session)
   }
 
-  /** The open sessions, by rising number. */
-  known(): Iterable<KnownSession> {
-    return this.#sessions.known()
+  /** By rising number. */
+  openSessions(): Iterable<OpenSession> {
+    return this.#sessions.values()
   }
 
-  get(session: SessionNumber): KnownSession | undefined {
+  get(session: SessionNumber): OpenSession | undefined {
     return this.#sessions.get(session)
   }
 
@@ -248,7 +248,7 @@ export class SessionDesk {
   }
 
   closeAll(reason: CloseReason, now: Instant): void {
-    for (const session of [...this.#sessions.all()]) this.#endByNode(session, reason, now)
+    for (const session of [...this.#sessions.numbers()]) this.#endByNode(session, reason, now)
     this.#endings.endMoves()
   }
 
@@ -261,22 +261,22 @@ export class SessionDesk {
     const end = (session: SessionNumber, until: Instant, more = {}): void => {
       if (!this.#sessions.end(session)) return
       outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
-      this.#free(session, until, true)
+      this.#freeAt(session, until, true)
     }
     const kept = { keptMs: this.forClients(forMs) }
     for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
     this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
-    for (const one of [...this.#sessions.all()]) if (!engine.holds(one)) end(one, now)
+    for (const one of [...this.#sessions.numbers()]) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }
 
   /** Keeps the locks of a session that an earlier start has saved, so that its program can continue it. */
   keep(session: SessionNumber, until: Instant): void {
-    this.#free(session, until, true)
+    this.#freeAt(session, until, true)
   }
 
   forClients(length: Millis): Millis {
-    return lengthForClients(length, this.#context.rho())
+    return shortenForDrift(length, this.#context.rho())
   }
 
   /** Keeps the locks of a session for longer than its pongs have promised. */
@@ -285,7 +285,7 @@ export class SessionDesk {
     else this.#endings.keep(session, until)
   }
 
-  /** Notes the program of a session that was on an earlier start, or on a node that has left. */
+  /** Notes the program of a session that was on an earlier start, or on a node that has left, for lists of locks. */
   remember(session: SessionNumber, program: Program): void {
     this.#sessions.remember(session, program)
   }
@@ -298,7 +298,7 @@ export class SessionDesk {
     }
   }
 
-  /** The program does not trust these locks any more, and will report that as soon as it can. */
+  /** Ends a session with locks whose last promise has expired. Its program does not trust them any more. */
   #endIfHolding(session: SessionNumber, now: Instant): void {
     if (!this.#context.engine.holds(session) || !this.#sessions.has(session)) return
     this.#endByNode(session, 'session-expired', now)
@@ -315,19 +315,19 @@ export class SessionDesk {
 
   /** True after a quarter of the lease without a call. A living client pings more often. */
   #isSilent(session: SessionNumber, now: Instant): boolean {
-    return now - (this.#sessions.get(session)?.at ?? now) > this.#context.limits.sessionLeaseMs / 4
+    return now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
   }
 
   /** True when no call and no end of a session waits for the lock engine. */
   isBacklogEmpty(now: Instant): boolean {
     this.#endings.pass(now)
-    for (const session of this.#endings.takeDue()) this.#held.put({ session, call: undefined })
-    return this.#held.size === 0
+    for (const session of this.#endings.takeDue()) this.#backlog.put({ session, call: undefined })
+    return this.#backlog.size === 0
   }
 
   /** Gives the lock engine the next call that had to wait. Returns false when there is none. */
   giveNext(now: Instant): boolean {
-    const next = this.isBacklogEmpty(now) ? undefined : this.#held.take()
+    const next = this.isBacklogEmpty(now) ? undefined : this.#backlog.take()
     if (next === undefined) return false
     const { session, call } = next
     const { engine } = this.#context
@@ -339,8 +339,9 @@ export class SessionDesk {
     return true
   }
 
-  get quiet(): boolean {
-    return this.#endings.size === 0 && this.#held.size === 0
+  /** True when no call waits, and no ended session still has locks. */
+  get isQuiet(): boolean {
+    return this.#endings.size === 0 && this.#backlog.size === 0
   }
 
   get count(): number {
@@ -358,7 +359,7 @@ export class SessionDesk {
   #close(session: SessionNumber, now: Instant): void {
     if (!this.#sessions.end(session)) return
     this.#context.outbox.tell(session, { kind: 'closed', reason: 'asked' })
-    this.#free(session, now, false)
+    this.#freeAt(session, now, false)
   }
 
   #endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
@@ -368,22 +369,22 @@ export class SessionDesk {
     if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why: reason, count })
     this.#sessions.end(session)
     this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
-    this.#free(session, this.#promises.until(session) ?? now, outlives)
+    this.#freeAt(session, this.#promises.until(session) ?? now, outlives)
   }
 
-  #free(session: SessionNumber, at: Instant, outlives: boolean): void {
+  #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
     this.#promises.forget(session)
     this.#endings.add(session, at, outlives)
   }
 
-  /** A program that does not name its host keeps the facts of its connection. */
+  /** Adds a program's own description to what its connection has shown. */
   #introduce(session: SessionNumber, { kind: _, call: __, ...program }: Introduction): void {
     const known = this.#sessions.get(session)
     if (known !== undefined) known.program = { ...known.program, ...program }
   }
 
   #query(session: SessionNumber, query: SessionQuery, now: Instant): void {
-    const fault = statusFault(query)
+    const fault = queryFault(query)
     const mayAct = this.#context.authorityMs(now) > 0
     if (fault !== undefined) this.#context.outbox.tell(session, refusalOf(query, fault))
     else if (isForEngine(query, mayAct)) this.#lockCall(session, query, now)
@@ -393,23 +394,23 @@ export class SessionDesk {
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
     const { self, engine, outbox } = this.#context
     const isTooLate = this.#context.hasSaved() && call.kind !== 'query'
-    if (isTooLate || (isForThoseWhoStay(call) && this.#leavesIn(now) !== undefined)) {
+    if (isTooLate || (isNewWork(call) && this.#leavesIn(now) !== undefined)) {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'
       const reason = `node ${self} is ${state}: connect to another node`
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
     } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
       engine.handle({ kind: 'call', session, call }, now)
-    } else this.#hold({ session, call }, now)
+    } else this.#addToBacklog({ session, call }, now)
   }
 
-  /** A node that may act will soon take the calls, so only its memory limits them. */
-  #hold(held: HeldCall & { readonly call: EngineCall }, now: Instant): void {
+  /** Lets a call wait for the engine. `heldCallsMax` counts only while the node may not act, or is short of memory. */
+  #addToBacklog(waiting: WaitingCall & { readonly call: EngineCall }, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
-    if (!isLimited || this.#held.size < limits.heldCallsMax) this.#held.put(held)
+    if (!isLimited || this.#backlog.size < limits.heldCallsMax) this.#backlog.put(waiting)
     else {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
-      outbox.tell(held.session, refusalOf(held.call, reason))
+      outbox.tell(waiting.session, refusalOf(waiting.call, reason))
     }
   }
 }

@@ -10,32 +10,31 @@ import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primiti
 import type { Program } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 
-/** The facts about an open session. */
-export interface KnownSession {
+export interface OpenSession {
   readonly session: SessionNumber
   /** The program that has the session. At first the facts of its connection, then its own description. */
   program: Program
   readonly openedAt: Instant
   readonly isEmbedded: boolean
-  /** The instant at which the node last heard the session. */
-  readonly at: Instant
+  /** When the node got the last call of the session. */
+  readonly heardAt: Instant
   /** How long the locks may outlive the connection. */
   readonly outliveMs: Millis
 }
 
-interface Heard extends KnownSession, Queued<Heard> {
-  at: Instant
+interface Entry extends OpenSession, Queued<Entry> {
+  heardAt: Instant
   outliveMs: Millis
 }
 
-/** The node keeps the programs of so many ended sessions before it looks for those that it may forget. */
+/** The first sweep of `#ended` comes at this size. */
 const ENDED_MIN = 100
 
 export class Sessions {
   readonly #leaseMs: Millis
-  readonly #sessions = new Map<SessionNumber, Heard>()
-  readonly #byAge = new Queue<Heard>()
-  /** The programs of ended sessions. The node sweeps this map when it has doubled. */
+  readonly #sessions = new Map<SessionNumber, Entry>()
+  readonly #byAge = new Queue<Entry>()
+  /** The programs of ended sessions, for lists of their locks. A sweep drops those without locks when the map has doubled. */
   readonly #ended = new Map<SessionNumber, Program>()
   #sweepAt = ENDED_MIN
   readonly #mayHaveLocks: (session: SessionNumber) => boolean
@@ -49,16 +48,16 @@ export class Sessions {
     return this.#sessions.size
   }
 
-  open(known: Pick<KnownSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
+  open(known: Pick<OpenSession, 'session' | 'program' | 'isEmbedded'>, now: Instant): void {
     const { session } = known
     this.end(session)
     const links = { before: undefined, behind: undefined }
-    const heard: Heard = { ...known, openedAt: now, at: now, outliveMs: 0, ...links }
-    this.#sessions.set(session, heard)
-    this.#byAge.addLast(heard)
+    const entry: Entry = { ...known, openedAt: now, heardAt: now, outliveMs: 0, ...links }
+    this.#sessions.set(session, entry)
+    this.#byAge.addLast(entry)
   }
 
-  get(session: SessionNumber): KnownSession | undefined {
+  get(session: SessionNumber): OpenSession | undefined {
     return this.#sessions.get(session)
   }
 
@@ -67,11 +66,11 @@ export class Sessions {
   }
 
   /** The open sessions, by rising number. */
-  known(): Iterable<KnownSession> {
+  values(): Iterable<OpenSession> {
     return this.#sessions.values()
   }
 
-  all(): Iterable<SessionNumber> {
+  numbers(): Iterable<SessionNumber> {
     return this.#sessions.keys()
   }
 
@@ -79,14 +78,14 @@ export class Sessions {
   heard(session: SessionNumber, now: Instant): boolean {
     const known = this.#sessions.get(session)
     if (known === undefined) return false
-    known.at = now
+    known.heardAt = now
     if (known.behind === undefined) return true
     this.#byAge.remove(known)
     this.#byAge.addLast(known)
     return true
   }
 
-  /** Sets how long the locks of the session are kept after its connection has broken. */
+  /** Sets how long the locks of the session stay after its connection has broken. */
   outlive(session: SessionNumber, outliveMs: Millis): void {
     const known = this.#sessions.get(session)
     if (known !== undefined) known.outliveMs = outliveMs
@@ -125,8 +124,8 @@ export class Sessions {
   /** The sessions whose leases have ended. */
   expired(now: Instant): readonly SessionNumber[] {
     const expired: SessionNumber[] = []
-    for (const { session, at } of this.#byAge) {
-      if (at + this.#leaseMs > now) break
+    for (const { session, heardAt } of this.#byAge) {
+      if (heardAt + this.#leaseMs > now) break
       expired.push(session)
     }
     return expired
@@ -134,6 +133,6 @@ export class Sessions {
 
   deadline(): Instant | undefined {
     const { first } = this.#byAge
-    return first === undefined ? undefined : first.at + this.#leaseMs
+    return first === undefined ? undefined : first.heardAt + this.#leaseMs
   }
 }

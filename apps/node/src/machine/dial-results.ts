@@ -5,7 +5,7 @@ const NODES_MAX = 1_024
 const WORDS_MAX = 300
 
 /** The result of the last attempt to reach each other node, for the status. */
-export class Answers {
+export class DialResults {
   readonly #last = new Map<NodeName, string>()
 
   note(node: NodeName, words: string): void {

@@ -9,9 +9,9 @@ const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
 /** These tests need no real clock, so the garbage and the timers of one file cannot disturb the next one. */
 const inVirtualTime = [
   'packages/{lock-engine,membership,primitives,recovery,session,simulator}/test/**/*.test.ts',
-  'apps/node/test/machine/*.test.ts',
   // These wait for real timers, but each test has its own nodes and its own ports.
   'packages/{client,transport,transport-ws}/test/**/*.test.ts',
+  'apps/node/test/**/*.test.ts',
   'tooling/{swarm,tidy}/test/**/*.test.ts',
 ]
 /** A file that replaces modules or methods through `vi` shares no process. */

@@ -35,8 +35,8 @@ interface Blocked {
   /** What the program says after the block. */
   report(): Promise<BlockingReport>
   readonly exit: Promise<unknown>
-  /** How long the other one has waited for the lock, ms. */
-  readonly waited: Promise<number>
+  /** The time of day at which the other one got the lock. */
+  readonly handedOn: Promise<number>
 }
 
 async function block(order: Omit<BlockingOrder, 'address' | 'token'>): Promise<Blocked> {
@@ -47,13 +47,12 @@ async function block(order: Omit<BlockingOrder, 'address' | 'token'>): Promise<B
   const exit = once(program, 'exit')
   const lines = createInterface(program.stdout)[Symbol.asyncIterator]()
   await lines.next()
-  const since = performance.now()
   const next = cluster.lockspace('s').acquire(order.name)
   return {
     program,
     report: async () => JSON.parse((await lines.next()).value ?? ''),
     exit,
-    waited: next.then(() => performance.now() - since),
+    handedOn: next.then(() => Date.now()),
   }
 }
 
@@ -65,12 +64,13 @@ async function sessionOf(name: string): Promise<string> {
   throw new Error(`${name} has no session`)
 }
 
-test.concurrent('a program that blocks for ten seconds keeps its locks, and ends by itself', async ({
+test.concurrent('a program that blocks for longer than a promise lasts keeps its locks, and ends by itself', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'kept', mayBlockMs: 60_000, blockMs: 10_000 })
-  expect(await blocked.report()).toEqual({ held: true, heldLater: true })
-  expect(await blocked.waited).toBeGreaterThan(9_900)
+  const blocked = await block({ name: 'long', mayBlockMs: 60_000, blockMs: promiseMs + 2_000 })
+  const { at, ...report } = await blocked.report()
+  expect(report).toEqual({ held: true, heldLater: true })
+  expect(await blocked.handedOn).toBeGreaterThan(at)
   expect(await blocked.exit).toEqual([0, null])
 })
 
@@ -79,7 +79,7 @@ test.concurrent.for<[string, number]>([
   ['a program that hangs for longer than it may', 2_000],
 ])('%s loses its locks, and reads why', async ([name, mayBlockMs], { expect }) => {
   const blocked = await block({ name, mayBlockMs, blockMs: LONG_MS })
-  await blocked.waited
+  await blocked.handedOn
   const report = await blocked.report()
   expect(report).toMatchObject({ held: false, reason: 'stalled' })
   expect(report.message).toMatch(/this program stood still, and sent no sign of life for \d+\.\d s/)
@@ -88,7 +88,7 @@ test.concurrent.for<[string, number]>([
 test.concurrent('a program that is stopped loses its locks, and reads why', async ({ expect }) => {
   const blocked = await block({ name: 'stopped', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   blocked.program.kill('SIGSTOP')
-  await blocked.waited
+  await blocked.handedOn
   blocked.program.kill('SIGCONT')
   expect(await blocked.report()).toMatchObject({ held: false, reason: 'stalled' })
 })
@@ -99,7 +99,7 @@ test.concurrent('a session that an operator ends during a block is no standstill
   const blocked = await block({ name: 'revoked', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   const session = await sessionOf('revoked')
   await cluster.revoke(session, 'the test wants it')
-  await blocked.waited
+  await blocked.handedOn
   const report = await blocked.report()
   expect(report).toMatchObject({ held: false, reason: 'revoked' })
   expect(report.message).toContain('the test wants it')
@@ -110,19 +110,7 @@ test.concurrent('the locks of a program that is killed during a block are free s
 }) => {
   const blocked = await block({ name: 'killed', mayBlockMs: LONG_MS, blockMs: LONG_MS })
   blocked.program.kill('SIGKILL')
-  await expect(blocked.waited).resolves.toBeGreaterThan(0)
-})
-
-test('a program that `node` gets as a text has a thread, too', async ({ expect }) => {
-  const text = `import { connect } from '@holdfast/client'
-    const cluster = await connect('${node.address}', { token: '${token}', mayBlockMs: 1 })
-    console.log(cluster.node)
-    await cluster.close()`
-  const words = ['--conditions=@holdfast/source', '--input-type=module', '--eval', text]
-  const { stdout } = await promisify(execFile)(process.execPath, words, {
-    cwd: import.meta.dirname,
-  })
-  expect(stdout).toBe('n1\n')
+  await expect(blocked.handedOn).resolves.toBeGreaterThan(0)
 })
 
 test.concurrent.for([
@@ -146,7 +134,9 @@ test.concurrent.for([
   },
 )
 
-test('the thread does not run the preloads of the program', async ({ expect }) => {
+test.concurrent('a program that `node` gets as a text has a thread, which does not run its preloads', async ({
+  expect,
+}) => {
   const text = `import { connect } from '@holdfast/client'
     await (await connect('${node.address}', { token: '${token}', mayBlockMs: 1 })).close()`
   const preload = fileURLToPath(new URL('./preload.cjs', import.meta.url))

@@ -18,6 +18,8 @@ export interface BlockingReport {
   readonly held: boolean
   /** A moment later. */
   readonly heldLater: boolean
+  /** The time of day at the end of the block. */
+  readonly at: number
   readonly reason?: string
   readonly message?: string
 }
@@ -32,11 +34,12 @@ const never = new Int32Array(new SharedArrayBuffer(4))
 const until = performance.now() + blockMs
 // It looks at its lock all the time, and that is no sign of life.
 while (performance.now() < until && lock.held) Atomics.wait(never, 0, 0, 50)
-const { held } = lock
+const [at, held] = [Date.now(), lock.held]
 await delay(300)
 const lost: unknown = lock.signal.reason
 const report: BlockingReport = {
   held,
+  at,
   heldLater: lock.held,
   ...(LockLostError.is(lost) ? { reason: lost.reason, message: lost.message } : {}),
 }

@@ -1,18 +1,19 @@
 /** An operator changes both tokens, with the restarts that the page on operating names. */
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+import { deadEnd } from './dead-end.ts'
 import { folderOfTest } from './folder.ts'
 
 const [oldPeer, newPeer] = ['the-old-token-of-nodes', 'the-new-token-of-nodes']
 const [oldClient, newClient] = ['the-old-token-of-clients', 'the-new-token-of-clients']
 const both = { clientToken: newClient, spareClientToken: oldClient }
 
-test('a lock stays held while the tokens change, and the old token then opens nothing', async () => {
-  const root = await folderOfTest()
+test.concurrent('a lock stays held while the tokens change, and the old token then opens nothing', async (context) => {
+  const root = await folderOfTest(context)
   const nodes = new Map<string, Node>()
-  onTestFinished(async () => {
+  context.onTestFinished(async () => {
     await Promise.all([...nodes.values()].map((node) => node.close()))
   })
   async function restartInTurn(tokens: Partial<NodeOptions>): Promise<void> {
@@ -51,19 +52,19 @@ test('a lock stays held while the tokens change, and the old token then opens no
   await expect(connect(addresses(), { token: oldClient, patienceMs: 0 })).rejects.toThrow(/token/)
 })
 
-test.each([0, 9_000])(
+test.concurrent.for([0, 9_000])(
   'a call that times out while a node refuses the token says so (mayBlockMs %i)',
-  async (mayBlockMs) => {
+  async (mayBlockMs, { expect }) => {
     const first = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: oldClient })
     // The client keeps on dialing, because the second address may come up.
-    const addresses = [first.address, 'ws://127.0.0.1:9']
+    const addresses = [first.address, deadEnd]
     const patienceMs = Number.POSITIVE_INFINITY
     await using cluster = await connect(addresses, { token: oldClient, patienceMs, mayBlockMs })
     await first.close()
     const listen = { port: Number(new URL(first.address).port) }
     await using _ = await createNode({ name: 'n1', listen, clientToken: newClient })
     const ask = () => cluster.lockspace('s').acquire('x', { timeoutMs: 50 }).catch(String)
-    await expect.poll(ask, { timeout: 30_000 }).toMatch(/^LockTimeoutError.*is the token right/)
+    await expect.poll(ask).toMatch(/^LockTimeoutError.*is the token right/)
   },
 )
 

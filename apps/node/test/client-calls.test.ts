@@ -1,4 +1,12 @@
-import { type Cluster, connect, counter, LockDeniedError } from '@holdfast/client'
+import {
+  type Cluster,
+  connect,
+  counter,
+  LockDeniedError,
+  LockLostError,
+  LockRefusedError,
+  type Lockspace,
+} from '@holdfast/client'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
 
@@ -13,7 +21,10 @@ beforeEach(async () => {
   remote = await connect(node.address, { token })
   local = await node.connect()
 })
-afterEach(() => node.close())
+afterEach(async () => {
+  await Promise.all([remote.close(), local.close()])
+  await node.close()
+})
 
 describe('the calls of a client, at a node', () => {
   test('take names of any bytes, which are the same as their text', async () => {
@@ -169,3 +180,147 @@ describe('the calls of a client, at a node', () => {
     expect(free?.held).toBe(true)
   })
 })
+
+describe('kept locks', () => {
+  const keep = { keep: true } as const
+
+  test('go back and forth between programs that want them, and tokens rise over all', async () => {
+    const tokens: bigint[] = []
+    const use = async (space: Lockspace, uses: number): Promise<void> => {
+      for (let count = 0; count < uses; count += 1) {
+        await space.request('a', keep, ({ token }) => void tokens.push(token ?? 0n))
+      }
+    }
+    const spaces = [remote, remote, local, local].map((cluster) => cluster.lockspace('s'))
+    // More uses in a row than one grant has tokens for.
+    await use(remote.lockspace('s'), 2_500)
+    await Promise.all(spaces.map((space) => use(space, 200)))
+    expect(tokens).toHaveLength(3_300)
+    expect(tokens.every((token, at) => at === 0 || token > (tokens[at - 1] ?? 0n))).toBe(true)
+  })
+
+  test('are not held by a stream of uses when somebody else waits', async () => {
+    let isOver = false
+    const stream = (async () => {
+      while (!isOver) await remote.lockspace('s').request('a', keep, () => undefined)
+    })()
+    await (await local.lockspace('s').acquire('a')).unlock()
+    isOver = true
+    await stream
+  })
+
+  test('are marked in reports, and given back after a tryAcquire', async () => {
+    await (await remote.lockspace('s').acquire('a', keep)).unlock()
+    expect(await local.locks()).toMatchObject([{ granted: 'EX', kept: true }])
+    const other = local.lockspace('s')
+    expect(await other.tryAcquire('a')).toBeUndefined()
+    await expect.poll(() => other.tryAcquire('a')).toMatchObject({ held: true })
+  })
+
+  test('leave a lockspace with the program', async () => {
+    const space = await remote.openLockspace('jobs')
+    await (await space.acquire('a', keep)).unlock()
+    await space.leave()
+    expect(await local.locks()).toEqual([])
+  })
+})
+
+describe('a lock that was granted within the call', () => {
+  test('is one like any other: told of others, converted, listed, lost', async () => {
+    const space = local.lockspace('s')
+    // The first lock may have to wait for a turn of the event loop.
+    await (await space.acquire('a')).unlock()
+    const lock = await space.acquire('a')
+    const heard: string[] = []
+    lock.onBlocking((wanted) => heard.push(wanted))
+    const waiting = remote.lockspace('s').acquire('a', { mode: 'PR' })
+    await expect.poll(() => heard).toEqual(['PR'])
+    expect(await lock.handle.completion).toMatchObject({ outcome: 'granted', token: lock.token })
+    await lock.convert('PR')
+    const other = await waiting
+    expect([lock.mode, lock.token, other.held]).toEqual(['PR', undefined, true])
+    expect(await remote.locks()).toHaveLength(2)
+    const { signal } = lock
+    await local.close()
+    expect(LockLostError.is(signal.reason)).toBe(true)
+    await expect(lock.unlock()).rejects.toThrow(LockLostError)
+  })
+
+  test('has a higher token than the grant before, whoever had that', async () => {
+    const tokens: bigint[] = []
+    for (const cluster of [local, remote, local, local, remote, local]) {
+      await cluster.lockspace('s').request('a', ({ token }) => void tokens.push(token ?? 0n))
+    }
+    expect(tokens).toEqual(tokens.toSorted((a, b) => (a < b ? -1 : 1)))
+    expect(new Set(tokens).size).toBe(6)
+  })
+})
+
+/** The results of one attempt over a connection and in this process. It must cost no other lock. */
+async function endings(attempt: (cluster: Cluster) => Promise<unknown>): Promise<unknown[]> {
+  const ends: unknown[] = []
+  for (const [at, cluster] of [remote, local].entries()) {
+    const bystander = await cluster.lockspace('bystander').acquire(`${at}`)
+    ends.push(await attempt(cluster).catch((error: unknown) => error))
+    // A call that cost the session would be noticed at the latest now.
+    await cluster.status()
+    expect(bystander.held).toBe(true)
+  }
+  return ends
+}
+
+describe('a wrong call is refused, with the same words over a connection and in this process', () => {
+  test.each([
+    ['a mode in small letters', { mode: 'ex' }, 'mode: "ex" must be NL or CR'],
+    ['a priority that is no number', { priority: Number.NaN }, 'priority: NaN must be'],
+    [
+      'a time limit without end',
+      { timeoutMs: Number.POSITIVE_INFINITY },
+      'timeoutMs: Infinity must',
+    ],
+    ['a misspelt option', { moed: 'PR' }, 'moed: unknown in request; did you mean mode?'],
+    ['an owner with half a character', { owner: 'a\ud800' }, 'owner: "a?" must be a name'],
+    ['an owner with a byte order mark', { owner: '\ufeffx' }, 'owner: "?x" must be a name'],
+  ])('of a lock: %s', async (_, options, words) => {
+    const ends = await endings((cluster) => cluster.lockspace('s').acquire('x', options as never))
+    for (const end of ends) {
+      expect(end).toBeInstanceOf(LockRefusedError)
+      expect((end as Error).message).toContain(words)
+    }
+  })
+
+  test('as data, where outcomes are data', async () => {
+    const wrong = { name: 'x', mode: 'EX', alternatePr: true } as const
+    const ends = await endings((cluster) => cluster.lockspace('s').enqueue(wrong).completion)
+    const reason = 'alternatePr: unknown in request; did you mean alternatePR?'
+    expect(ends).toMatchObject([
+      { outcome: 'refused', reason },
+      { outcome: 'refused', reason },
+    ])
+  })
+
+  test.each<[string, (cluster: Cluster) => Promise<unknown>]>([
+    [
+      'a query for the lock -1',
+      (cluster) => first(cluster, { filter: { session: 'n1/1', lock: -1 } }),
+    ],
+    ['a page of half a lock', (cluster) => first(cluster, { pageSize: 1.5 })],
+    ['a purge of the node -1', (cluster) => cluster.purge({ node: -1 })],
+    ['value blocks of -1 bytes', (cluster) => open(cluster, { valueBytes: -1 })],
+    ['a mastering that is none', (cluster) => open(cluster, { mastering: 'x' as 'hash' })],
+  ])('that names no lock: %s', async (_, attempt) => {
+    const [there, here] = await endings(attempt)
+    expect(there).toMatchObject({ code: 'call-refused' })
+    expect(here).toEqual(there)
+  })
+})
+
+function first(cluster: Cluster, query: Parameters<Cluster['locks']>[0]): Promise<unknown> {
+  return cluster.locks(query)[Symbol.asyncIterator]().next()
+}
+
+type Attributes = NonNullable<Parameters<Cluster['openLockspace']>[1]>['attributes']
+
+function open(cluster: Cluster, attributes: Attributes): Promise<unknown> {
+  return cluster.openLockspace('s', { ...(attributes && { attributes }) })
+}

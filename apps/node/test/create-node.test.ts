@@ -30,18 +30,6 @@ describe.each(['in process', 'over a WebSocket'] as const)('a session %s', (way)
   const open = (node: Node): Promise<Cluster> =>
     way === 'in process' ? node.connect() : dial(node)
 
-  test('is granted locks with tokens that rise', async () => {
-    await using cluster = await open(await startAlone())
-    const orders = cluster.lockspace('orders')
-    const tokens: bigint[] = []
-    for (let round = 0; round < 3; round += 1) {
-      await orders.request('o/1', (lock) => void tokens.push(lock.token ?? 0n))
-    }
-    expect(tokens).toHaveLength(3)
-    expect(tokens).toEqual(tokens.toSorted((a, b) => Number(a - b)))
-    expect(new Set(tokens).size).toBe(3)
-  })
-
   test('waits for its turn, or is denied when it does not want to', async () => {
     const node = await startAlone()
     await using first = await open(node)
@@ -160,35 +148,18 @@ describe('a node', () => {
     expect(cluster.node).toBe('n1')
   })
 
-  test('goes on with its folder as another incarnation, with higher tokens', async () => {
-    const dataDir = await folderOfTest()
-    const grant = async (): Promise<bigint> => {
-      const node = await createNode({ name: 'n1', listen: { port: 0 }, dataDir })
-      await using cluster = await node.connect()
-      const { token = 0n } = await cluster.lockspace('a').acquire('b')
-      await node.close()
-      return token
-    }
-    const first = await grant()
-    expect(await grant()).toBeGreaterThan(first)
-  })
-
   test.each([
-    ['a wrong name', { name: 'not a name' }, 'bad-options'],
-    [
-      'peers without a token',
-      { peers: [{ node: 'n2', address: 'ws://127.0.0.1:9' }] },
-      'bad-options',
-    ],
-    ['itself as a peer', { peers: [{ node: 'n1', address: 'x' }] }, 'bad-options'],
-    ['a weight beyond 10', { weight: 11 }, 'bad-options'],
-    ['a short token', { clientToken: 'short' }, 'bad-options'],
-    ['one token for both', { peerToken: clientToken }, 'bad-options'],
-    ['an address of another machine', { listen: { host: '192.0.2.1', port: 0 } }, 'bad-options'],
-    ['every address without TLS', { listen: { host: '0.0.0.0', port: 0 } }, 'bad-options'],
-  ] as const)('refuses %s', async (_, options, code) => {
+    ['a wrong name', { name: 'not a name' }],
+    ['peers without a token', { peers: [{ node: 'n2', address: 'ws://127.0.0.1:9' }] }],
+    ['itself as a peer', { peers: [{ node: 'n1', address: 'x' }] }],
+    ['a weight beyond 10', { weight: 11 }],
+    ['a short token', { clientToken: 'short' }],
+    ['one token for both', { peerToken: clientToken }],
+    ['an address of another machine', { listen: { host: '192.0.2.1', port: 0 } }],
+    ['every address without TLS', { listen: { host: '0.0.0.0', port: 0 } }],
+  ] as const)('refuses %s', async (_, options) => {
     const error = await startAlone(options).catch((reason: unknown) => reason)
-    expect(NodeError.is(error) && error.code).toBe(code)
+    expect(NodeError.is(error) && error.code).toBe('bad-options')
   })
 
   test('refuses a guard that does not cover the lost time that a node may not notice', async () => {
@@ -255,12 +226,11 @@ test('a limit that is undefined has its default', async () => {
 })
 
 test('a request waits for a node that is away for longer than `patienceMs`', async () => {
-  const options = { listen: { port: 18_531 } }
-  const node = await startAlone(options)
+  const node = await startAlone()
   await using cluster = await connect(node.address, { patienceMs: 0 })
   await node.close()
   const asked = cluster.lockspace('test').request('later', () => 'granted')
   await expect(cluster.lockspace('test').tryAcquire('now')).rejects.toThrow(ConnectError)
-  await startAlone(options)
+  await startAlone({ listen: { port: Number(new URL(node.address).port) } })
   expect(await asked).toBe('granted')
 })

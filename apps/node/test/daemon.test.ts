@@ -5,6 +5,7 @@ import { Writable } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { watchCertificates } from '../src/daemon/certificates.ts'
 import { createLog } from '../src/daemon/log.ts'
+import { rehearse } from '../src/daemon/rehearsal.ts'
 import { watchTrouble } from '../src/daemon/trouble-watch.ts'
 import { folderOfTest } from './folder.ts'
 
@@ -67,4 +68,8 @@ test('notices certificates that change as those of Kubernetes do, by a new link 
     await new Promise((resolve) => setTimeout(resolve, 50))
     expect(round).toBeLessThan(400)
   }
+})
+
+test('a daemon rehearses with a node of its own, which grants every lock', async () => {
+  expect(await rehearse(40)).toBe(40)
 })

@@ -1,8 +1,9 @@
 /** What the answer of the option `fence` does to the locks of a node that is cut off. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { TIMING_FAST } from '@holdfast/membership'
-import { expect, test } from 'vitest'
+import { test } from 'vitest'
 import type { Node, NodeOptions } from '../src/index.ts'
-import { names, nodesOfTest } from './memory-nodes.ts'
+import { MemoryNodes, names } from './memory-nodes.ts'
 
 /**
  * A node that does not lead holds a lock, and is cut off. Returns what happens until another node gets the lock,
@@ -12,7 +13,7 @@ async function storyOf(
   promiseMs: number,
   fence: NonNullable<NodeOptions['fence']>,
 ): Promise<readonly string[]> {
-  const all = nodesOfTest()
+  await using all = new MemoryNodes()
   const story: string[] = []
   const nodes: Node[] = []
   const starts = new Map<string, string>()
@@ -36,31 +37,37 @@ async function storyOf(
     nodes.push(node)
   }
   const [first, second, third] = nodes as [Node, Node, Node]
-  await expect.poll(async () => (await first.status()).members.length).toBe(3)
+  while ((await first.status()).members.length < 3) await delay(50)
   const holding = (await first.status()).leader === third.name ? second : third
   await using holder = await holding.connect()
   await using waiter = await first.connect()
   const lock = await holder.lockspace('a').acquire('b')
   cut = holding.name
-  all.network.setRule(({ from, to }) => (from.node === cut || to.node === cut ? [] : [0]))
+  all.cutOff(cut)
   await waiter.lockspace('a').acquire('b')
   story.push(lock.held ? 'granted while the holder trusts its lock' : 'granted after the holder')
   await holding.close()
   return story
 }
 
-test("after the answer 'node' the cluster still waits until the holder has lost its lock", async () => {
+test.concurrent("after the answer 'node' the cluster still waits until the holder has lost its lock", async ({
+  expect,
+}) => {
   const story = await storyOf(2_000, () => Promise.resolve('node'))
   expect(story.slice(-2)).toEqual(['fenced', 'granted after the holder'])
 })
 
-test("after the answer 'node-and-clients' it does not wait, however long its promises last", async () => {
+test.concurrent("after the answer 'node-and-clients' it does not wait, however long the support of a voter lasts", async ({
+  expect,
+}) => {
   const story = await storyOf(120_000, () => Promise.resolve('node-and-clients'))
   expect(story.slice(-2)).toEqual(['fenced', 'granted while the holder trusts its lock'])
 })
 
-test('a fence that rejects is asked again, and the lock waits for it beyond all promises', async () => {
-  // The pauses after four failures last 2.25 s, and the promises 1 s.
+test.concurrent('a fence that rejects is asked again, and the lock waits for it after all support has run out', async ({
+  expect,
+}) => {
+  // The pauses after four failures last 2.25 s, and the support of a voter 1 s.
   const failures = [1, 2, 3, 4].map((count) => `no power switch ${count}`)
   const left = [...failures]
   const story = await storyOf(1_000, () => {
@@ -72,4 +79,22 @@ test('a fence that rejects is asked again, and the lock waits for it beyond all 
     'fenced',
     'granted after the holder',
   ])
+})
+
+test.concurrent('while a fence hangs, the status and the error of a request name it', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const [n1, , n3] = await nodes.startAll({
+    timing: 'default',
+    fence: () => new Promise(() => undefined),
+  })
+  await using holder = await n3.connect()
+  await holder.lockspace('a').acquire('b')
+  expect((await n1.status()).unfenced).toBeUndefined()
+  await n3.close()
+  await expect.poll(async () => (await n1.status()).unfenced).toContain('n3')
+  await using waiter = await n1.connect()
+  const ask = () => waiter.lockspace('a').acquire('b', { timeoutMs: 100 }).catch(String)
+  await expect.poll(ask).toContain('the cluster waits for the fence to stop n3')
 })

@@ -9,35 +9,29 @@ import { createGateway, GATEWAY_LIMITS } from '../src/gateway/gateway.ts'
 import { createNode, type Node, type NodeEvent } from '../src/index.ts'
 
 const token = 'a-token-for-the-clients'
-const LEASE_MS = 600
 const frameBytesMax = 65_536
 let node: Node
 let events: NodeEvent[]
 
-beforeEach(async () => {
+/** By default no lease ends while a test may run. */
+async function start(sessionLeaseMs = 3_600_000): Promise<void> {
+  await node?.close()
   events = []
   node = await createNode({
     name: 'n1',
     listen: { port: 0 },
     clientToken: token,
-    limits: { sessionLeaseMs: LEASE_MS, sessionCallsMax: 3, channelsMax: 2 },
+    timing: { ...TIMING_DEFAULT, promiseMs: 3_600_000 },
+    limits: { sessionLeaseMs, sessionCallsMax: 3, channelsMax: 2 },
     onEvent: (event) => events.push(event),
   })
-})
-afterEach(() => node.close())
-
-interface RawClient {
-  readonly channel: Channel
-  readonly heard: SessionEvent[]
-  readonly closed: Promise<string>
-  say(...calls: SessionCall[]): void
-  until<Kind extends SessionEvent['kind']>(
-    kind: Kind,
-  ): Promise<Extract<SessionEvent, { kind: Kind }>>
 }
 
+beforeEach(() => start())
+afterEach(() => node.close())
+
 /** A client that says what it likes. */
-async function rawClient(): Promise<RawClient> {
+async function rawClient() {
   const transport = webSocketTransport({
     identity: { cluster: 'holdfast', node: 'raw', incarnation: '0123456789abcdef', role: 'client' },
     tokens: { client: token },
@@ -91,17 +85,17 @@ test('a bad frame ends that one channel, with a reason, and nobody else is touch
   await other.lockspace('a').request('b', (lock) => expect(lock.held).toBe(true))
 })
 
-test('who was turned away keeps its locks until its lease is over, as it may still believe in them', async () => {
+test('a client that was turned away keeps its locks for as long as it may trust them', async () => {
+  await start(1_500)
   await using other = await connect(node.address, { token })
   const client = await rawClient()
-  const since = performance.now()
-  client.say(request(1), { kind: 'ping', call: 2, sent: 0 })
+  client.say(request(1))
   expect(await client.until('completion')).toMatchObject({ outcome: 'granted' })
+  client.say({ kind: 'ping', call: 2, sent: performance.now() })
+  const { sent, authorityMs } = await client.until('pong')
   client.channel.send(new Uint8Array([0xc1]))
-  await client.closed
-  await using lock = await other.lockspace('a').acquire('b')
-  expect(lock.held).toBe(true)
-  expect(performance.now() - since).toBeGreaterThan(LEASE_MS * 0.8)
+  await other.lockspace('a').acquire('b')
+  expect(performance.now()).toBeGreaterThan(sent + authorityMs)
 })
 
 test('a session is told when it opens and when it ends, with its client and where it came from', async () => {
@@ -125,12 +119,7 @@ test('a session is told when it opens and when it ends, with its client and wher
   ])
 })
 
-test('who closed by itself keeps nothing', async () => {
-  // No lease ends while a test may run.
-  await node.close()
-  const timing = { ...TIMING_DEFAULT, promiseMs: 3_600_000 }
-  const limits = { sessionLeaseMs: 3_600_000 }
-  node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token, timing, limits })
+test('a client that closes its connection keeps nothing', async () => {
   await using other = await connect(node.address, { token })
   const client = await rawClient()
   client.say(request(1))
@@ -143,6 +132,7 @@ test('who closed by itself keeps nothing', async () => {
 })
 
 test('a session that says nothing for its lease is ended', async () => {
+  await start(200)
   const client = await rawClient()
   client.say(request(1))
   expect(await client.until('closed')).toMatchObject({ reason: 'session-expired' })
@@ -212,20 +202,12 @@ test('the node does not end a connection while its client could take that for a 
   expect(saved.closed).toEqual([])
 })
 
-interface FakeGateway {
-  readonly frames: ChannelEvents
-  readonly gone: number[]
-  readonly abandoned: number[]
-  readonly closed: (string | undefined)[]
-  deliver(event: SessionEvent): void
-}
-
 /** A gateway with one channel, of which a test plays both sides. */
-function fakeGateway(result: SendResult): FakeGateway {
+function fakeGateway(result: SendResult) {
   const gone: number[] = []
   const abandoned: number[] = []
   const closed: (string | undefined)[] = []
-  let deliver: FakeGateway['deliver'] = () => undefined
+  let deliver = (_: SessionEvent): void => undefined
   let frames: ChannelEvents | undefined
   const gateway = createGateway({
     desk: {
@@ -239,7 +221,6 @@ function fakeGateway(result: SendResult): FakeGateway {
       abandon: (session) => abandoned.push(session),
       deliver: () => undefined,
       closeAll: () => undefined,
-      size: () => 1,
     },
     frameBytesMax,
     limits: GATEWAY_LIMITS,

@@ -1,18 +1,27 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
+import getPort from 'get-port'
 import { expect, test, vi } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
+import { deadEnd } from './dead-end.ts'
 
 const start = (options: Partial<NodeOptions>): Promise<Node> =>
   createNode({ name: 'n1', listen: { port: 0 }, http: {}, quickStart: true, ...options })
 
-interface Answer {
-  readonly status: number
-  readonly text: string
+/** The options of two nodes that are each other's peers. */
+async function pair(): Promise<Partial<NodeOptions>[]> {
+  const ports = [await getPort(), await getPort()]
+  return ports.map((port, at) => ({
+    name: `n${at + 1}`,
+    listen: { port },
+    http: { port: 0 },
+    peers: [{ node: `n${2 - at}`, address: `ws://127.0.0.1:${ports[1 - at]}` }],
+    peerToken: 'a-token-for-the-nodes',
+  }))
 }
 
-async function ask(node: Node, path: string): Promise<Answer> {
+async function ask(node: Node, path: string) {
   const response = await fetch(`${node.httpAddress}${path}`)
   return { status: response.status, text: await response.text() }
 }
@@ -43,16 +52,9 @@ test('a node that serves is alive and ready, and tells its metrics', async () =>
 })
 
 test('the metrics show waiters, conversions, losses and the traffic with a witness, which is ready', async () => {
-  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_540 + at}` }))
-  const common = { peerToken: 'a-token-for-the-nodes', tieBreaker: 'n1' }
-  await using node = await start({ ...common, listen: { port: 18_541 }, peers: peers.slice(1) })
-  await using witness = await start({
-    ...common,
-    name: 'n2',
-    witness: true,
-    listen: { port: 18_542 },
-    peers: peers.slice(0, 1),
-  })
+  const [n1, n2] = await pair()
+  await using node = await start({ ...n1, tieBreaker: 'n1' })
+  await using witness = await start({ ...n2, tieBreaker: 'n1', witness: true })
   await using cluster = await node.connect()
   const space = cluster.lockspace('s')
   const lock = await space.acquire('a')
@@ -111,15 +113,9 @@ test('looks for silent connections every second, and ends them', async () => {
 })
 
 test('a drained node is not ready', async () => {
-  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_543 + at}` }))
-  const peerToken = 'a-token-for-the-nodes'
-  await using node = await start({ peerToken, listen: { port: 18_544 }, peers: peers.slice(1) })
-  await using other = await start({
-    peerToken,
-    name: 'n2',
-    listen: { port: 18_545 },
-    peers: peers.slice(0, 1),
-  })
+  const [n1, n2] = await pair()
+  await using node = await start(n1)
+  await using other = await start(n2)
   await using operator = await other.connect()
   await operator.ready()
   await operator.order('drain n1')
@@ -129,21 +125,17 @@ test('a drained node is not ready', async () => {
 })
 
 test('a second process with the name of a member says so', async () => {
-  const peers = [1, 2].map((at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${18_545 + at}` }))
-  const peerToken = 'a-token-for-the-nodes'
-  await using first = await start({ peerToken, listen: { port: 18_546 }, peers: peers.slice(1) })
-  const second = { peerToken, name: 'n2', peers: peers.slice(0, 1) }
-  await using _member = await start({ ...second, listen: { port: 18_547 } })
+  const [n1, n2] = await pair()
+  await using first = await start(n1)
+  await using member = await start(n2)
   await expect.poll(async () => (await ask(first, '/readyz')).status).toBe(200)
-  await using duplicate = await start({ ...second, join: true })
-  const words = 'another process is a member under the name n2, at ws://127.0.0.1:18547'
-  await expect
-    .poll(async () => (await ask(duplicate, '/readyz')).text, { timeout: 30_000 })
-    .toContain(words)
+  await using duplicate = await start({ ...n2, listen: { port: 0 }, join: true })
+  const words = `another process is a member under the name n2, at ${member.address}`
+  await expect.poll(async () => (await ask(duplicate, '/readyz')).text).toContain(words)
 })
 
 test('a node that misses a quorum is alive, and says why it is not ready', async () => {
-  const peers = [{ node: 'n2', address: 'ws://127.0.0.1:9' }]
+  const peers = [{ node: 'n2', address: deadEnd }]
   await using node = await start({ peers, peerToken: 'a-token-for-the-nodes' })
   expect((await ask(node, '/livez')).status).toBe(200)
   const { status, text } = await ask(node, '/readyz')

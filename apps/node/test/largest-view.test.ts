@@ -37,10 +37,10 @@ const largest: View = {
   reason: WIDE.repeat(256),
 }
 
-it('the largest view fits into a frame, also beside all promises of a voter', () => {
+it('the largest view fits into a frame, also beside all the support that a voter has given', () => {
   const ballot = { round: 2 ** 48, node: nameOf(0) }
   const members = listOf(1024, (index) => ({ node: nameOf(index), incarnation, ms: 2999.5 }))
-  const promise = {
+  const message = {
     kind: 'promise',
     cluster: 'c'.repeat(64),
     clusterId: largest.clusterId,
@@ -52,11 +52,11 @@ it('the largest view fits into a frame, also beside all promises of a voter', ()
     outstanding: { everyoneMs: 3000, members },
     introduction: { role: 'member', votes: 1, weight: 1, speaks: 1000 },
   }
-  expect(parseMessage(promise)).toBeDefined()
+  expect(parseMessage(message)).toBeDefined()
   const codec = createPacketCodec({ limits: TRANSPORT_LIMITS })
-  const { frames, oversized } = codec.encode({ datagrams: [promise, { kind: 'small' }] })
+  const { frames, oversized } = codec.encode({ datagrams: [message, { kind: 'small' }] })
   expect(oversized).toEqual([])
   expect(frames.length).toBe(2)
   const packets = frames.map((frame) => codec.decode(frame))
-  expect(packets[0]).toEqual({ ok: true, value: { datagrams: [promise] } })
+  expect(packets[0]).toEqual({ ok: true, value: { datagrams: [message] } })
 })

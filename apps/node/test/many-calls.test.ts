@@ -1,20 +1,24 @@
 import { getEventListeners } from 'node:events'
 import { connect, LockTimeoutError } from '@holdfast/client'
-import { expect, test } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
+import { createNode } from '../src/index.ts'
 import { startNodeProcess } from './node-process.ts'
+import { isSweep } from './sweep.ts'
 
 const token = 'a-token-for-the-clients'
-const COUNT = 100_000
+/** More than the 10,000 calls that may wait in a node that cannot act. */
+const COUNT = isSweep ? 100_000 : 15_000
+const node = await startNodeProcess({
+  node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+})
+afterAll(() => node[Symbol.asyncDispose]())
 
 test.each([
   ['', 0],
   [', also when the program may block', 60_000],
 ])(
-  '100,000 locks at once cost no lock and no refusal, and hold up nothing else%s',
+  'very many locks at once cost no lock and no refusal, and hold up nothing else%s',
   async (_, mayBlockMs) => {
-    await using node = await startNodeProcess({
-      node: { name: 'n1', listen: { port: 0 }, clientToken: token },
-    })
     await using cluster = await connect(node.address, { token, mayBlockMs })
     const space = cluster.lockspace('orders')
     const held = await space.acquire('held all the time')
@@ -31,16 +35,13 @@ test.each([
     const ended = await Promise.allSettled(all)
     const failures = ended.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []))
     expect(failures.slice(0, 3)).toEqual([])
-    expect(await status).toBeLessThan(COUNT / 10)
+    expect(await status).toBeLessThan(10_000)
     expect(held.held).toBe(true)
     await held.unlock()
   },
 )
 
-test('100,000 requests with one signal, or with a time limit that passes, cost no lock', async () => {
-  await using node = await startNodeProcess({
-    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
-  })
+test('very many requests with one signal, or with a time limit that passes, cost no lock', async () => {
   await using cluster = await connect(node.address, { token })
   const space = cluster.lockspace('orders')
   const held = await space.acquire('busy')
@@ -56,4 +57,30 @@ test('100,000 requests with one signal, or with a time limit that passes, cost n
   const late = await all(() => space.acquire('busy', { timeoutMs: 1_000 }))
   expect(late.filter((error) => !LockTimeoutError.is(error)).slice(0, 3)).toEqual([])
   expect(held.held).toBe(true)
+})
+
+test.each([
+  ['locks of a node in its own process', true, {}],
+  ['a lock that it keeps', false, { keep: true, mode: 'PR' }],
+] as const)('a program that does nothing but take %s loses none', async (_, isLocal, options) => {
+  const limits = { sessionLeaseMs: 1_000 }
+  await using own = await createNode({
+    name: 'n1',
+    listen: { port: 0 },
+    clientToken: token,
+    limits,
+  })
+  await using cluster = await (isLocal ? own.connect() : connect(own.address, { token }))
+  const other = await cluster.lockspace('s').acquire('b')
+  let rings = 0
+  const timer = setInterval(() => rings++, 1)
+  // The loop outlasts a lease. On a busy machine it goes on until the timer has rung often enough.
+  const end = performance.now() + 1.5 * limits.sessionLeaseMs
+  while (performance.now() < end + (rings > 20 ? 0 : 60_000)) {
+    const lock = await cluster.lockspace('s').acquire('a', options)
+    lock.assertHeld()
+    await lock.unlock()
+  }
+  clearInterval(timer)
+  expect([other.held, rings > 20]).toEqual([true, true])
 })

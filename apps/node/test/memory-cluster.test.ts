@@ -1,117 +1,117 @@
-import type { MemoryNetwork } from '@holdfast/transport/memory'
-import { expect, test } from 'vitest'
-import type { Node, NodeEvent, NodeOptions } from '../src/index.ts'
-import { names, nodesOfTest } from './memory-nodes.ts'
+/** Three whole nodes in this process, of which one leaves, dies or is cut off. */
+import { test } from 'vitest'
+import type { Node, NodeEvent } from '../src/index.ts'
+import { MemoryNodes, names } from './memory-nodes.ts'
 
-interface World {
-  readonly network: MemoryNetwork
-  readonly nodes: ReadonlyMap<string, Node>
-  readonly events: (readonly [node: string, event: NodeEvent])[]
+const membersAt = async (node: Node): Promise<readonly string[]> =>
+  (await node.status()).members.map((member) => member.node).toSorted()
+
+const serve = async (node: Node): Promise<void> => {
+  await using session = await node.connect()
+  await session.lockspace('a').request('b', () => undefined)
 }
 
-/** Three whole nodes in this process, over a transport that is not the default one. */
-async function startWorld(options: Partial<NodeOptions> = {}): Promise<World> {
-  const all = nodesOfTest()
-  const events: [string, NodeEvent][] = []
-  const nodes = new Map<string, Node>()
-  for (const name of names) {
-    const onEvent = (event: NodeEvent): void => void events.push([name, event])
-    nodes.set(name, await all.start(name, { ...options, onEvent }))
-  }
-  return { network: all.network, nodes, events }
+/** Starts the nodes. `kinds` gets the events of n1. */
+async function startWatched(nodes: MemoryNodes) {
+  const kinds: string[] = []
+  const onEvent = ({ kind }: NodeEvent): void => void kinds.push(kind)
+  const [n1, n2] = [await nodes.start('n1', { onEvent }), await nodes.start('n2')]
+  await nodes.start('n3')
+  return { n1, n2, kinds }
 }
 
-const memberNames = async (node: Node | undefined): Promise<readonly string[] | undefined> =>
-  (await node?.status())?.members.map((member) => member.node).toSorted()
-
-const lasting = { timeout: 300_000, interval: 50 }
-
-test('three nodes over a custom transport share locks', async () => {
-  const { nodes } = await startWorld()
-  const clusters = await Promise.all([...nodes.values()].map((node) => node.connect()))
-  const order: bigint[] = []
-  await Promise.all(
-    clusters.map(async (cluster) => {
-      for (let round = 0; round < 10; round += 1) {
-        await cluster.lockspace('a').request('b', (lock) => void order.push(lock.token ?? 0n))
-      }
-    }),
-  )
-  expect(order).toHaveLength(30)
-  expect(order).toEqual(order.toSorted((a, b) => (a < b ? -1 : 1)))
-  await Promise.all(clusters.map((cluster) => cluster.close()))
-})
-
-test('a node that leaves hands over what it masters: no lock is lost, no value is doubted', async () => {
-  const { nodes } = await startWorld()
-  const [first, second] = [...nodes.values()]
-  const leaving = await first?.connect()
-  const staying = await second?.connect()
+test.concurrent('a node that leaves hands over what it masters: no lock is lost, no value is doubted', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const [n1, n2] = await nodes.startAll({ timing: 'wan' })
+  const leaving = await n1.connect()
+  await using staying = await n2.connect()
   // The first user of a name becomes its master.
-  const mine = await leaving?.lockspace('a').acquire('b', { mode: 'EX', useValue: true })
-  await mine?.convert('NL', { value: new Uint8Array([7]) })
-  const theirs = await staying?.lockspace('a').acquire('b', { mode: 'PR', useValue: true })
-  await leaving?.close()
-  await first?.leave()
-  expect(await first?.stopped).toMatchObject({ why: 'left' })
-  await expect.poll(() => memberNames(second), lasting).toEqual(['n2', 'n3'])
-  expect(theirs?.held).toBe(true)
-  await theirs?.convert('EX')
-  expect(theirs?.value).toMatchObject({ valid: true })
-  expect(theirs?.value?.bytes[0]).toBe(7)
-  await staying?.close()
+  const mine = await leaving.lockspace('a').acquire('b', { mode: 'EX', useValue: true })
+  await mine.convert('NL', { value: new Uint8Array([7]) })
+  const theirs = await staying.lockspace('a').acquire('b', { mode: 'PR', useValue: true })
+  await leaving.close()
+  await n1.leave()
+  await expect.poll(() => membersAt(n2)).toEqual(['n2', 'n3'])
+  await theirs.convert('EX')
+  expect([theirs.held, theirs.value?.valid, theirs.value?.bytes[0]]).toEqual([true, true, 7])
 })
 
-test('a node that is cut off loses its locks, is evicted, and comes back by itself as a new start', async () => {
-  const { network, nodes, events } = await startWorld()
-  const [first, second] = [...nodes.values()]
-  const cut = await first?.connect()
-  const staying = await second?.connect()
-  const lost = await cut?.lockspace('a').acquire('b')
-  network.setRule(({ from, to }) => (from.node === 'n1' || to.node === 'n1' ? [] : [0]))
-  const lostAt = new Promise((resolve) =>
-    lost?.signal.addEventListener('abort', () => resolve(performance.now())),
-  )
-  const next = await staying?.lockspace('a').acquire('b')
-  const grantedAt = performance.now()
-  expect(lost?.signal.aborted).toBe(true)
-  expect(await lostAt).toBeLessThan(grantedAt)
-  expect(next?.token ?? 0n).toBeGreaterThan(lost?.token ?? 0n)
-  network.setRule(() => [0])
-  await expect.poll(() => memberNames(second), lasting).toEqual(names)
-  const said = events.filter(([node]) => node === 'n1').map(([, { kind }]) => kind)
-  expect(said).toContain('restarting')
-  await next?.unlock()
-  await cut?.lockspace('a').request('b', (lock) => expect(lock.held).toBe(true))
-  await cut?.close()
-  await staying?.close()
+test.concurrent('a node that is cut off loses its locks, is evicted, and comes back by itself as a new start', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const { n1, n2, kinds } = await startWatched(nodes)
+  await using cut = await n1.connect()
+  await using staying = await n2.connect()
+  const { signal, token = 0n } = await cut.lockspace('a').acquire('b')
+  nodes.cutOff('n1')
+  const next = await staying.lockspace('a').acquire('b')
+  expect(signal.aborted).toBe(true)
+  expect(next.token).toBeGreaterThan(token)
+  await staying.close()
+  nodes.cutOff(undefined)
+  await expect.poll(() => membersAt(n2)).toEqual(names)
+  expect(kinds).toContain('restarting')
+  await cut.lockspace('a').request('b', (lock) => expect(lock.held).toBe(true))
 })
 
-test('an evicted node comes back with the timing that an operator has ordered since its start', async () => {
-  const { network, nodes, events } = await startWorld()
-  const [first, second] = [...nodes.values()]
-  await using operator = await second?.connect()
-  await operator?.ready()
-  await operator?.order('timing fast promiseMs=1200')
-  network.setRule(({ from, to }) => (from.node === 'n1' || to.node === 'n1' ? [] : [0]))
-  await expect.poll(() => memberNames(second), lasting).toEqual(['n2', 'n3'])
-  network.setRule(() => [0])
-  const kinds = () => events.filter(([node]) => node === 'n1').map(([, { kind }]) => kind)
-  await expect.poll(kinds, lasting).toContain('restarting')
-  await using cluster = await first?.connect()
-  await cluster?.lockspace('a').request('b', { timeoutMs: 100_000 }, () => undefined)
-  expect(kinds()).not.toContain('stopped')
+test.concurrent('an evicted node comes back with the timing that an operator has ordered since its start', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const { n1, n2, kinds } = await startWatched(nodes)
+  await using operator = await n2.connect()
+  await operator.ready()
+  await operator.order('timing fast promiseMs=1200')
+  nodes.cutOff('n1')
+  await expect.poll(() => membersAt(n2)).toEqual(['n2', 'n3'])
+  nodes.cutOff(undefined)
+  await expect.poll(() => kinds).toContain('restarting')
+  await serve(n1)
+  expect(kinds).not.toContain('stopped')
 })
 
-test('while a fence hangs, the status and the error of a request name it', async () => {
-  const { nodes } = await startWorld({ fence: () => new Promise(() => undefined) })
-  const [first, , third] = [...nodes.values()]
-  await using holder = await third?.connect()
-  await holder?.lockspace('a').acquire('b')
-  expect((await first?.status())?.unfenced).toBeUndefined()
-  await third?.close()
-  await expect.poll(async () => (await first?.status())?.unfenced, lasting).toContain('n3')
-  await using waiter = await first?.connect()
-  const ask = async () => waiter?.lockspace('a').acquire('b', { timeoutMs: 100 }).catch(String)
-  await expect.poll(ask, lasting).toContain('the cluster waits for the fence to stop n3')
+test.concurrent('a dead node is replaced under a new name, and the next death stops nobody', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const [n1, n2, n3] = await nodes.startAll()
+  await serve(n1)
+  await n3.close()
+  const n4 = await nodes.start('n4', { join: true })
+  await expect
+    .poll(async () => (await n1.status()).members)
+    .toContainEqual(expect.objectContaining({ node: 'n4', votes: 1 }))
+  await n2.close()
+  await serve(n1)
+  await serve(n4)
+})
+
+test.concurrent('a witness keeps one of two nodes going when the other dies', async ({
+  expect,
+}) => {
+  await using nodes = new MemoryNodes()
+  const [n1, n2] = [await nodes.start('n1'), await nodes.start('n2')]
+  await nodes.start('n3', { witness: true })
+  await serve(n2)
+  await n1.close()
+  await expect.poll(() => membersAt(n2)).toEqual(['n2'])
+  await serve(n2)
+})
+
+test.concurrent.for([
+  ['keeps its vote', {}, ['n3'], 3],
+  // Of the two votes that are left, one would only make the total even.
+  ['for good takes its vote along', { permanent: true }, [], 1],
+])('a node that leaves %s', async ([, options, missed, total], { expect }) => {
+  await using nodes = new MemoryNodes()
+  const [n1, , n3] = await nodes.startAll({ timing: 'default' })
+  await serve(n3)
+  await expect.poll(() => membersAt(n1)).toEqual(names)
+  await n3.leave(options)
+  await expect.poll(() => membersAt(n1)).toEqual(['n1', 'n2'])
+  const { missing, votes } = await n1.status()
+  expect([missing?.map(({ node }) => node), votes?.total]).toEqual([missed, total])
 })

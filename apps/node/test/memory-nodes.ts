@@ -1,5 +1,4 @@
 import { createMemoryNetwork } from '@holdfast/transport/memory'
-import { onTestFinished } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 
 /** The first voters. They must start in this order, because the network numbers its addresses. */
@@ -7,7 +6,7 @@ export const names = ['n1', 'n2', 'n3']
 
 /** Whole nodes of one cluster in this process, with frames between them as on a network. */
 export class MemoryNodes {
-  readonly network = createMemoryNetwork()
+  readonly #network = createMemoryNetwork()
   readonly #nodes: Node[] = []
 
   async start(name: string, options: Partial<NodeOptions> = {}): Promise<Node> {
@@ -17,21 +16,25 @@ export class MemoryNodes {
       peers: all.filter((peer) => peer.node !== name),
       timing: 'fast',
       quickStart: true,
-      transport: (identity) => this.network.transport(identity),
+      transport: (identity) => this.#network.transport(identity),
       ...options,
     })
     this.#nodes.push(node)
     return node
   }
 
+  startAll(options: Partial<NodeOptions> = {}): Promise<Node[]> {
+    return Promise.all(names.map((name) => this.start(name, options)))
+  }
+
+  /** From now on the network loses all frames from and to that node, and no others. */
+  cutOff(name: string | undefined): void {
+    this.#network.setRule(({ from, to }) => (from.node === name || to.node === name ? [] : [0]))
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.close()))
   }
-}
 
-/** Nodes that close when the present test has finished. */
-export function nodesOfTest(): MemoryNodes {
-  const nodes = new MemoryNodes()
-  onTestFinished(() => nodes.close())
-  return nodes
+  [Symbol.asyncDispose] = this.close
 }

@@ -2,6 +2,7 @@
 import { type Cluster, connect, LockTimeoutError, OrphanNotFoundError } from '@holdfast/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
+import { deadEnd } from './dead-end.ts'
 
 const clientToken = 'a-token-for-clients'
 const peerToken = 'a-token-for-nodes'
@@ -17,8 +18,7 @@ beforeAll(async () => {
     peerToken,
     quickStart: true,
     join: true,
-    // Nobody listens there.
-    peers: [{ node: 'n1', address: 'ws://127.0.0.1:9' }],
+    peers: [{ node: 'n1', address: deadEnd }],
   })
 })
 afterAll(async () => {

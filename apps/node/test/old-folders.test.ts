@@ -12,6 +12,8 @@ import { openStoppedNode } from '../src/daemon/stopped-node.ts'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 import { MemoryNodes, names } from './memory-nodes.ts'
 
+vi.setConfig({ maxConcurrency: 8 })
+
 const fixtures = join(import.meta.dirname, 'folders')
 const scratch = await mkdtemp(join(tmpdir(), 'holdfast-old-'))
 afterAll(() => rm(scratch, { recursive: true }))
@@ -70,11 +72,10 @@ test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, {
 })
 
 const ofThree = globSync('*/{three,up}-*', { cwd: fixtures })
-test.concurrent.for(ofThree)('%s', async (name, { expect, onTestFinished }) => {
+test.concurrent.for(ofThree)('%s', async (name, { expect }) => {
   const written = join(fixtures, name)
   const folder = copyOf(written)
-  const cluster = new MemoryNodes()
-  onTestFinished(() => cluster.close())
+  await using cluster = new MemoryNodes()
   const timing = name.includes('up-') ? 'fast' : 'default'
   const nodes: Node[] = []
   for (const node of names) {

@@ -8,10 +8,13 @@ let nodes: readonly Node[]
 let clusters: readonly Cluster[]
 
 beforeAll(async () => {
-  nodes = await Promise.all(names.map((name) => memory.start(name, { timing: 'default' })))
+  nodes = await memory.startAll({ timing: 'default' })
   clusters = await Promise.all(nodes.map((node) => node.connect()))
 })
-afterAll(() => memory.close())
+afterAll(async () => {
+  await Promise.all(clusters.map((cluster) => cluster.close()))
+  await memory.close()
+})
 
 async function find(
   cluster: Cluster | undefined,

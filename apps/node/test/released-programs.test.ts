@@ -1,9 +1,8 @@
 /** Programs as release 320cae5 let users write them. Do not bring them up to date. */
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { createCluster } from '@holdfast/client'
 import { createPortOpener, openRawSession } from '@holdfast/client/raw-session'
 import { createCallWriter, createEventReader } from '@holdfast/client/wire'
+import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { withDefaults } from '../src/daemon/deprecated.ts'
 import { BUFFERED_BYTES_MAX, pausable } from '../src/gateway/pausable.ts'
@@ -14,12 +13,6 @@ const fixture = new URL(
   import.meta.url,
 )
 const { tcpTransport } = await import(fixture.href)
-
-async function freePort() {
-  await using server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  return server.address().port
-}
 
 async function start(options) {
   const node = await createNode({ quickStart: true, ...options })
@@ -57,7 +50,7 @@ async function portTo(address) {
 test('an adapter that cannot pause carries three nodes and their clients', async () => {
   const peers = []
   for (const node of ['n1', 'n2', 'n3']) {
-    const port = await freePort()
+    const port = await getPort()
     peers.push({ node, port, address: `tcp://127.0.0.1:${port}` })
   }
   for (const { node: name, port } of peers) {

@@ -1,14 +1,9 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import type { PeerIdentity, Transport } from '@holdfast/transport'
 import { expect, test } from 'vitest'
 import { createNode, type Node } from '../src/index.ts'
 
 /** The example of the transport package: an adapter written from the contract's documentation. */
-interface UdpExample {
-  udpTransport(options: { readonly identity: PeerIdentity; readonly port: number }): Transport
-}
-
 const example = new URL('../../../packages/transport/examples/udp-transport.ts', import.meta.url)
 
 async function freePort(): Promise<number> {
@@ -21,7 +16,7 @@ async function freePort(): Promise<number> {
 }
 
 test('three whole nodes run over UDP, which is not ordered and loses what it likes', async () => {
-  const { udpTransport } = (await import(example.href)) as UdpExample
+  const { udpTransport } = await import(example.href)
   const places = new Map<string, number>()
   for (const name of ['n1', 'n2', 'n3']) places.set(name, await freePort())
   const nodes: Node[] = []
@@ -48,5 +43,6 @@ test('three whole nodes run over UDP, which is not ordered and loses what it lik
   expect(tokens).toHaveLength(60)
   expect(tokens).toEqual(tokens.toSorted((a, b) => (a < b ? -1 : 1)))
   expect(new Set(tokens).size).toBe(60)
+  await Promise.all(clusters.map((cluster) => cluster.close()))
   await Promise.all(nodes.map((node) => node.close()))
 })

@@ -1,24 +1,26 @@
 import { type LockManager, webLocks } from '@holdfast/client/web-locks'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Node } from '../src/index.ts'
-import { MemoryNodes, names } from './memory-nodes.ts'
+import { MemoryNodes } from './memory-nodes.ts'
 
 type Three = [LockManager, LockManager, LockManager]
 
 const memory = new MemoryNodes()
-let nodes: readonly Node[]
+let clusters
 /** The locks of three programs, each at its own node. The first one's node masters them. */
 let first: LockManager
 let second: LockManager
 let third: LockManager
 
 beforeAll(async () => {
-  nodes = await Promise.all(names.map((name) => memory.start(name, { timing: 'default' })))
-  const clusters = await Promise.all(nodes.map((node) => node.connect()))
+  const nodes = await memory.startAll({ timing: 'default' })
+  clusters = await Promise.all(nodes.map((node) => node.connect()))
   ;[first, second, third] = clusters.map((cluster) => webLocks(cluster)) as Three
   await first.request('first', () => undefined)
 })
-afterAll(() => memory.close())
+afterAll(async () => {
+  await Promise.all(clusters.map((cluster) => cluster.close()))
+  await memory.close()
+})
 
 describe('web locks of a cluster', () => {
   test('are granted in the order of the requests, whatever node masters them', async () => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives'
 import { z } from 'zod'
-import { lacks } from '../options/check-options.ts'
+import { missingOptions } from '../options/check-options.ts'
 import { faultsIn } from '../options/option-faults.ts'
 import { type Entry, plainKey, type Remarks, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
@@ -23,9 +23,9 @@ export type Configuration =
   | { readonly ok: false; readonly faults: readonly string[] }
 
 /** Variables that only other commands read. A node often shares its environment with them. */
-const OF_CLIENTS = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLIENT_SETTINGS']
+const CLIENT_VARIABLES = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLIENT_SETTINGS']
 /** What `holdfast run` gives to its command, which may be a node. */
-const OF_RUN = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
+const RUN_VARIABLES = ['HOLDFAST_LOCK', 'HOLDFAST_RUN', 'HOLDFAST_TOKEN']
 
 type Given = Omit<Entry, 'key'>
 
@@ -41,11 +41,11 @@ export function readConfiguration({
   if (entries === undefined) return { ok: false, faults }
   const variables = readVariables(environment)
   faults.push(...unknownKeys(entries))
-  judgeVariables(Object.keys(variables), remarks)
+  checkVariables(Object.keys(variables), remarks)
   const values: Record<string, unknown> = {}
   for (const setting of settings) {
     const given = find(setting, { flags, environment: variables }, entries)
-    const value = given === undefined ? setting.usual : valueIn(given, setting, remarks)
+    const value = given === undefined ? setting.defaultValue : valueIn(given, setting, remarks)
     if (value !== undefined) values[setting.key] = value
     if (given === undefined && setting.key === 'name') {
       faults.push(`name is missing: give ${flagOf('name')} NAME, ${variableOf('name')} or "name"`)
@@ -55,7 +55,7 @@ export function readConfiguration({
   const given = values as unknown as NodeSettings
   // All nodes may have the same list of peers, which then includes the node itself.
   const complete = { ...given, peers: given.peers.filter(({ node }) => node !== given.name) }
-  judgeTogether(complete, remarks)
+  checkTogether(complete, remarks)
   if (faults.length > 0) return { ok: false, faults }
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
 }
@@ -81,15 +81,15 @@ function valueIn({ value, place }: Given, setting: Setting, { faults }: Remarks)
   const isTyped =
     typeof value === 'string' || isListOfTexts || (isSwitch && typeof value === 'number')
   const text = isTyped ? String(value) : undefined
-  const meant = text === undefined ? value : (read(text) ?? text)
-  // A folder that an earlier start has made under such a name is still the node's.
-  const foreign = text === undefined ? undefined : encodingFault(text)
-  if (foreign !== undefined && !existsSync(text ?? '')) {
-    faults.push(`${key}: the value in ${place} ${foreign}`)
+  const parsed = text === undefined ? value : (read(text) ?? text)
+  // A wrongly encoded path counts if it exists, because an earlier start may have made that folder.
+  const encoding = text === undefined ? undefined : encodingFault(text)
+  if (encoding !== undefined && !existsSync(text ?? '')) {
+    faults.push(`${key}: the value in ${place} ${encoding}`)
     return undefined
   }
-  const { success, data } = schema.safeParse(meant, { jitless: true })
-  if (!success) faults.push(...faultsIn(z.object({ [key]: schema }), { [key]: meant }, key, place))
+  const { success, data } = schema.safeParse(parsed, { jitless: true })
+  if (!success) faults.push(...faultsIn(z.object({ [key]: schema }), { [key]: parsed }, key, place))
   return data
 }
 
@@ -101,16 +101,16 @@ function unknownKeys(entries: readonly Entry[]): readonly string[] {
 }
 
 /** A misspelt name is a fault, because a node without its folder or its authority would still start. */
-function judgeVariables(names: readonly string[], { faults, warnings }: Remarks): void {
+function checkVariables(names: readonly string[], { faults, warnings }: Remarks): void {
   const known = [...settings.map(({ key }) => variableOf(key)), 'HOLDFAST_CONFIG']
   const isUnderRun = names.includes('HOLDFAST_LOCK')
   for (const name of names) {
-    if (known.includes(name) || (isUnderRun && OF_RUN.includes(name))) continue
-    if (OF_CLIENTS.includes(name) || OF_RUN.includes(name)) {
+    if (known.includes(name) || (isUnderRun && RUN_VARIABLES.includes(name))) continue
+    if (CLIENT_VARIABLES.includes(name) || RUN_VARIABLES.includes(name)) {
       warnings.push(`${name}: a node does not read this variable; see holdfast node --help`)
     } else {
       const remarks = name.startsWith('HOLDFAST_') ? faults : warnings
-      remarks.push(`${name}: unknown variable${hint(name, [...known, ...OF_CLIENTS])}`)
+      remarks.push(`${name}: unknown variable${hint(name, [...known, ...CLIENT_VARIABLES])}`)
     }
   }
 }
@@ -120,12 +120,15 @@ function hint(name: string, known: readonly string[]): string {
   return nearest === undefined ? '; remove it' : `; did you mean ${nearest}?`
 }
 
-function judgeTogether(given: NodeSettings, { faults, warnings }: Remarks): void {
+function checkTogether(given: NodeSettings, { faults, warnings }: Remarks): void {
   const hasTls = (given.tlsCert ?? given.tlsKey) !== undefined
   const hasPeerToken = (given.peerToken ?? given.peerTokenFile) !== undefined
   const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
   faults.push(
-    ...lacks({ ...given, hasTls, hasPeerToken }, { peerToken: variableOf('peerToken'), tls }),
+    ...missingOptions(
+      { ...given, hasTls, hasPeerToken },
+      { peerToken: variableOf('peerToken'), tls },
+    ),
   )
   if ((given.tlsCert === undefined) !== (given.tlsKey === undefined)) {
     faults.push('tlsCert and tlsKey: give both or none')

@@ -6,6 +6,8 @@ import { settings } from './setting.ts'
 export type GivenSettings = Pick<NodeSettings, 'name'> & Partial<NodeSettings>
 
 export function withDefaults(given: GivenSettings): NodeSettings {
-  const defaults = settings.flatMap(({ key, usual }) => (usual === undefined ? [] : [[key, usual]]))
+  const defaults = settings.flatMap(({ key, defaultValue }) =>
+    defaultValue === undefined ? [] : [[key, defaultValue]],
+  )
   return { ...Object.fromEntries(defaults), ...given }
 }

@@ -7,7 +7,7 @@ const SESSION_LINES_MAX = 10_000
 const MINUTE_MS: Millis = 60_000
 
 interface Lines {
-  readonly written: Set<string>
+  readonly written: Set<string | number>
   leftOut: number
 }
 
@@ -19,7 +19,6 @@ export class LineLimit {
   readonly #lines = new Map<string, Lines>()
   readonly #tell: (event: string, leftOut: number) => void
   #timer: NodeJS.Timeout | undefined
-  #count = 0
 
   constructor(tell: (event: string, leftOut: number) => void) {
     this.#tell = tell
@@ -30,14 +29,14 @@ export class LineLimit {
     this.#timer ??= setTimeout(() => this.#endMinute(), MINUTE_MS).unref()
     const lines = this.#lines.get(event) ?? { written: new Set(), leftOut: 0 }
     this.#lines.set(event, lines)
-    this.#count += 1
-    const text = isRecurring ? line : `${this.#count}`
+    // Each other line counts by itself, so it gets a key that is new.
+    const key = isRecurring ? line : lines.written.size
     const most = event.startsWith('session-') ? SESSION_LINES_MAX : LINES_MAX
-    if (lines.written.has(text) || lines.written.size >= most) {
+    if (lines.written.has(key) || lines.written.size >= most) {
       lines.leftOut += 1
       return false
     }
-    lines.written.add(text)
+    lines.written.add(key)
     return true
   }
 

@@ -150,23 +150,15 @@ const minor: readonly string[] = [
   'taken-over',
 ] satisfies readonly LogEvent['kind'][]
 
-/** The parts of a log line for one event. */
-export interface Saying {
-  readonly level: Level
-  /** `undefined` when the event has only its fields. */
-  readonly sentence: string | undefined
-  readonly isRecurring: boolean
-}
-
 export function levelOf({ kind }: LogEvent): Level {
   return words[kind]?.level ?? (minor.includes(kind) ? 'debug' : 'info')
 }
 
-export function sayingOf(event: LogEvent): Saying {
-  const known = words[event.kind] as Words<LogEvent> | undefined
-  return {
-    level: levelOf(event),
-    sentence: known?.say(event),
-    isRecurring: known?.isRecurring === true,
-  }
+/** The sentence for an event. `undefined` when the log shows only its fields. */
+export function sentenceOf(event: LogEvent): string | undefined {
+  return (words[event.kind] as Words<LogEvent> | undefined)?.say(event)
+}
+
+export function isRecurring({ kind }: LogEvent): boolean {
+  return words[kind]?.isRecurring === true
 }

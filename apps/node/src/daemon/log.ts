@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream'
 import { showKey } from '@holdfast/lock-engine'
 import type { NodeEvent } from '../options/events.ts'
 import { LineLimit } from './line-limit.ts'
-import { type Level, type LogEvent, levelOf, levels, sayingOf } from './log-words.ts'
+import { isRecurring, type Level, type LogEvent, levelOf, levels, sentenceOf } from './log-words.ts'
 
 /** A log with one line for each event, for people or for programs. */
 export interface Log {
@@ -66,20 +66,16 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
   return {
     write,
     event(event) {
-      const inner = innerOf(event)
+      const inner = 'fact' in event ? event.fact : event
+      const level = levelOf(inner)
       // The most frequent events are minor ones, and cost only this check.
-      if (!isWanted(levelOf(inner))) return
-      const { level, sentence, isRecurring } = sayingOf(inner)
+      if (!isWanted(level)) return
       const fields = fieldsOf(inner)
-      const message = sentence ?? `${inner.kind}${toText(fields)}`
-      if (limit.takes(inner.kind, message, isRecurring))
+      const message = sentenceOf(inner) ?? `${inner.kind}${toText(fields)}`
+      if (limit.takes(inner.kind, message, isRecurring(inner)))
         write(level, inner.kind, { message, fields })
     },
   }
-}
-
-function innerOf(event: NodeEvent): LogEvent {
-  return 'fact' in event ? event.fact : event
 }
 
 /**

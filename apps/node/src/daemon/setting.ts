@@ -31,8 +31,7 @@ export interface Setting {
   readonly schema: z.ZodType
   /** Turns a typed text into a value. `undefined` when it cannot. */
   readonly read: (text: string) => unknown
-  /** The default. */
-  readonly usual?: unknown
+  readonly defaultValue?: unknown
   /** True for a flag without a value. */
   readonly isSwitch?: true
 }
@@ -51,7 +50,7 @@ const path = (what: string): Kind => ({
   schema: z.string().min(1).max(4_096).describe(what),
   read: readPath,
 })
-const isOn: Kind = { schema: flag, read: readSwitch, usual: false, isSwitch: true }
+const isOn: Kind = { schema: flag, read: readSwitch, defaultValue: false, isSwitch: true }
 const name: Kind = { schema: optionFields.name, read: readPlain }
 const host = word(z.string().min(1).max(255).describe('a host name or an IP address'))
 // Quotes may be a part of a token.
@@ -75,19 +74,19 @@ export const settings: readonly Setting[] = [
     key: 'cluster',
     about: 'the name of the cluster (default "holdfast")',
     ...name,
-    usual: 'holdfast',
+    defaultValue: 'holdfast',
   },
   {
     key: 'host',
     about: 'the address to listen on (default 127.0.0.1; any other needs TLS)',
     ...host,
-    usual: '127.0.0.1',
+    defaultValue: '127.0.0.1',
   },
   {
     key: 'port',
     about: 'the port to listen on (default 7400; 0 takes a free one)',
     ...number(port),
-    usual: 7_400,
+    defaultValue: 7_400,
   },
   {
     key: 'advertise',
@@ -102,20 +101,20 @@ export const settings: readonly Setting[] = [
       .array(peer)
       .max(100)
       .describe('a list such as n2=ws://127.0.0.1:7401,n3=ws://127.0.0.1:7402'),
-    usual: [],
+    defaultValue: [],
     read: asPeers,
   },
   {
     key: 'votes',
     about: 'the votes of this node (default 1; 0 = a member without a say)',
     ...number(optionFields.votes),
-    usual: 1,
+    defaultValue: 1,
   },
   {
     key: 'weight',
     about: 'the share of the names that this node masters (default 1; 0 = none)',
     ...number(optionFields.weight),
-    usual: 1,
+    defaultValue: 1,
   },
   { key: 'witness', about: 'only vote: hold no locks and serve no clients', ...isOn },
   {
@@ -195,20 +194,20 @@ export const settings: readonly Setting[] = [
     key: 'sessionLeaseMs',
     about: 'how long a client without locks may be silent, ms (default 10000)',
     ...millis(whole(500, 600_000)),
-    usual: 10_000,
+    defaultValue: 10_000,
   },
   {
     key: 'restartMs',
     about:
       'how long programs keep their locks while a node without peers restarts, ms (default 10000)',
     ...millis(limitFields.restartMs),
-    usual: 10_000,
+    defaultValue: 10_000,
   },
   {
     key: 'leaveMs',
     about: 'how long an orderly stop may take unless locks are still moving, ms (default 5000)',
     ...millis(whole(0, 600_000)),
-    usual: 5_000,
+    defaultValue: 5_000,
   },
   {
     key: 'locksMax',
@@ -224,20 +223,20 @@ export const settings: readonly Setting[] = [
     key: 'httpHost',
     about: 'the address to tell health and metrics at, without encryption (default 127.0.0.1)',
     ...host,
-    usual: '127.0.0.1',
+    defaultValue: '127.0.0.1',
   },
   {
     key: 'log',
     about: 'text or json (default text)',
     ...word(oneOf(['text', 'json'])),
-    usual: 'text',
+    defaultValue: 'text',
   },
   {
     key: 'logLevel',
     about: 'debug, info, warn or error; what matters less is left out (default info)',
     schema: oneOf(levels),
     read: (text) => readWord(text).replace(/^warning$/, 'warn'),
-    usual: 'info',
+    defaultValue: 'info',
   },
 ]
 

@@ -38,7 +38,6 @@ const CLOSING_MS = 1_000
 /** Turns channels of clients into sessions of the node. */
 export interface Gateway {
   accept(channel: Channel): void
-  readonly channels: number
 }
 
 export function createGateway(options: GatewayOptions): Gateway {
@@ -60,9 +59,6 @@ export function createGateway(options: GatewayOptions): Gateway {
         },
       })
       open.add(client)
-    },
-    get channels(): number {
-      return open.size
     },
   }
 }

@@ -23,7 +23,9 @@ export interface Pausable extends Pick<Channel, 'send' | 'receive' | 'close'> {
 
 /** `onFlood` is called when a paused client has sent more than the node buffers. */
 export function pausable(channel: Channel, onFlood: () => void): Pausable {
-  return channel.pause === undefined ? new BufferingChannel(channel, onFlood) : (channel as Pausable)
+  return channel.pause === undefined
+    ? new BufferingChannel(channel, onFlood)
+    : (channel as Pausable)
 }
 
 /** The adapter goes on reading during a pause, so the frames wait here. */

@@ -127,7 +127,9 @@ const gauges: readonly Family[] = [
     help: 'Votes of the cluster: heard by this node, needed to go on, and all',
     labels: ['which'],
     read: (_, { votes }) =>
-      votes ? byLabel({ heard: votes.heard, needed: votes.needed, total: votes.total }, 'which') : [],
+      votes
+        ? byLabel({ heard: votes.heard, needed: votes.needed, total: votes.total }, 'which')
+        : [],
   },
   {
     name: 'session_active',

@@ -31,7 +31,7 @@ function conflicts(options: NodeOptions): readonly string[] {
   const timing = timingOf(options)
   return [
     ...peerFaults(options),
-    ...lacks(
+    ...missingOptions(
       {
         peers: options.peers ?? [],
         join: options.join ?? false,
@@ -53,8 +53,7 @@ function guardFaults({ guardMs }: MembershipTiming): readonly string[] {
   ]
 }
 
-/** What a node is to do, and what it has for that. */
-interface Means {
+interface Requirements {
   readonly peers: readonly unknown[]
   readonly join: boolean
   readonly host: string
@@ -62,9 +61,9 @@ interface Means {
   readonly hasTls: boolean
 }
 
-/** What a node lacks. `give` says how the caller supplies it. */
-export function lacks(
-  { peers, join, host, hasPeerToken, hasTls }: Means,
+/** A sentence for each option that other ones require. `give` has the words for supplying it: options or flags. */
+export function missingOptions(
+  { peers, join, host, hasPeerToken, hasTls }: Requirements,
   give: { readonly peerToken: string; readonly tls: string },
 ): readonly string[] {
   const faults: string[] = []

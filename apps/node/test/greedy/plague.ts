@@ -18,7 +18,7 @@ export interface Findings {
   /** While the modest client waited for a lock that nobody else wanted. */
   readonly waits: readonly number[]
   /** True when the modest client held another lock all the time. */
-  readonly kept: boolean
+  readonly stillHeld: boolean
 }
 
 const token = 'a-token-for-the-clients'
@@ -39,7 +39,7 @@ export async function plague(
   })
   await using modest = await connect(node.address, { token })
   const space = modest.lockspace('modest')
-  const held = await space.acquire('kept')
+  const held = await space.acquire('held')
   const greedy = new Worker(new URL('greedy-client.ts', import.meta.url), {
     workerData: { ...greed, address: node.address, token } satisfies Greed,
     execArgv: ['--conditions=@holdfast/source'],
@@ -61,9 +61,9 @@ export async function plague(
     await new Promise((resolve) => setTimeout(resolve, 2))
   }
   isOver = true
-  const kept = held.held
+  const stillHeld = held.held
   await greedy.terminate()
-  return { turns: turns.sort(rising), waits: waits.sort(rising), kept }
+  return { turns: turns.sort(rising), waits: waits.sort(rising), stillHeld }
 }
 
 function threadMs(): number {

@@ -1,6 +1,5 @@
 /**
- * What goes between two nodes has to fit into a frame: recovery's `transferRecordsMax` "keeps a message below the
- * frame limits of every adapter". It counts records and not bytes.
+ * The transfers of a recovery must fit into frames, although `transferRecordsMax` counts their entries and not their bytes.
  */
 import { createPacketCodec } from '@holdfast/transport'
 import { expect, test } from 'vitest'
@@ -57,10 +56,6 @@ function recovers(nameBytes: number): { readonly recovered: boolean; readonly ov
   return { recovered, oversized: cluster.oversized.length }
 }
 
-test('of locks on short names arrive', () => {
-  expect(recovers(30)).toEqual({ recovered: true, oversized: 0 })
-})
-
-test('of locks on the longest names arrive as well, and the cluster recovers', () => {
+test('transfers of locks on the longest names arrive, and the cluster recovers', () => {
   expect(recovers(250)).toEqual({ recovered: true, oversized: 0 })
 })

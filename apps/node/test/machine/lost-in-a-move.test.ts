@@ -102,38 +102,38 @@ function left(): readonly string[] {
 }
 
 test('a persistent lock stays as an orphan, and another lock is freed', () => {
-  hold('kept', { persistent: true })
+  hold('lasting', { persistent: true })
   hold('plain')
   const next = moveTooLate()
-  expect(left()).toEqual(['kept orphan n2'])
+  expect(left()).toEqual(['lasting orphan n2'])
   expect(next.machine.ended).toBe(undefined)
 })
 
 test.each([1, 20])('the lock above it stays, too, when a packet takes %i ms', (latencyMs) => {
   const parent = hold('top')
-  hold('plain', { parent: hold('kept', { persistent: true, parent }) })
+  hold('plain', { parent: hold('lasting', { persistent: true, parent }) })
   hold('beside', { parent })
   cluster.latencyMs = latencyMs
   moveTooLate()
-  expect(left()).toEqual(['kept orphan n2', 'top orphan n2'])
+  expect(left()).toEqual(['lasting orphan n2', 'top orphan n2'])
 })
 
 test('the lock stays when it comes only to a third session', () => {
-  hold('kept', { persistent: true })
+  hold('lasting', { persistent: true })
   const second = moveTooLate()
   cut(second)
   put(open('n3'), { kind: 'continue', former: second.machine.former })
-  expect(left()).toEqual(['kept orphan n3'])
+  expect(left()).toEqual(['lasting orphan n3'])
 })
 
 test('the lock stays when the move is over, but the second node has not read the give-up', () => {
-  hold('kept', { persistent: true })
+  hold('lasting', { persistent: true })
   const second = moveTooLate()
   second.isCut = true
   for (const event of cluster.heard('n2', second.session).slice(second.read))
     put(second, { kind: 'event', event })
   put(open('n3'), { kind: 'continue', former: second.machine.former })
-  expect(left()).toEqual(['kept orphan n3'])
+  expect(left()).toEqual(['lasting orphan n3'])
 })
 
 test('a grant that the program has not heard of leaves no orphan', () => {
@@ -169,15 +169,19 @@ test('a revoked lock leaves no orphan, although its node has not heard the answe
 
 test('a persistent adoption that the program has not heard of leaves the orphan', () => {
   hold('plain')
-  const unlock = { kind: 'unlock', lock: hold('kept', { persistent: true }), orphan: true } as const
+  const unlock = {
+    kind: 'unlock',
+    lock: hold('lasting', { persistent: true }),
+    orphan: true,
+  } as const
   put(first, { kind: 'call', call: { ...unlock, call: first.machine.nextNumber() } })
   run(50)
   const lock = first.machine.nextNumber()
   const terms = { mode: 'EX', useValue: false, notify: false, persistent: true } as const
   put(first, {
     kind: 'call',
-    call: { kind: 'adopt', call: lock, lock, ...named('kept'), ...terms },
+    call: { kind: 'adopt', call: lock, lock, ...named('lasting'), ...terms },
   })
   moveTooLate()
-  expect(left()).toEqual(['kept orphan n2'])
+  expect(left()).toEqual(['lasting orphan n2'])
 })

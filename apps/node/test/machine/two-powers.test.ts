@@ -80,7 +80,7 @@ test('a node that leaves hands over: nobody waits for a lease, and holders keep 
   expect(took).toBeLessThan(500)
 
   const locks = names.flatMap((n) => cluster.machine(n).engine.locks(10))
-  const kept = locks.filter((lock) => lock.resource.name === 'handed-over')
-  expect(kept.map(({ granted, token: its }) => [granted, its])).toEqual([['EX', token]])
+  const handedOver = locks.filter((lock) => lock.resource.name === 'handed-over')
+  expect(handedOver.map(({ granted, token: its }) => [granted, its])).toEqual([['EX', token]])
   expect(cluster.heard('n1', atN1).some((event) => event.kind === 'closed')).toBe(false)
 })

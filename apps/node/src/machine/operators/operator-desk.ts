@@ -25,7 +25,7 @@ import type { Revocation } from '../sessions/revocations.ts'
 import type { SessionDesk, SessionOrder, SessionQuery } from '../sessions/session-desk.ts'
 import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
-import { portionsOf, knownFieldsOf, withPrograms } from './lock-programs.ts'
+import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
 import {
   type Answer,
   type Question,
@@ -115,7 +115,8 @@ export class OperatorDesk {
     this.#ask(member.node, question, now, (answer) => {
       const { sessions = [] } = answer ?? {}
       const last = sessions.length < SESSIONS_PER_MESSAGE ? undefined : sessions.at(-1)
-      const nextCursor = last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
+      const nextCursor =
+        last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
       this.#tell(session, {
         kind: 'report',
         call,

@@ -315,7 +315,9 @@ export class SessionDesk {
 
   /** True after a quarter of the lease without a call. A living client pings more often. */
   #isSilent(session: SessionNumber, now: Instant): boolean {
-    return now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
+    return (
+      now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
+    )
   }
 
   /** True when no call and no end of a session waits for the lock engine. */

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { createNode } from '../src/index.ts'
 import { folderOfTest } from './folder.ts'
 import { startNodeProcess } from './node-process.ts'
+import { isSweep } from './sweep.ts'
 
 const clientToken = 'a-token-for-the-clients'
 const peerToken = 'a-token-for-the-nodes'
@@ -32,10 +33,18 @@ test('clients cannot take the open files that a node needs for its record and fo
     peerToken,
   })
   await expect
-    .poll(async () => (await second.status()).members.map(({ node }) => node), {
-      timeout: 300_000,
-    })
+    .poll(async () => (await second.status()).members.map(({ node }) => node))
     .toEqual(['n1', 'n2'])
   expect([first.lastWords(), lock.held]).toEqual(['', true])
   await Promise.all(clients.map((one) => one.close()))
+})
+
+test('hundreds of clients of one address that come at once are all let in', async () => {
+  const length = isSweep ? 1_000 : 300
+  await using node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken })
+  const visit = async (): Promise<string | undefined> => {
+    await using cluster = await connect(node.address, { token: clientToken, patienceMs: 120_000 })
+    return cluster.node
+  }
+  expect(await Promise.all(Array.from({ length }, visit))).toEqual(new Array(length).fill('n1'))
 })

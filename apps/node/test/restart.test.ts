@@ -249,7 +249,7 @@ test.concurrent('in a new container, without its data folder and `/tmp`, the nod
   expect(lock.held).toBe(false)
 })
 
-test.runIf(isSweep)(
+if (isSweep) test(
   'the record takes as many locks as its bytes allow, with the longest names and values',
   async () => {
     await using node = await machine()

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { heapBytesMax, MIB } from '../src/host/heap-size.ts'
 import { isShortAt } from '../src/host/memory.ts'
 import { startNodeProcess } from './node-process.ts'
+import { isSweep } from './sweep.ts'
 
 const token = 'a-token-for-the-clients'
 
@@ -66,7 +67,7 @@ test.each([
   expect(found).toBeGreaterThan(0.9 * truth)
 })
 
-test('a node has room to convert all the locks that it has accepted', async () => {
+if (isSweep) test('a node has room to convert all the locks that it has accepted', async () => {
   await using node = await startNodeProcess({
     node: { name: 'n1', listen: { port: 0 }, clientToken: token },
     flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],

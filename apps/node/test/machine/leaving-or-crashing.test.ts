@@ -1,6 +1,7 @@
 /** A holder cannot move its lock to another node. The next one gets it sooner after an orderly stop than after a crash. */
 import { type MembershipTiming, TIMINGS } from '@holdfast/membership'
 import { describe, expect, test } from 'vitest'
+import { isSweep } from '../sweep.ts'
 import { MachineCluster } from './cluster.ts'
 
 const names = ['n1', 'n2', 'n3']
@@ -49,7 +50,7 @@ describe.each(['default', 'fast', 'wan'] as const)('with the timing %s', (name) 
     ['on the machine of its node', 0],
     ['on another machine', 10_000],
   ])('an orderly stop hands on the lock of a holder %s sooner than a crash', (_, outliveMs) => {
-    for (const phase of [0, 0.3, 0.6, 0.9]) {
+    for (const phase of isSweep ? [0, 0.3, 0.6, 0.9] : [0, 0.9]) {
       const stop = { timing: TIMINGS[name], outliveMs, phase }
       expect(handOnMs({ ...stop, how: 'leave' })).toBeLessThan(handOnMs({ ...stop, how: 'crash' }))
     }

@@ -51,9 +51,8 @@ test('hundreds of clients of one address that come at once are all let in', asyn
 })
 
 // These are bounds of speed, which need a quiet machine.
-if (isSweep) describe(
-  'a modest client beside greedy ones keeps its lock, and waits for little more than one turn',
-  () => {
+if (isSweep)
+  describe('a modest client beside greedy ones keeps its lock, and waits for little more than one turn', () => {
     test('60,000 requests and unlocks at once, over four connections', async () => {
       const greed = { what: 'pairs', connections: 4, calls: 15_000, locks: 0 } as const
       const { turns, waits, stillHeld } = await plague(greed, 10_000)
@@ -81,5 +80,4 @@ if (isSweep) describe(
       expect(turns.at(-1)).toBeLessThan(180)
       expect(waits.at(-1)).toBeLessThan(250)
     })
-  },
-)
+  })

@@ -46,7 +46,11 @@ test('very many requests with one signal, or with a time limit that passes, cost
   const space = cluster.lockspace('orders')
   const held = await space.acquire('busy')
   const all = (call: (index: number) => Promise<unknown>): Promise<unknown[]> =>
-    Promise.all(Array.from({ length: isSweep ? COUNT : 3_000 }, (_, index) => call(index).catch((error) => error)))
+    Promise.all(
+      Array.from({ length: isSweep ? COUNT : 3_000 }, (_, index) =>
+        call(index).catch((error) => error),
+      ),
+    )
 
   const { signal } = new AbortController()
   const served = await all((index) => space.request(`order/${index}`, { signal }, () => 'served'))

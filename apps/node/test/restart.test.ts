@@ -249,9 +249,8 @@ test.concurrent('in a new container, without its data folder and `/tmp`, the nod
   expect(lock.held).toBe(false)
 })
 
-if (isSweep) test(
-  'the record takes as many locks as its bytes allow, with the longest names and values',
-  async () => {
+if (isSweep)
+  test('the record takes as many locks as its bytes allow, with the longest names and values', async () => {
     await using node = await machine()
     await using holder = await node.connect()
     await using late = await node.connect()
@@ -273,5 +272,4 @@ if (isSweep) test(
     await node.start()
     const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
     await expect.poll(restored).toMatchObject({ programs: 1, locks: 6_200 })
-  },
-)
+  })

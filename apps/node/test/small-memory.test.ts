@@ -67,14 +67,15 @@ test.each([
   expect(found).toBeGreaterThan(0.9 * truth)
 })
 
-if (isSweep) test('a node has room to convert all the locks that it has accepted', async () => {
-  await using node = await startNodeProcess({
-    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
-    flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
+if (isSweep)
+  test('a node has room to convert all the locks that it has accepted', async () => {
+    await using node = await startNodeProcess({
+      node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+      flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
+    })
+    await using cluster = await connect(node.address, { token })
+    const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
+    expect(String(error)).toContain('locks already')
+    await Promise.all(locks.map((lock) => lock.convert('PR')))
+    expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
   })
-  await using cluster = await connect(node.address, { token })
-  const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
-  expect(String(error)).toContain('locks already')
-  await Promise.all(locks.map((lock) => lock.convert('PR')))
-  expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
-})

@@ -5,7 +5,7 @@ import { MemoryNodes } from './memory-nodes.ts'
 type Three = [LockManager, LockManager, LockManager]
 
 const memory = new MemoryNodes()
-let clusters
+let clusters = []
 /** The locks of three programs, each at its own node. The first one's node masters them. */
 let first: LockManager
 let second: LockManager

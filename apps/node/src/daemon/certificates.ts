@@ -10,7 +10,7 @@ import type { TlsSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
 
 /**
- * Calls `renew` when the files have changed and then stayed as they are for two polls, so that a new certificate is not read with the old key. It polls,
+ * Calls `renew` when the files have changed, after two quiet polls. So a new certificate is not read with the old key. It polls,
  * because Kubernetes swaps a link on the way to the files, which `fs.watch` misses. Returns a function that ends the watch.
  */
 export function watchCertificates(

@@ -87,9 +87,8 @@ async function startNode(
   onMoreTime: () => void,
 ): Promise<Node | undefined> {
   try {
-    const options = await optionsOf(settings)
     return await createNode({
-      ...options,
+      ...(await optionsOf(settings)),
       onEvent(event) {
         log.event(event)
         if (event.kind === 'handing-over') onMoreTime()

@@ -6,7 +6,7 @@ import { heapBytesMax, MIB } from './heap-size.ts'
 
 /**
  * The memory that the node reserves for each lock. A lone lock takes less than a tenth of it. But a lock grows to this size with a
- * conversion, with a second lock on its name, or when it moves, and the node cannot refuse all of these.
+ * conversion, with a second lock on its name, or when it moves. The node cannot refuse all of these.
  */
 const LOCK_BYTES = 3_072
 

@@ -31,12 +31,8 @@ export function addTimeMetrics(registry: Registry, read: () => LockTimes | undef
   for (const { name, help, of } of families) {
     const get = async (): Promise<object> => {
       const times = read()
-      const values =
-        times === undefined
-          ? []
-          : of(times)
-              .read()
-              .flatMap((one) => valuesOf(name, one))
+      const counts = times === undefined ? [] : of(times).read()
+      const values = counts.flatMap((one) => valuesOf(name, one))
       return { name, help, type: 'histogram', values, aggregator: 'sum' }
     }
     registry.registerMetric({ name, get } as unknown as Metric)

@@ -69,12 +69,10 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
     const node = new RunningNode({ ...withTally(options), limits, clientToken }, store)
     await node.openHttp()
-    try {
-      await node.begin()
-    } catch (error) {
+    await node.begin().catch(async (error: unknown) => {
       await node.closeHttp()
       throw error
-    }
+    })
     return node
   } catch (error) {
     await store.close()

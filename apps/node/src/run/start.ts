@@ -68,8 +68,10 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
   const transport = options.transport?.(identity) ?? defaultTransport(options, identity)
-  const arrivals = new Arrivals()
-  transport.onChannel((channel) => arrivals.take(channel))
+  // Channels may come before the machine exists, because the machine needs its own address first.
+  const early: Channel[] = []
+  let accept = (channel: Channel): void => void early.push(channel)
+  transport.onChannel((channel) => accept(channel))
   const listened = await listen(transport)
   try {
     const address = options.advertise ?? listened
@@ -86,28 +88,13 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
       listenMs: await listenMsOf(options),
     })
     start.run()
-    arrivals.handTo((channel) => start.accept(channel))
+    accept = (channel): void => start.accept(channel)
+    for (const channel of early.splice(0)) accept(channel)
     options.onEvent?.({ kind: 'started', address, incarnation })
     return start
   } catch (error) {
     await transport.close()
     throw error
-  }
-}
-
-/** Queues channels that come before the machine exists: the machine needs its own address first. */
-class Arrivals {
-  #accept: ((channel: Channel) => void) | undefined
-  readonly #early: Channel[] = []
-
-  take(channel: Channel): void {
-    if (this.#accept === undefined) this.#early.push(channel)
-    else this.#accept(channel)
-  }
-
-  handTo(accept: (channel: Channel) => void): void {
-    this.#accept = accept
-    for (const channel of this.#early.splice(0)) accept(channel)
   }
 }
 

@@ -47,10 +47,10 @@ export interface OperatorDeskContext {
   readonly desk: SessionDesk
   readonly outbox: Outbox
   readonly orders: ClusterOrders
-  status(now: Instant): NodeStatus
   readonly engine: LockEngine
   /** How many locks a report may have while this node may not act. */
   readonly locksMax: number
+  status(now: Instant): NodeStatus
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: QuestionMessage, now: Instant): void

@@ -29,7 +29,7 @@ export function queryFault({ what, scope, filter, after, limit }: Query): string
 
 /**
  * True for a query that waits for the lock engine. A node that may not act answers a plain one at once, with the locks that it
- * masters, because operators ask when the cluster stands still.
+ * masters. Operators ask just when the cluster stands still.
  */
 export function isForEngine({ what, scope, filter, after }: Query, mayAct: boolean): boolean {
   const isPlain = scope !== 'cluster' && filter === undefined && after === undefined

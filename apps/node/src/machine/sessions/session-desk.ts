@@ -145,7 +145,7 @@ export class SessionDesk {
    */
   #endIdleSessions(now: Instant): void {
     const { engine } = this.#context
-    for (const session of [...this.#sessions.numbers()]) {
+    for (const session of this.#sessions.numbers()) {
       const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
       const detail = 'the node takes new locks again: connect anew'
       if (isIdle) this.#endByNode(session, 'node-stopped', now, detail)
@@ -248,7 +248,7 @@ export class SessionDesk {
   }
 
   closeAll(reason: CloseReason, now: Instant): void {
-    for (const session of [...this.#sessions.numbers()]) this.#endByNode(session, reason, now)
+    for (const session of this.#sessions.numbers()) this.#endByNode(session, reason, now)
     this.#endings.endMoves()
   }
 
@@ -266,7 +266,7 @@ export class SessionDesk {
     const kept = { keptMs: this.forClients(forMs) }
     for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
     this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
-    for (const one of [...this.#sessions.numbers()]) if (!engine.holds(one)) end(one, now)
+    for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)
   }
 

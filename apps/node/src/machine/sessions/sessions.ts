@@ -70,8 +70,9 @@ export class Sessions {
     return this.#sessions.values()
   }
 
-  numbers(): Iterable<SessionNumber> {
-    return this.#sessions.keys()
+  /** A copy, so that the caller may end the sessions one by one. */
+  numbers(): readonly SessionNumber[] {
+    return [...this.#sessions.keys()]
   }
 
   /** Begins the lease of the session anew. Returns false when the session is not open. */

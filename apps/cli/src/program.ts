@@ -6,7 +6,7 @@ import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access
 import { ignoredVariables } from './access/ignored-variables.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
 import { addClusterCommands, addOperatorCommands } from './commands/operator-commands.ts'
-import { addRun } from './commands/run/run-command.ts'
+import { addRun } from './commands/run/command.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
 import { warnOn } from './io/warning.ts'

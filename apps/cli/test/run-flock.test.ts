@@ -1,8 +1,8 @@
 /** `holdfast run --file` beside the real `flock`. Without that program, the expected values still count. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { pathWarning } from '../src/commands/run/run-file.ts'
-import { readRunFlags } from '../src/commands/run/run-options.ts'
+import { pathWarning } from '../src/commands/run/file.ts'
+import { readRunFlags } from '../src/commands/run/options.ts'
 import { readGivenName, shortName } from '../src/io/given-name.ts'
 import { createProgram } from '../src/program.ts'
 import { folderOfTest } from './folder.ts'

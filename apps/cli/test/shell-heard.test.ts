@@ -3,9 +3,9 @@ import { anyNames, compare, hear, isAllMet, writeHeard } from '@holdfast/lock-en
 import { describe, expect, test } from 'vitest'
 import { completeLine } from '../src/shell/complete.ts'
 import { eventTable, type HeardEvent } from '../src/shell/event-words.ts'
-import { EventBuffer, type Heard } from '../src/shell/heard.ts'
+import { EventBuffer, type Heard } from '../src/shell/event-buffer.ts'
 import { listen, Unmet } from '../src/shell/listen.ts'
-import { formatComparison } from '../src/shell/unmet.ts'
+import { formatComparison } from '../src/shell/comparison.ts'
 import { type SessionEntry, World } from '../src/shell/world.ts'
 
 const names = { ...anyNames, lockName: (number: number) => `l${number}` }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { askedBefore, keptPorts } from '../processes/kept-ports.ts'
+import { askedBefore, keptPorts } from '../processes/saved-ports.ts'
 import { LocalCluster, type NodeNews, type NodeProcess } from '../processes/local-cluster.ts'
 import { onRestartWanted, wantRestart } from '../processes/restarts.ts'
 

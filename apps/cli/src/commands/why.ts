@@ -6,7 +6,7 @@ import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
-import { runsInside } from './run/run-name.ts'
+import { runsInside } from './run/name.ts'
 import { whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createHousehold, type Household } from './household.ts'
+import { createHousehold, type Household } from './children.ts'
 
 /** How long nodes may take to end by themselves, in ms. */
 const ENDING_MS = 2_000

@@ -1,5 +1,5 @@
 import { type Compared, writeHex, writeSubject } from '@holdfast/lock-engine/script'
-import type { Heard } from './heard.ts'
+import type { Heard } from './event-buffer.ts'
 import type { Complaint, Output } from './output.ts'
 import { isGone, type World } from './world.ts'
 

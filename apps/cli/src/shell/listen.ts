@@ -1,7 +1,7 @@
 import { type Compared, compare, isAllMet, writeSubject } from '@holdfast/lock-engine/script'
 import { delay } from '../io/timer.ts'
 import type { Step } from './commands.ts'
-import type { EventBuffer } from './heard.ts'
+import type { EventBuffer } from './event-buffer.ts'
 import { streamOfAll } from './interpret.ts'
 
 /** The steps that wait for events. */

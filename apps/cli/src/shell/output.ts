@@ -1,5 +1,5 @@
 import type { Compared } from '@holdfast/lock-engine/script'
-import type { Heard } from './heard.ts'
+import type { Heard } from './event-buffer.ts'
 import type { World } from './world.ts'
 
 /** The place of a line: `file:12`. Absent for a typed line. */

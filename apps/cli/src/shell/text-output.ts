@@ -11,9 +11,9 @@ import { formatStatus } from '../io/format-status.ts'
 import { writeModes, writeQueue, writeRanges, writeResource } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'
-import type { Heard } from './heard.ts'
+import type { Heard } from './event-buffer.ts'
 import type { Complaint, Output, Place } from './output.ts'
-import { formatComparison } from './unmet.ts'
+import { formatComparison } from './comparison.ts'
 import { isGone, type LockEntry, type World } from './world.ts'
 
 export interface TextOutputOptions {

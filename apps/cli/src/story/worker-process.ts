@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import type { Household } from '../processes/household.ts'
+import type { Household } from '../processes/children.ts'
 import type { WorkerNews, WorkerOrder } from './worker-messages.ts'
 
 export interface WorkerProcessOptions {

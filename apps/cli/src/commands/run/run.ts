@@ -18,11 +18,11 @@ import type { Terminal } from '../../io/terminal.ts'
 import { delay } from '../../io/timer.ts'
 import { withExactBytes } from '../../processes/exact-bytes.ts'
 import type { Launch } from '../../processes/root.ts'
-import { runChild } from './run-child.ts'
-import { pathWarning } from './run-file.ts'
-import { NotHad, tellWhyLost, waitForLock } from './run-lock.ts'
-import { holderName } from './run-name.ts'
-import { type RunFlags, type RunOptions, readRunFlags } from './run-options.ts'
+import { runChild } from './child.ts'
+import { pathWarning } from './file.ts'
+import { NotHad, tellWhyLost, waitForLock } from './lock.ts'
+import { holderName } from './name.ts'
+import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
 
 export interface RunRequest {
   readonly name: string

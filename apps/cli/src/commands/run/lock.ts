@@ -15,7 +15,7 @@ import { EXIT, ExitError } from '../../io/exit-code.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { after, delay } from '../../io/timer.ts'
 import { wordsOfTrouble } from '../../io/trouble.ts'
-import type { RunOptions } from './run-options.ts'
+import type { RunOptions } from './options.ts'
 
 /** How long the command looks for a node by default, in ms. */
 const PATIENCE_MS = 5_000

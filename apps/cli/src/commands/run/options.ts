@@ -6,7 +6,7 @@ import { parseDuration } from '../../io/duration.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
 import { assertName, shortName } from '../../io/given-name.ts'
 import { wholeNumber } from '../../io/whole-number.ts'
-import { realPathOf } from './run-file.ts'
+import { realPathOf } from './file.ts'
 
 /** The flags as text. */
 export interface RunFlags {

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { askedBefore, keptPorts } from '../src/processes/kept-ports.ts'
+import { askedBefore, keptPorts } from '../src/processes/saved-ports.ts'
 import { folderOfTest } from './folder.ts'
 
 async function occupy(port: number): Promise<Server> {

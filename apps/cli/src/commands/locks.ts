@@ -3,6 +3,7 @@ import type { Access } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
+import { awaitMembers } from '../io/trouble.ts'
 import { tellElsewhere, whileActing } from './find-locks.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
 import { byResourceAndQueue, formatLocks } from './locks-table.ts'
@@ -22,6 +23,7 @@ const pageSize = 1_000
 export async function locks({ access, terminal, flags }: LocksRequest): Promise<number> {
   const query = readLocksFlags(flags)
   await using cluster = await openCluster(access)
+  if (nodeOf(flags) !== undefined) await awaitMembers(cluster)
   let isPartial = false
   const onPartial = (): void => {
     isPartial = true
@@ -81,13 +83,17 @@ function noLocks({ resource, space }: LocksFlags): string {
 /** A node refuses a query for an unknown name, and any query while the members of the cluster change. */
 async function explain(error: unknown, cluster: Cluster, flags: LocksFlags): Promise<unknown> {
   if (!CallRefusedError.is(error)) return error
-  const { session, node = session?.slice(0, session.lastIndexOf('/')) } = flags
-  const { members } = await cluster.status()
-  const names = members.map((member) => member.node)
+  const node = nodeOf(flags)
+  const names = (await awaitMembers(cluster)).map((member) => member.node)
   if (node === undefined || names.includes(node)) {
     return new ExitError(error.message, { exitCode: EXIT.unavailable, cause: error })
   }
-  const flag = flags.node === undefined ? `--session ${session}` : `--node ${node}`
+  const flag = flags.node === undefined ? `--session ${flags.session}` : `--node ${node}`
   const sentence = `${flag}: no node is called ${node}; there are ${names.join(', ')}`
   return usageError(sentence, { cause: error })
+}
+
+/** The node that `--node` or `--session` names. */
+function nodeOf({ node, session }: LocksFlags): string | undefined {
+  return node ?? session?.slice(0, session.lastIndexOf('/'))
 }

@@ -6,9 +6,12 @@ import {
   wordsOf,
   wordsOfEvent,
 } from '@holdfast/lock-engine/script'
-import { formatTable } from '../io/table.ts'
 import { type Command, commands } from './commands.ts'
 import { eventTable } from './event-words.ts'
+
+const COLUMNS = 80
+/** A longer form gets a line of its own, so that the explanations keep half of the width. */
+const FORM_COLUMNS_MAX = 38
 
 /** The help on all commands, or on one. Throws a `Fault` for an unknown command. */
 export function helpText(name?: string): string {
@@ -18,7 +21,7 @@ export function helpText(name?: string): string {
   const expected = command.word === 'expect' ? Object.entries(eventTable).flatMap(eventHelp) : []
   return [
     usageOf(command),
-    `  ${command.about}`,
+    wrap('  ', command.about),
     ...(words.length === 0 ? [] : ['', formatRows([...words, ...expected])]),
   ].join('\n')
 }
@@ -37,21 +40,29 @@ function usageOf({ word, fields, isOfSession }: Command): string {
   const words = wordsOf(fields)
   const placed = words.filter(({ place }) => place !== undefined)
   const others = words.length > placed.length ? ' ...' : ''
-  const forms = placed.map((one) => (isNeeded(one) ? ` ${placeOf(one)}` : ` [${placeOf(one)}]`))
+  const forms = placed.map((one) => (isNeeded(one) ? ` ${one.kind.form}` : ` [${one.kind.form}]`))
   return `${isOfSession ? '[SESSION:] ' : ''}${word}${forms.join('')}${others}`
 }
 
 /** The form of a word in a line: `range=FROM-TO`, `no-queue`, `LOCK`. */
 function formOf(word: Word<unknown>): string {
-  if (word.place !== undefined) return placeOf(word)
+  if (word.place !== undefined) return word.kind.form
   return word.kind.form === '' ? word.word : `${word.word}=${word.kind.form}`
 }
 
-function placeOf({ kind }: Word<unknown>): string {
-  return kind.form
+/** Two columns: the forms, and their explanations. */
+function formatRows(rows: readonly (readonly string[])[]): string {
+  const lengths = rows.map(([form = '']) => form.length)
+  const width = Math.max(0, ...lengths.filter((length) => length <= FORM_COLUMNS_MAX))
+  const formatRow = ([form = '', about = '']: readonly string[]): string =>
+    form.length <= width
+      ? wrap(form.padEnd(width + 2), about)
+      : `${form}\n${wrap(' '.repeat(width + 2), about)}`
+  return rows.map(formatRow).join('\n')
 }
 
-function formatRows(rows: readonly (readonly string[])[]): string {
-  const [headings = [], ...rest] = rows
-  return formatTable(headings, rest, (line) => line)
+/** Puts the text behind `lead`, and breaks it into lines that begin in the same column. */
+function wrap(lead: string, text: string): string {
+  const lines = text.match(new RegExp(`\\S.{0,${COLUMNS - lead.length - 1}}(?= |$)|\\S+`, 'g')) ?? []
+  return lead + lines.join(`\n${' '.repeat(lead.length)}`)
 }

@@ -1,6 +1,7 @@
 import {
   ConnectError,
   createPortOpener,
+  type NodeStatus,
   openRawSession,
   type RawSession,
   type RawSessionOptions,
@@ -9,7 +10,8 @@ import {
 import { Fault, orRather } from '@holdfast/lock-engine/script'
 import type { Access } from '../access/access.ts'
 import { dialOptionsOf, openCluster } from '../access/open-cluster.ts'
-import { EXIT } from '../io/exit-code.ts'
+import { EXIT, ExitError } from '../io/exit-code.ts'
+import { awaitMembers } from '../io/trouble.ts'
 import { Hindrance } from './hindrance.ts'
 
 export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onEnd'> {
@@ -24,27 +26,30 @@ export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onE
 /** Opens a session. Rejects with a `Fault` when the node is unknown or does not answer. */
 export async function openSession(request: SessionRequest): Promise<RawSession> {
   const { access, name, node, ...callbacks } = request
-  try {
-    const addresses = node === undefined ? access.addresses : [await addressOf(node, request)]
-    const openPort = createPortOpener(addresses, dialOptionsOf(access))
-    return await openRawSession({ openPort, name, ...callbacks })
-  } catch (cause) {
-    if (!ConnectError.is(cause) && !SessionClosedError.is(cause)) throw cause
-    throw new Hindrance(cause.message, { exitCode: EXIT.unavailable, cause })
-  }
+  const addresses = node === undefined ? access.addresses : [await addressOf(node, request)]
+  const openPort = createPortOpener(addresses, dialOptionsOf(access))
+  return await openRawSession({ openPort, name, ...callbacks }).catch(rethrowForShell)
 }
 
 /** The nodes that hold locks. */
-export async function memberNames(access: Access, signal: AbortSignal): Promise<readonly string[]> {
-  await using cluster = await openCluster(access, { signal })
-  const { members } = await cluster.status()
-  return members.map(({ node }) => node)
+export async function membersOf(access: Access, signal: AbortSignal): Promise<NodeStatus['members']> {
+  try {
+    await using cluster = await openCluster(access, { signal })
+    return await awaitMembers(cluster, signal)
+  } catch (error) {
+    rethrowForShell(error)
+  }
+}
+
+/** A cluster that does not answer fails one line, and a dialogue goes on. */
+function rethrowForShell(cause: unknown): never {
+  if (!ConnectError.is(cause) && !SessionClosedError.is(cause) && !ExitError.is(cause)) throw cause
+  throw new Hindrance(cause.message, { exitCode: EXIT.unavailable, cause })
 }
 
 async function addressOf(node: string, { access, signal }: SessionRequest): Promise<string> {
   if (/^wss?:\/\//.test(node)) return node
-  await using cluster = await openCluster(access, { signal })
-  const { members } = await cluster.status()
+  const members = await membersOf(access, signal)
   const member = members.find((one) => one.node === node)
   if (member !== undefined) return member.address
   const names = members.map((one) => one.node)

@@ -22,7 +22,7 @@ import { helpText } from './help.ts'
 import { Hindrance } from './hindrance.ts'
 import { callOf, type Line, stepOf } from './interpret.ts'
 import { type ListenStep, listen, Unmet } from './listen.ts'
-import { memberNames, openSession } from './open-session.ts'
+import { membersOf, openSession } from './open-session.ts'
 import type { Output } from './output.ts'
 import { type SessionEntry, World } from './world.ts'
 
@@ -118,7 +118,7 @@ export class Shell {
    * needs no line.
    */
   assertAllTold(): void {
-    const heard = this.#buffer.kept.find(
+    const heard = this.#buffer.untaken.find(
       ({ of }) => this.#heardFrom(of).raw.ended?.reason !== 'asked',
     )
     if (heard === undefined) return
@@ -214,9 +214,9 @@ export class Shell {
     signal: AbortSignal,
   ): Promise<void> {
     const isSpread = node === undefined && sessions.length > 1
-    const nodes = isSpread ? await memberNames(this.#access, signal) : [node]
+    const nodes = isSpread ? await membersOf(this.#access, signal) : [{ node }]
     for (const [index, label] of sessions.entries()) {
-      await this.#open(label, nodes[index % nodes.length], signal)
+      await this.#open(label, nodes[index % nodes.length]?.node, signal)
     }
   }
 

@@ -2,6 +2,7 @@
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { EXIT } from './io/exit-code.ts'
+import { tellError } from './io/warning.ts'
 
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
 module.enableCompileCache?.()
@@ -10,10 +11,10 @@ try {
   // An old Node.js cannot even load the program.
   checkNodeVersion(process.versions.node)
 } catch (error) {
-  tell((error as Error).message, EXIT.internal, process.argv.includes('--json'))
+  tellError((error as Error).message, EXIT.internal, process.argv.includes('--json'))
   process.exit(EXIT.internal)
 }
-const { createProgram, judgeError, wantsJson } = await import('./program.ts')
+const { runProgram } = await import('./program.ts')
 
 // The reader of the output has gone, so the command ends without an error message. A node goes on without its log.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -24,27 +25,4 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // A full disk must not end `holdfast run`, because its lock would be free while the command runs on.
 process.stderr.on('error', () => undefined)
 
-const words = process.argv.slice(2)
-// `--json` is a flag of each command, and people also write it before the command.
-if (words[0] === '--json') words.unshift(...words.splice(1, 1))
-const program = await createProgram({
-  chosen: words[0],
-  command: fileURLToPath(import.meta.url),
-  onExitCode: (code) => {
-    process.exitCode = code
-  },
-})
-
-try {
-  await program.parseAsync(words, { from: 'user' })
-} catch (error) {
-  const json = wantsJson(program)
-  const { code, sentence } = judgeError(error, json)
-  if (sentence !== undefined) tell(sentence, code, json)
-  process.exitCode = code
-}
-
-function tell(message: string, exitCode: number, json: boolean): void {
-  const told = { message, event: 'error', exitCode }
-  process.stderr.write(json ? `${JSON.stringify(told)}\n` : `holdfast: ${message}\n`)
-}
+process.exitCode = await runProgram(process.argv.slice(2), fileURLToPath(import.meta.url))

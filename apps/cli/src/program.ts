@@ -9,7 +9,7 @@ import { addClusterCommands, addOperatorCommands } from './commands/operator-com
 import { addRun } from './commands/run/command.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
-import { warnOn } from './io/warning.ts'
+import { tellError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
 
 /** The options of `createProgram`. */
@@ -36,6 +36,24 @@ export async function createProgram(options: ProgramOptions): Promise<Command> {
   return program
 }
 
+/** Runs the command that the words name, and reports its error. Resolves with the exit code. */
+export async function runProgram(typed: readonly string[], command: string): Promise<number> {
+  const words = [...typed]
+  // `--json` is a flag of each command, and people also write it before the command.
+  if (words[0] === '--json') words.unshift(...words.splice(1, 1))
+  let exitCode: number = EXIT.ok
+  const onExitCode = (code: number): void => {
+    exitCode = code
+  }
+  const program = await createProgram({ chosen: words[0], command, onExitCode })
+  try {
+    await program.parseAsync(words, { from: 'user' })
+    return exitCode
+  } catch (error) {
+    return reportError(error, wantsJson(program))
+  }
+}
+
 /** All commands. `node` still lacks its flags. */
 export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   program: Command
@@ -47,7 +65,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
     .enablePositionalOptions()
     .exitOverride()
     .addHelpText('after', exitCodeHelp)
-  // `main.ts` reports errors to programs as objects.
+  // `runProgram` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
       if (json !== true && !wantsJson(program)) write(withoutValue(text))
@@ -132,9 +150,9 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
       ),
     )
     .option('--json', 'for programs: JSON on both streams')
-    .action(async ({ nodes, port, data, cluster = 'holdfast', timing, json }: UpFlags) => {
+    .action(async ({ nodes, port, data, cluster = 'holdfast', timing, json = false }: UpFlags) => {
       const ignored = ignoredVariables(process.env, [])
-      if (ignored !== undefined) warnOn(json === true)(ignored)
+      if (ignored !== undefined) warnOn(json)(ignored)
       assertNodesCanRun('up')
       const { up } = await import('./commands/up.ts')
       onExitCode(
@@ -145,7 +163,7 @@ function addUp(program: Command, command: string, onExitCode: OnExitCode): void 
           cluster,
           timing,
           command,
-          terminal: terminalFor(json === true ? { json } : {}),
+          terminal: terminalFor({ json }),
         }),
       )
     })
@@ -222,31 +240,31 @@ function addStory(program: Command, command: string, onExitCode: OnExitCode): vo
 }
 
 /** True when a command has `--json`, so that its errors are objects, too. */
-export function wantsJson({ commands, args }: Command): boolean {
+function wantsJson({ commands, args }: Command): boolean {
   // An unknown command has no options that could be read.
   if (commands.every((command) => command.name() !== args[0])) return args.includes('--json')
   return commands.some((command) => command.opts<GlobalOptions>().json === true)
 }
 
-/** The exit code and the message for an error. */
-export function judgeError(error: unknown, json: boolean): Judgement {
+/** Tells the user of an error. Returns the exit code. */
+function reportError(error: unknown, json: boolean): number {
   if (error instanceof CommanderError) {
-    if (error.exitCode === 0) return { code: EXIT.ok }
-    // Commander has told people already.
-    const said = withoutValue(error.message).replace(/^error: /, '')
-    return { code: EXIT.usage, ...(json ? { sentence: said } : {}) }
+    if (error.exitCode === 0) return EXIT.ok
+    // Without `--json`, the parser has written its error already.
+    if (json) tellError(withoutValue(error.message).replace(/^error: /, ''), EXIT.usage, json)
+    return EXIT.usage
   }
-  if (ExitError.is(error)) return { code: error.exitCode, sentence: error.message }
-  const code = error instanceof Error && 'code' in error ? error.code : undefined
-  const sentence = error instanceof Error ? error.message : String(error)
-  if (code === 'connect-failed' || code === 'session-closed' || code === 'call-refused') {
-    return { code: EXIT.unavailable, sentence }
-  }
-  const stack = error instanceof Error ? (error.stack ?? sentence) : sentence
-  return { code: EXIT.internal, sentence: stack }
+  const { message, exitCode } = asExitError(error)
+  tellError(message, exitCode, json)
+  return exitCode
 }
 
-interface Judgement {
-  readonly code: number
-  readonly sentence?: string
+function asExitError(error: unknown): ExitError {
+  if (ExitError.is(error)) return error
+  if (!(error instanceof Error)) return new ExitError(String(error), { exitCode: EXIT.internal })
+  const code = 'code' in error ? error.code : undefined
+  if (code === 'connect-failed' || code === 'session-closed' || code === 'call-refused') {
+    return new ExitError(error.message, { exitCode: EXIT.unavailable })
+  }
+  return new ExitError(error.stack ?? error.message, { exitCode: EXIT.internal })
 }

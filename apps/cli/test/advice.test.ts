@@ -1,7 +1,8 @@
 import type { NodeStatus } from '@holdfast/client'
 import pc from 'picocolors'
 import { expect, test } from 'vitest'
-import { adviceOf, isGranting } from '../src/commands/members.ts'
+import { isGranting } from '../src/commands/members.ts'
+import { adviceOf } from '../src/io/format-status.ts'
 
 function statusWith(...states: readonly ('member' | 'drained')[]): NodeStatus {
   const members = states.map((state, id) => ({

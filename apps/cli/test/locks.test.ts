@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest'
+import { holdfast } from './in-process.ts'
 import { startPlayCluster } from './play-cluster.ts'
 
 const cluster = await startPlayCluster({ nodes: 2 })
@@ -23,7 +24,7 @@ await one.openLockspace('größe', { attributes: { valueBytes: 8 } })
 
 /** The rows that it prints, without headings, blanks and what changes from run to run. */
 async function rows(...args: readonly string[]): Promise<readonly string[]> {
-  const { code, stdout, stderr } = await cluster.holdfast(['locks', ...args]).ended
+  const { code, stdout, stderr } = await holdfast('locks', ...args)
   expect([code, stderr]).toEqual([0, ''])
   const [, ...lines] = stdout.trimEnd().split('\n')
   return lines.map((line) =>
@@ -89,7 +90,7 @@ test('locks leaves none out, however many there are', async () => {
     many.enqueue({ name: `${index}`, mode: 'NL' }),
   )
   await Promise.all(calls.map(({ completion }) => completion))
-  const { code, stdout } = await cluster.holdfast(['locks', '--space', 'many', '--json']).ended
+  const { code, stdout } = await holdfast('locks', '--space', 'many', '--json')
   const pages = stdout
     .trim()
     .split('\n')
@@ -106,13 +107,12 @@ test('locks marks what is kept, and tells programs of it', async () => {
   expect(await rows('--space', 'shop')).toEqual([
     expect.stringMatching(/^shop\/catalogue .* granted EX .* \(kept\) T PROGRAM$/),
   ])
-  const { stdout } = await cluster.holdfast(['locks', '--space', 'shop', '--json']).ended
+  const { stdout } = await holdfast('locks', '--space', 'shop', '--json')
   expect(JSON.parse(stdout).locks).toMatchObject([{ granted: 'EX', kept: true }])
 })
 
 test('locks tells programs, page by page', async () => {
-  const { stdout } = await cluster.holdfast(['locks', '--resource', 'busy', '--blockers', '--json'])
-    .ended
+  const { stdout } = await holdfast('locks', '--resource', 'busy', '--blockers', '--json')
   const { locks } = JSON.parse(stdout)
   expect(locks).toMatchObject([
     {
@@ -139,16 +139,16 @@ const wrongCalls: readonly (readonly [readonly string[], string])[] = [
 ]
 
 test.each(wrongCalls)('locks %j ends with 64 and one sentence', async (args, sentence) => {
-  const { code, stdout, stderr } = await cluster.holdfast(['locks', ...args]).ended
+  const { code, stdout, stderr } = await holdfast('locks', ...args)
   expect([code, stdout]).toEqual([64, ''])
   expect(stderr).toContain(sentence)
   expect(stderr.trim().split('\n')).toHaveLength(1)
 })
 
 test('locks says that there are none, and where', async () => {
-  const none = await cluster.holdfast(['locks', '--resource', 'nothing']).ended
+  const none = await holdfast('locks', '--resource', 'nothing')
   expect([none.code, none.stdout]).toEqual([0, 'no locks on default/nothing\n'])
-  const empty = await cluster.holdfast(['locks', '--space', 'empty']).ended
+  const empty = await holdfast('locks', '--space', 'empty')
   expect([empty.code, empty.stdout]).toEqual([0, 'no locks in empty\n'])
 })
 
@@ -159,9 +159,31 @@ const broken: readonly (readonly [readonly string[], number])[] = [
 ]
 
 test.each(broken)('%j tells programs what is wrong as an object', async (args, exitCode) => {
-  const { code, stderr } = await cluster.holdfast([...args, '--json']).ended
+  const { code, stderr } = await holdfast(...args, '--json')
   expect([code, JSON.parse(stderr)]).toEqual([
     exitCode,
     { message: expect.any(String), event: 'error', exitCode },
   ])
+})
+
+test('an unknown command with --json is reported as an object', async () => {
+  const { stderr, code } = await holdfast('frob', '--json')
+  const message = "unknown command 'frob'"
+  expect(JSON.parse(stderr)).toEqual({ event: 'error', message, exitCode: code })
+})
+
+test('an unknown flag is shown without its value', async () => {
+  for (const flags of [[], ['--json']]) {
+    const { stderr } = await holdfast('status', ...flags, "--peer-tokn=a='secret")
+    expect(stderr).toContain("unknown option '--peer-tokn'")
+    expect(stderr).not.toContain('secret')
+  }
+})
+
+test('the locks of the lockspace are completed, but no name that a shell would run', async () => {
+  await orders.acquire('paper')
+  for (const name of ['paß:1', 'pa$(date)', 'other']) await one.lockspace('jobs').acquire(name)
+  // On a busy machine the command may give up, as it must not hold up the shell.
+  const complete = () => cluster.holdfast(['complete', '--', 'show', '--space', 'jobs', 'pa']).ended
+  await expect.poll(complete).toMatchObject({ stdout: 'paß:1\n:4\n' })
 })

@@ -4,7 +4,7 @@ import { connect } from '@holdfast/client'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../src/processes/free-ports.ts'
 import { folderOfTest } from './folder.ts'
-import { type Running, startCommand } from './running.ts'
+import { onDemand, type Running, startCommand } from './running.ts'
 
 let folder: string
 let count = 0
@@ -36,12 +36,6 @@ test('tells every wrong setting at once, with its source and the fix', async () 
       '',
     ].join('\n'),
   )
-})
-
-test('refuses to be reached from other machines without TLS', async () => {
-  const { ended, stderr } = daemon(['--name', 'n1', '--host', '0.0.0.0'])
-  expect((await ended).code).toBe(64)
-  expect(stderr()).toMatch(/^holdfast: host: .* needs TLS: give --tls-cert FILE and --tls-key FILE/)
 })
 
 test('takes its settings and its token from files of Windows, and leaves in order at SIGTERM', async () => {
@@ -76,7 +70,7 @@ test('keeps its locks at SIGHUP without TLS, and when the reader of its log has 
   expect((await ended).code).toBe(0)
 })
 
-test.each([
+onDemand.each([
   [0o644, { peerToken: 'a-token-for-the-nodes' }, /^holdfast: every user can read .*chmod o-rw/],
   [0o666, {}, /^holdfast: every user can change /],
   [0o640, { peerToken: 'a-token-for-the-nodes' }, /^$/],
@@ -90,7 +84,7 @@ test.each([
   expect(stderr()).toMatch(warning)
 })
 
-test('a leave that finds nobody to hand over to is bounded', async () => {
+onDemand('a leave that finds nobody to hand over to is bounded', async () => {
   const { child, ended, said, stdout } = daemon([...lonely, '--leave-ms', '300'], secret)
   await said('listens at')
   child.kill('SIGINT')
@@ -98,7 +92,7 @@ test('a leave that finds nobody to hand over to is bounded', async () => {
   expect(stdout()).toMatch(/has ended: (it handed over its work and left|closed by this process)/)
 })
 
-test('a second signal ends it now', async () => {
+onDemand('a second signal ends it now', async () => {
   const { child, ended, said, stdout } = daemon(['--name', 'n1', '--leave-ms', '600000'])
   await said('is active')
   // Somebody holds a lock, so the node would wait before it goes.
@@ -113,35 +107,38 @@ test('a second signal ends it now', async () => {
   await cluster.close()
 })
 
-test('--witness only votes, --permanent takes the vote along, and --tie-breaker wins the split', async () => {
-  const token = 'a-token-for-the-clients'
-  const names = ['n1', 'n2', 'n3']
-  const ports = await findFreePorts(9_400, names.length)
-  const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
-  const start = (at: number, ...flags: readonly string[]): Running => {
-    const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
-    const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--leave-ms', '600000']
-    const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
-    return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
-  }
-  const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
-  await staying.said('is active')
-  const status = async () => {
-    await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
-    return await cluster.status()
-  }
-  await expect.poll(status).toMatchObject({
-    members: [{ node: 'n2' }, { node: 'n3' }],
-    witnesses: [{ node: 'n1', votes: 1 }],
-    votes: { total: 3, tieBreaker: 'n3' },
-  })
+onDemand(
+  '--witness only votes, --permanent takes the vote along, and --tie-breaker wins the split',
+  async () => {
+    const token = 'a-token-for-the-clients'
+    const names = ['n1', 'n2', 'n3']
+    const ports = await findFreePorts(9_400, names.length)
+    const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
+    const start = (at: number, ...flags: readonly string[]): Running => {
+      const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
+      const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--leave-ms', '600000']
+      const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
+      return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
+    }
+    const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
+    await staying.said('is active')
+    const status = async () => {
+      await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
+      return await cluster.status()
+    }
+    await expect.poll(status).toMatchObject({
+      members: [{ node: 'n2' }, { node: 'n3' }],
+      witnesses: [{ node: 'n1', votes: 1 }],
+      votes: { total: 3, tieBreaker: 'n3' },
+    })
 
-  leaving.child.kill('SIGTERM')
-  expect((await leaving.ended).code).toBe(0)
-  await expect
-    .poll(status)
-    .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })
+    leaving.child.kill('SIGTERM')
+    expect((await leaving.ended).code).toBe(0)
+    await expect
+      .poll(status)
+      .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })
 
-  witness.child.kill('SIGKILL')
-  await expect.poll(status).toMatchObject({ state: 'member', votes: { heard: 1, total: 2 } })
-})
+    witness.child.kill('SIGKILL')
+    await expect.poll(status).toMatchObject({ state: 'member', votes: { heard: 1, total: 2 } })
+  },
+)

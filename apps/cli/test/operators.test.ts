@@ -1,17 +1,16 @@
 import { hostname, userInfo } from 'node:os'
 import type { Cluster, SessionReport } from '@holdfast/client'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { drain } from '../src/commands/drain.ts'
 import type { Terminal } from '../src/io/terminal.ts'
+import { holdfast } from './in-process.ts'
 import { startPlayCluster } from './play-cluster.ts'
 import { runLines } from './run-lines.ts'
-import { command, type Ended, SOURCE } from './running.ts'
+import { command, type Ended, onDemand, SOURCE } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 const other = await cluster.connect(1)
 afterAll(() => other.close())
-
-const holdfast = (...args: readonly string[]): Promise<Ended> => cluster.holdfast(args).ended
 
 /** The objects of a stream. Throws for a line that is no JSON. */
 function objectsOf(text: string): readonly unknown[] {
@@ -36,16 +35,8 @@ async function program(
   name: string,
   ...flags: readonly string[]
 ): Promise<{ readonly pid: number; readonly ended: Promise<Ended> }> {
-  const script = 'console.log("works"); setInterval(() => {}, 1000)'
-  const { child, ended, said } = cluster.holdfast([
-    'run',
-    ...flags,
-    name,
-    '--',
-    process.execPath,
-    '-e',
-    script,
-  ])
+  const work = ['sh', '-c', 'echo works; exec sleep 600']
+  const { child, ended, said } = cluster.holdfast(['run', ...flags, name, ...work])
   await said('works')
   return { pid: child.pid ?? 0, ended }
 }
@@ -56,13 +47,13 @@ describe('a lock', () => {
     const { pid, ended } = await program('payroll', '--json', '-v', '--address', first)
     const ledger = await other.lockspace('default').acquire('ledger')
     const waiting = other.lockspace('default').enqueue({ name: 'payroll', mode: 'EX' })
-    const words = new RegExp(String.raw`node on \S+ \(pid ${pid}\)`)
+    const words = new RegExp(String.raw`sh on \S+ \(pid ${pid}\)`)
     expect((await holdfast('locks', '--resource', 'payroll')).stdout).toMatch(words)
     expect((await holdfast('sessions')).stdout).toMatch(
-      new RegExp(`node +\\S+ +${pid} .* 1 +0$`, 'm'),
+      new RegExp(`sh +\\S+ +${pid} .* 1 +0$`, 'm'),
     )
     const shown = await holdfast('show', 'payroll')
-    expect(shown.stdout).toMatch(/^default\/payroll is held by\n {2}node on .*\nand wanted by\n/)
+    expect(shown.stdout).toMatch(/^default\/payroll is held by\n {2}sh on .*\nand wanted by\n/)
     const why = await holdfast('why', 'ledger')
     expect(why.stdout).toMatch(
       /^default\/ledger is held by .*\n.* waits itself, for EX on default\/payroll/,
@@ -71,10 +62,10 @@ describe('a lock', () => {
     expect(why.stdout).toMatch(/waits for no lock.*\nIf it hangs: holdfast end-session n\d\/\d+$/m)
     const { steps, isCircle } = JSON.parse((await holdfast('why', 'ledger', '--json')).stdout)
     expect([steps.length, isCircle]).toEqual([2, false])
-    expect(steps[1].holder.program).toMatchObject({ name: 'node', pid })
+    expect(steps[1].holder.program).toMatchObject({ name: 'sh', pid })
     await expect
       .poll(() => logged('session-opened'))
-      .toContainEqual(expect.stringContaining(`for node on ${hostname()} (pid ${pid})`))
+      .toContainEqual(expect.stringContaining(`for sh on ${hostname()} (pid ${pid})`))
     // This program has one address, so it has tried out the other nodes.
     expect(logged('session-opened')).not.toContainEqual(expect.stringContaining('for client-'))
     const [watched, seen, status] = await Promise.all([
@@ -116,8 +107,8 @@ describe('a lock', () => {
     const { code, stderr } = await ended
     const told = `lost: revoked .*${userInfo().username} on ${hostname()} .*it hangs`
     expect([code, stderr]).toEqual([76, expect.stringMatching(told)])
-    const record = `from node on .*${userInfo().username} on ${hostname()} .*it hangs`
-    await expect.poll(() => logged('revoked')).toContainEqual(expect.stringMatching(record))
+    const logLine = `from sh on .*${userInfo().username} on ${hostname()} .*it hangs`
+    await expect.poll(() => logged('revoked')).toContainEqual(expect.stringMatching(logLine))
     await using lock = await next
     expect(lock.token).toBeGreaterThan(BigInt(before.token))
     expect((await holdfast('release', 'nobody-has-it', '--force')).stderr).toBe(
@@ -126,13 +117,13 @@ describe('a lock', () => {
   })
 })
 
-test('the chain goes on through runs inside of a run', async () => {
+onDemand('the chain goes on through runs inside of a run', async () => {
   const inner = await other.lockspace('default').acquire('inner')
   const run = [process.execPath, SOURCE, command, 'run']
-  const outer = holdfast('run', 'outer', ...run, 'middle', ...run, 'inner', 'true')
+  const outer = cluster.holdfast(['run', 'outer', ...run, 'middle', ...run, 'inner', 'true']).ended
   const wait = String.raw`Its command, true under run \d+ on .* waits for EX on default/inner .*`
   await expect
-    .poll(async () => (await holdfast('why', 'outer')).stdout, { timeout: 30_000 })
+    .poll(async () => (await holdfast('why', 'outer')).stdout)
     .toMatch(new RegExp(`${wait}\ndefault/inner is held by .*pid ${process.pid}`))
   await inner.unlock()
   expect((await outer).code).toBe(0)
@@ -187,8 +178,7 @@ test('a program with a second session is counted once, and keeps its lock when t
   }
   await expect.poll(async () => (await sessionsOf()).length).toBe(2)
   expect((await sessionsOf()).map(({ held }) => held).toSorted()).toEqual([0, 1])
-  // The other program is this test.
-  expect((await holdfast('status')).stdout).toContain('Programs: 2; locks held: 1, waited for: 0.')
+  expect((await holdfast('status')).stdout).toContain('Programs: 1; locks held: 1, waited for: 0.')
   const [second = '', first] = (await sessionsOf())
     .toSorted((a, b) => a.held - b.held)
     .map(({ node, session }) => `${node}/${session}`)
@@ -228,11 +218,8 @@ test('a node is not called drained by a node that has lost its majority meanwhil
 })
 
 test('end-session tells the program, frees its locks, and asks before', async () => {
-  const { pid, ended } = await program('hangs')
-  const { sessions } = JSON.parse((await holdfast('sessions', '--json')).stdout)
-  const { node, session } = sessions.find((one: { program: object }) =>
-    Object.values(one.program).includes(pid),
-  )
+  const { ended } = await program('hangs')
+  const [{ node, session }] = JSON.parse((await holdfast('show', 'hangs', '--json')).stdout).locks
   const asked = await holdfast('end-session', `${node}/${session}`)
   expect([asked.code, asked.stderr]).toEqual([
     64,
@@ -247,11 +234,65 @@ test('end-session tells the program, frees its locks, and asks before', async ()
   expect((await holdfast('end-session', `${node}/${session}`, '--yes')).code).toBe(64)
 })
 
+test('`why` tells a program that waits from one that holds', async () => {
+  await using reader = await cluster.connect()
+  await using writer = await cluster.connect()
+  await reader.lockspace('default').acquire('pages', { mode: 'PR' })
+  writer.lockspace('default').enqueue({ name: 'pages', mode: 'EX' })
+  await writer.lockspace('default').whoHas('pages')
+  reader.lockspace('default').enqueue({ name: 'pages', mode: 'PR', alone: true })
+  await reader.lockspace('default').whoHas('pages')
+  const { stdout } = await holdfast('why', 'pages')
+  expect(stdout).toMatch(
+    /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a circle/,
+  )
+  expect(stdout).not.toContain('undefined')
+})
+
+/** Asks n1 until it says so. */
+function membersSay(words: RegExp) {
+  const ask = async () => {
+    const ended = await holdfast('members', '--address', cluster.addressOf('n1'))
+    expect(ended.stdout).toMatch(words)
+    return ended
+  }
+  return vi.waitFor(ask, { timeout: 300_000, interval: 200 })
+}
+
+test('members shows who leads, what was ordered, and who is away', async () => {
+  const well = await membersSay(/3 of 3 votes heard, 2 needed/)
+  expect(well.code).toBe(0)
+  expect(well.stdout).toMatch(/^n1#1 +1 +member, leads +1 +ws:/m)
+  expect(well.stdout).toMatch(/asked n1, which is member and runs release \d+\.\d+/)
+  await membersSay(/RELEASE(\nn\d#.* \d+\.\d+\.\d+\S*){3}\n/)
+  expect(well.stdout).not.toMatch(/granted|spared/)
+
+  const orders = [
+    ['voters', '7', 'at most 7 nodes vote'],
+    ['tie-breaker', 'n2', 'ties go to n2'],
+  ]
+  for (const [name = '', word = '', told = ''] of orders) {
+    expect(await holdfast(name, word)).toMatchObject({ code: 0 })
+    await membersSay(new RegExp(told))
+  }
+  const refused = await holdfast('tie-breaker', 'n9')
+  expect(refused.code).toBe(64)
+  expect(refused.stderr).toContain('n9 is no member of the cluster: start it first')
+
+  cluster.nodes.get('n3')?.kill('SIGKILL')
+  const weak = await membersSay(/^n3 +away +1 +ws:/m)
+  expect(weak.code).toBe(0)
+  expect(weak.stdout).toMatch(/^n3: .*ECONNREFUSED/m)
+  expect(weak.stdout).toContain('No other voter can be spared')
+})
+
 test('without a majority each command says so, and what helps', async () => {
-  expect((await holdfast('status')).stdout).toMatch(/^No other voter can be spared|^All is well/)
-  const running = await program('running')
-  for (const name of ['n2', 'n3']) cluster.nodes.get(name)?.kill('SIGKILL')
-  await expect.poll(async () => (await holdfast('status')).code).toBe(69)
+  expect((await holdfast('status')).stdout).toContain('No other voter can be spared')
+  const running = await program('running', '--address', cluster.addressOf('n1'))
+  cluster.nodes.get('n2')?.kill('SIGKILL')
+  const frozen = await membersSay(/Nothing is granted here/)
+  expect(frozen.stdout).toContain('n1 hears 1 of 3 votes, and 2 are needed; it misses n2 and n3')
+  expect(frozen.stdout).toContain('To help: start n2 or n3 again')
   const calls = [
     'status',
     'sessions',
@@ -280,7 +321,7 @@ test('without a majority each command says so, and what helps', async () => {
   expect(complaints).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /)
 })
 
-test('watch goes on while no node answers', async () => {
+onDemand('watch goes on while no node answers', async () => {
   const { child, ended, said } = cluster.holdfast(['watch', '--every', '100ms'])
   await said('1 of 3 votes')
   await cluster.endNode('n1', 'SIGKILL')
@@ -290,19 +331,4 @@ test('watch goes on while no node answers', async () => {
   await said('2 of 3 votes')
   child.kill()
   await ended
-})
-
-test('`why` tells a program that waits from one that holds', async () => {
-  await using reader = await cluster.connect()
-  await using writer = await cluster.connect()
-  await reader.lockspace('default').acquire('pages', { mode: 'PR' })
-  writer.lockspace('default').enqueue({ name: 'pages', mode: 'EX' })
-  await writer.lockspace('default').whoHas('pages')
-  reader.lockspace('default').enqueue({ name: 'pages', mode: 'PR', alone: true })
-  await reader.lockspace('default').whoHas('pages')
-  const { stdout } = await holdfast('why', 'pages')
-  expect(stdout).toMatch(
-    /is held by .*, in PR .*\n.*waits itself.*\n.*is wanted first by .*, in EX .*\n.*a circle/,
-  )
-  expect(stdout).not.toContain('undefined')
 })

@@ -9,7 +9,7 @@ import { type ConnectOptions, connect } from '@holdfast/client'
 import { afterAll } from 'vitest'
 import type { Access } from '../src/access/access.ts'
 import { findFreePorts } from '../src/processes/free-ports.ts'
-import { LocalCluster, type NodeNews, type NodeProcess } from '../src/processes/local-cluster.ts'
+import { LocalCluster, type LogLine, type NodeProcess } from '../src/processes/local-cluster.ts'
 import { command, type Running, SOURCE, watch } from './running.ts'
 
 export interface PlayOptions {
@@ -20,9 +20,10 @@ export interface PlayOptions {
   readonly founders?: number
 }
 
-/** Starts a cluster of real processes for one test file. It ends with the tests of the file. */
+/** Starts a cluster of real processes for one test file. Commands in this process find it, too. */
 export async function startPlayCluster(options: PlayOptions) {
   const cluster = await launchPlayCluster(options)
+  Object.assign(process.env, cluster.variables)
   afterAll(() => cluster[Symbol.asyncDispose]())
   return cluster
 }
@@ -43,7 +44,7 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     timing: 'default',
     moreFlags,
   })
-  const { names, clientToken, household } = local
+  const { names, clientToken, children } = local
   const addressOf = (name: string): string => local.addressOf(name)
   const members = names.slice(0, founders)
   const addresses = members.map(addressOf)
@@ -60,9 +61,8 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     return [`--peers=${peers.join()}`, '--voters-max=7', ...(members.includes(name) ? [] : later)]
   }
   const started = new Map<string, NodeProcess>()
-  const log: NodeNews[] = []
-  const environment = {
-    ...process.env,
+  const log: LogLine[] = []
+  const variables = {
     HOLDFAST_ADDRESS: addresses.join(','),
     HOLDFAST_CLUSTER: 'play',
     HOLDFAST_CLIENT_TOKEN: clientToken,
@@ -74,16 +74,22 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     file = process.execPath,
   ): Running => {
     const child = spawn(file, args, {
-      env: { ...environment, ...more },
+      env: { ...process.env, ...variables, ...more },
       stdio: ['pipe', 'pipe', 'pipe'],
     })
-    household.add(child)
+    children.add(child)
     return watch(child)
+  }
+
+  async function statusOf(name: string) {
+    await using one = await connect(addressOf(name), { cluster: 'play', token: clientToken })
+    return await one.status()
   }
 
   const cluster = {
     /** Where a node keeps its state. */
     dataDir: (name: string) => local.folderOf(name),
+    variables,
     addresses,
     addressOf,
     /** The members, for a test that changes them. */
@@ -133,25 +139,17 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     async gathered(expected: readonly string[]): Promise<void> {
       for (;;) {
         const statuses = await Promise.all(
-          expected.map(async (name) => {
-            try {
-              const address = local.addressOf(name)
-              await using one = await connect(address, { cluster: 'play', token: clientToken })
-              return await one.status()
-            } catch {
-              return undefined
-            }
-          }),
+          expected.map((name) => statusOf(name).catch(() => undefined)),
         )
         const [first] = statuses
         const isOne = statuses.every((status) => status?.active && status.epoch === first?.epoch)
         const found = first?.members.map(({ node }) => node).toSorted()
         if (isOne && found?.join() === expected.toSorted().join()) return
-        await delay(50)
+        await delay(200)
       }
     },
     async [Symbol.asyncDispose](): Promise<void> {
-      await household.endAll()
+      await children.endAll()
       await rm(folder, { recursive: true, force: true })
     },
   }

@@ -1,4 +1,7 @@
 /** Plays a scenario whose `#!` remarks change the cluster. `scenarios/README.md` of the lock engine lists them. */
+import { globSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import type { Cluster } from '@holdfast/client'
 import { expect, vi } from 'vitest'
 import { openCluster } from '../src/access/open-cluster.ts'
@@ -112,3 +115,19 @@ function lastEventsAt(node: string, { sessions }: World, isLeaving: boolean): re
       `${label}: closed`,
     ])
 }
+
+function read(pattern: string) {
+  const paths = globSync(fileURLToPath(new URL(pattern, import.meta.url)))
+  return paths.map((path) => ({
+    file: basename(path),
+    lines: readFileSync(path, 'utf8').split('\n'),
+  }))
+}
+
+export const scenarioFolder = '../../../packages/lock-engine/scenarios'
+export const scenarios = [...read(`${scenarioFolder}/*.hold`), ...read('../examples/*.hold')]
+
+export const has = ({ lines }: Scenario, form: RegExp): boolean =>
+  lines.some((line) => form.test(line))
+/** The scenarios that leave the members of the cluster as they are. */
+export const usual = scenarios.filter((one) => !has(one, /^#! (kill |live on demand$)/))

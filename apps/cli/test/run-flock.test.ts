@@ -7,9 +7,9 @@ import { readGivenName, shortName } from '../src/io/given-name.ts'
 import { createProgram } from '../src/program.ts'
 import { folderOfTest } from './folder.ts'
 import { startPlayCluster } from './play-cluster.ts'
-import { command, SOURCE } from './running.ts'
+import { command, isOnDemand, SOURCE } from './running.ts'
 
-const cluster = await startPlayCluster({ nodes: 1 })
+const cluster = isOnDemand ? await startPlayCluster({ nodes: 1 }) : undefined
 const hasFlock = `${spawnSync('flock', ['-V']).stdout}`.includes('util-linux')
 const holdfast = `${process.execPath} ${SOURCE} ${command} run --file`
 
@@ -19,7 +19,7 @@ async function play(locker: string, line: string): Promise<string> {
   return stdout.trim().split(/\s+/).join(' ')
 }
 
-test.runIf(process.platform === 'linux').each([
+test.runIf(isOnDemand && process.platform === 'linux').each([
   ['a real-time signal', `$L f sh -c 'kill -35 $$'`, '163'],
   ['two paths of a file', 'mkdir -p a/b; ln -s a/b l; $L a/f $L -nE7 -w9 l/../f true', '7'],
   ['a long path', 'd=$(printf %0200d/%0200d 0 0); mkdir -p $d; $L $d/f $L -n $d/g ls $d', 'f g 0'],
@@ -38,7 +38,7 @@ test.runIf(process.platform === 'linux').each([
 const BLIND = 'setpriv --bounding-set -sys_ptrace'
 const OTHER = 'setpriv --reuid 65534'
 
-test.runIf(spawnSync('sh', ['-c', `${BLIND} ${OTHER} true`]).status === 0)(
+test.runIf(isOnDemand && spawnSync('sh', ['-c', `${BLIND} ${OTHER} true`]).status === 0)(
   'a real-time signal to a process of another user (needs root and setpriv)',
   async () => {
     expect(await play(holdfast, `${BLIND} $L f ${OTHER} sh -c 'kill -40 $$'`)).toBe('168')

@@ -1,9 +1,15 @@
 /** Processes whose output a test follows. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { test } from 'vitest'
+import { listProcesses } from '../src/processes/process-list.ts'
 
 export const command: string = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 export const SOURCE = '--conditions=@holdfast/source'
+
+export const isOnDemand = process.env['MODE'] === 'on-demand'
+/** A test that takes many processes or long waits. `pnpm scenarios` runs it. */
+export const onDemand = test.runIf(isOnDemand)
 
 /** How a process ended, and all that it said. */
 export interface Ended {
@@ -61,11 +67,10 @@ export function watch(child: ChildProcess): Running {
   }
 }
 
-/** True while the process exists, stopped or not. */
-export function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch {
-    return false
-  }
+/** The number of a process that the command says in its first line. */
+export async function pidSaid(running: Running): Promise<number> {
+  await running.said('\n')
+  return Number.parseInt(running.stdout(), 10)
 }
+
+export const isRunning = (sought: number) => listProcesses().some(({ pid }) => pid === sought)

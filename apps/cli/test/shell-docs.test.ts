@@ -7,7 +7,10 @@ import { helpText } from '../src/shell/help.ts'
 
 const page = await readFile(new URL('../../docs/shell.md', import.meta.url), 'utf8')
 const lineWith = (text, ...parts) =>
-  text.split('\n').find((line) => parts.every((part) => line.includes(part)))
+  text
+    .replaceAll(/\n {3,}/g, ' ')
+    .split('\n')
+    .find((line) => parts.every((part) => line.includes(part)))
 
 describe('the help, to which the page leaves the grammar', () => {
   test.each(commands)('explains $word and each of its words', ({ word, about, fields }) => {
@@ -16,6 +19,13 @@ describe('the help, to which the page leaves the grammar', () => {
       const form = one.place === undefined ? one.word : one.kind.form
       expect(lineWith(helpText(word), form, one.about), one.word).toBeDefined()
     }
+  })
+
+  test('fits 80 columns', () => {
+    const lines = [undefined, ...commands.map(({ word }) => word)].flatMap((word) =>
+      helpText(word).split('\n'),
+    )
+    expect(lines.filter((line) => line.length > 80)).toEqual([])
   })
 
   test('explains each word of each event', () => {

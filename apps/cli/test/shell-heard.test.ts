@@ -1,11 +1,11 @@
 import type { RawSession } from '@holdfast/client'
 import { anyNames, compare, hear, isAllMet, writeHeard } from '@holdfast/lock-engine/script'
 import { describe, expect, test } from 'vitest'
-import { completeLine } from '../src/shell/complete.ts'
-import { eventTable, type HeardEvent } from '../src/shell/event-words.ts'
-import { EventBuffer, type Heard } from '../src/shell/event-buffer.ts'
-import { listen, Unmet } from '../src/shell/listen.ts'
 import { formatComparison } from '../src/shell/comparison.ts'
+import { completeLine } from '../src/shell/complete.ts'
+import { EventBuffer, type Heard } from '../src/shell/event-buffer.ts'
+import { eventTable, type HeardEvent } from '../src/shell/event-words.ts'
+import { listen, Unmet } from '../src/shell/listen.ts'
 import { type SessionEntry, World } from '../src/shell/world.ts'
 
 const names = { ...anyNames, lockName: (number: number) => `l${number}` }

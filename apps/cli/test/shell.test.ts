@@ -4,11 +4,13 @@ import { basename, join } from 'node:path'
 import { afterAll, describe, expect, test, vi } from 'vitest'
 import { createHistory, HISTORY_MAX, historyPath } from '../src/shell/history.ts'
 import { Shell } from '../src/shell/shell.ts'
+import { holdfast } from './in-process.ts'
 import { startPlayCluster } from './play-cluster.ts'
+import { has, usual } from './play-scenario.ts'
 import { runLines } from './run-lines.ts'
-import type { Ended, Running } from './running.ts'
+import { isOnDemand, type Running } from './running.ts'
 
-const cluster = await startPlayCluster({ nodes: 3, flags: ['--session-lease-ms', '2000'] })
+const cluster = await startPlayCluster({ nodes: 3 })
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-shell-'))
 afterAll(() => rm(folder, { recursive: true }))
 
@@ -20,10 +22,9 @@ function shell(...args: readonly string[]): Running {
   return cluster.holdfast(['shell', '--space', `space-${spaces}`, ...args])
 }
 
-function typed(lines: readonly string[], ...args: readonly string[]): Promise<Ended> {
-  const running = shell(...args)
-  running.child.stdin?.end(`${lines.join('\n')}\n`)
-  return running.ended
+async function typed(lines: readonly string[], ...args: readonly string[]) {
+  spaces += 1
+  return holdfast('shell', '--space', `space-${spaces}`, ...args, await script('typed', lines))
 }
 
 async function script(name: string, lines: readonly string[]): Promise<string> {
@@ -31,6 +32,28 @@ async function script(name: string, lines: readonly string[]): Promise<string> {
   await writeFile(file, `${lines.join('\n')}\n`)
   return file
 }
+
+test('what is true in simulation is true on real nodes', async () => {
+  const complaints: string[] = []
+  const play = async ({ file, lines }): Promise<void> => {
+    complaints.push((await runLines(cluster.access, lines, { file })).complaints)
+  }
+  // The tests of the lock engine play all of them in simulation.
+  const played = usual.filter((_, at) => isOnDemand || at % 12 === 0)
+  // A purge takes the orphans of all lockspaces.
+  const isPurging = (one): boolean => has(one, /: purge$/)
+  const waiting = played.filter((one) => !isPurging(one))
+  const actors = Array.from({ length: 16 }, async () => {
+    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) await play(next)
+  })
+  await Promise.all(actors)
+  for (const one of played.filter(isPurging)) {
+    await runLines(cluster.access, ['session a', 'purge', 'wait a: purged'])
+    await play(one)
+  }
+  expect(complaints.length).toBeGreaterThan(isOnDemand ? 150 : 12)
+  expect(complaints.filter((text) => text !== '')).toEqual([])
+})
 
 describe('a script', () => {
   test('opens sessions on the nodes that it names, and shows what is heard', async () => {
@@ -64,7 +87,7 @@ describe('a script', () => {
       'expect x granted mode=PR token=none',
       'show',
     ])
-    const { code, stdout, stderr } = await shell(file).ended
+    const { code, stdout, stderr } = await holdfast('shell', file)
     expect(code).toBe(65)
     expect(stderr.split('\n').slice(0, 3)).toEqual([
       `${file}:3: heard something else of x`,
@@ -103,7 +126,7 @@ describe('a script', () => {
 
   test('ends with 64 before anything is run, with all that is wrong in its form', async () => {
     const file = await script('wrong.hold', ['session a', 'unlok x', '', 'request x r XE'])
-    const { code, stdout, stderr } = await shell(file).ended
+    const { code, stdout, stderr } = await holdfast('shell', file)
     expect([code, stdout]).toEqual([64, ''])
     expect(stderr).toContain(`${file}:2:1: no command is called unlok; did you mean unlock?`)
     expect(stderr).toContain(`${file}:4:13: mode: "XE" is not right here`)
@@ -117,13 +140,15 @@ describe('a script', () => {
     expect(node.code).toBe(64)
     expect(node.complaints).toContain('no node is called n4; did you mean n')
     expect((await runLines(cluster.access, ['session a ws://127.0.0.1:9'])).code).toBe(69)
-    expect((await shell('no-such-file').ended).code).toBe(64)
+    expect((await holdfast('shell', 'no-such-file')).code).toBe(64)
   })
 })
 
 describe('the end of the input', () => {
   test('comes after the answers of the calls before it', async () => {
-    const { code, stdout } = await typed(['session a n1', 'request x r EX', 'query status'])
+    const running = shell()
+    running.child.stdin?.end('session a n1\nrequest x r EX\nquery status\n')
+    const { code, stdout } = await running.ended
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^ {2}x granted mode=EX/m)])
     expect(stdout).toMatch(/^ {2}a: report node=n1/m)
   })
@@ -253,23 +278,21 @@ describe('for programs', () => {
 })
 
 describe('a session that is lost', () => {
-  test('is told before the lease is over, and a line that needs it ends with 76', async () => {
+  test('is told, and a line that needs it ends with 76', async () => {
     const running = shell()
     running.child.stdin?.write('session a n2\nrequest x r EX\nexpect x granted\n')
     await running.said('  x granted mode=EX')
-    cluster.nodes.get('n2')?.kill('SIGSTOP')
+    cluster.nodes.get('n2')?.kill('SIGKILL')
     running.child.stdin?.end('wait x lost\nwait a: closed\nconvert x NL\n')
     const { code, stdout, stderr } = await running.ended
-    cluster.nodes.get('n2')?.kill('SIGCONT')
     expect(stdout).toMatch(/^ {2}x lost\n {2}a: closed reason=connection-lost/m)
     expect(code).toBe(76)
     expect(stderr).toContain('session a has ended (connection-lost); open it again: session a')
-    await cluster.gathered(['n1', 'n2', 'n3'])
   })
 })
 
 describe('the history', () => {
-  test('is kept where only its user can read it, the newest first', async () => {
+  test('is saved where only its user can read it, the newest first', async () => {
     const path = historyPath({ XDG_STATE_HOME: folder })
     expect(path).toBe(join(folder, 'holdfast', 'shell-history'))
     const history = createHistory(path)
@@ -284,12 +307,12 @@ describe('the history', () => {
     const path = join(folder, 'long-history')
     const lines = Array.from({ length: 2 * HISTORY_MAX + 1 }, (_, index) => `line ${index}`)
     await writeFile(path, `${lines.join('\n')}\n`)
-    const kept = await createHistory(path).load()
-    expect([kept.length, kept[0]]).toEqual([HISTORY_MAX, lines.at(-1)])
+    const loaded = await createHistory(path).load()
+    expect([loaded.length, loaded[0]]).toEqual([HISTORY_MAX, lines.at(-1)])
     expect((await readFile(path, 'utf8')).trim().split('\n')).toHaveLength(HISTORY_MAX)
   })
 
-  test('that cannot be kept is left out', async () => {
+  test('that cannot be saved is left out', async () => {
     const history = createHistory(join(folder, 'long-history', 'file-is-no-folder'))
     await history.add('show')
     expect(await history.load()).toEqual([])

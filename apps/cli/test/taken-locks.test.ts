@@ -86,10 +86,7 @@ test('the commands explain the locks of a dead program, and wait for them', asyn
   await dead.space.acquire('lasting', { persistent: true })
   dead.tunnel.close()
   await expect
-    .poll(
-      () => said((terminal) => why(operator, { names: ['plain'], space: 'default' }, terminal)),
-      { timeout: 10_000 },
-    )
+    .poll(() => said((terminal) => why(operator, { names: ['plain'], space: 'default' }, terminal)))
     .toMatch(/no connection any more.\nThe lock is free within some seconds/)
   for (const words of await Promise.all([
     force(['plain']),

@@ -6,7 +6,7 @@ import { connect } from '@holdfast/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../src/processes/free-ports.ts'
 import { folderOfTest } from './folder.ts'
-import { type Running, startCommand } from './running.ts'
+import { onDemand, type Running, startCommand } from './running.ts'
 
 function startUp(data: string, ...more: readonly string[]): Running {
   return startCommand(['up', '--nodes', '2', '--port', '18400', '--data', data, ...more])
@@ -15,6 +15,7 @@ function startUp(data: string, ...more: readonly string[]): Running {
 /** Resolves when `up` has told its first line. */
 async function up(data: string, ...more: readonly string[]) {
   const running = startUp(data, ...more)
+  onTestFinished(() => void running.child.kill())
   await running.said('\n')
   const [address = ''] = running.stdout().split('\n')
   return { ...running, address }
@@ -32,26 +33,29 @@ async function grant(address: string): Promise<bigint> {
   }
 }
 
-test('up runs a cluster that clients find without a token, pauses it as a whole, and goes on with it', async () => {
-  const data = await folderOfTest()
-  const tokens: bigint[] = []
-  for (let round = 0; round < 2; round += 1) {
-    const { child, address, ended, stderr } = await up(data)
-    tokens.push(await grant(address))
-    expect(stderr()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
-    const sentence = 'the cluster is ready; try: holdfast run --address ws://127.0.0.1:'
-    await expect.poll(stderr).toContain(sentence)
-    child.kill('SIGINT')
-    expect((await ended).code).toBe(0)
-    expect(stderr()).not.toContain('ended:')
-  }
-  const [first = 0n, second = 0n] = tokens
-  expect(second).toBeGreaterThan(first)
-})
+onDemand(
+  'up runs a cluster that clients find without a token, pauses it as a whole, and goes on with it',
+  async () => {
+    const data = await folderOfTest()
+    const tokens: bigint[] = []
+    for (let round = 0; round < 2; round += 1) {
+      const { child, address, ended, stderr } = await up(data)
+      tokens.push(await grant(address))
+      expect(stderr()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
+      const sentence = 'the cluster is ready; try: holdfast run --address ws://127.0.0.1:'
+      await expect.poll(stderr).toContain(sentence)
+      child.kill('SIGINT')
+      expect((await ended).code).toBe(0)
+      expect(stderr()).not.toContain('ended:')
+    }
+    const [first = 0n, second = 0n] = tokens
+    expect(second).toBeGreaterThan(first)
+  },
+)
 
-test('a node that has died is started again by a second up, and the others run on', async () => {
+test('a second up says where the cluster runs, and has a dead node started again', async () => {
   const data = await folderOfTest()
-  const { child, address, ended, stderr } = await up(data)
+  const { child, address, ended, stdout, stderr } = await up(data)
   await grant(address)
   const started = (): readonly string[] => stderr().match(/n\d listens at .*/g) ?? []
   const [, pid = ''] = /n2 listens at .*\(process (\d+)\)/.exec(stderr()) ?? []
@@ -59,7 +63,11 @@ test('a node that has died is started again by a second up, and the others run o
   const sentence =
     'n2 ended: SIGKILL; to have it back, run the same `holdfast up` again in another terminal'
   await expect.poll(stderr).toContain(sentence)
-  await startUp(data).ended
+  const addresses = stdout().trim().replace('\n', ', ')
+  expect(await startUp(data).ended).toMatchObject({
+    code: 69,
+    stderr: `holdfast: a cluster already runs on the folder ${data}: ${addresses}; it starts its dead nodes again; for a second cluster, give --data\n`,
+  })
   await expect.poll(() => started().length).toBe(3)
   expect(started().at(-1)).toContain('n2')
   await grant(address)
@@ -67,48 +75,39 @@ test('a node that has died is started again by a second up, and the others run o
   expect((await ended).code).toBe(0)
 })
 
-test('a second up on the same folder says that a cluster runs there, and where', async () => {
-  const data = await folderOfTest()
-  const { child, address: line, ended } = await up(data, '--json')
-  const { addresses } = JSON.parse(line) as { readonly addresses: readonly string[] }
-  const { code, stderr } = await startUp(data).ended
-  child.kill('SIGINT')
-  await ended
-  expect([code, stderr]).toEqual([
-    69,
-    `holdfast: a cluster already runs on the folder ${data}: ${addresses.join(', ')}; it starts its dead nodes again; for a second cluster, give --data\n`,
-  ])
-})
-
-test('up says so when it cannot keep the ports of its folder', async () => {
+onDemand('up says so when it cannot keep the ports of its folder', async () => {
   const data = await folderOfTest()
   await using other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
   const { port } = other.address() as AddressInfo
-  // An earlier run was asked for 18400, and kept these two.
+  // An earlier run was asked for 18400, and saved these two.
   await writeFile(join(data, 'ports'), `18400 18400 ${port}\n`)
-  const { child, address, ended, stderr } = await up(data)
+  const { child, address: line, ended, stderr } = await up(data, '--json')
+  const [address] = JSON.parse(line).addresses
   child.kill('SIGINT')
   await ended
   const sentence = `some of this cluster's ports (18400, ${port}) are taken; using ${new URL(address).port}, `
   expect(stderr()).toContain(sentence)
 })
 
-test('up stops the other nodes and fails when a node loses its port before it listens', async () => {
-  // This runs first in the process of n2, after `up` has found the port free.
-  const takePort = `
+onDemand(
+  'up stops the other nodes and fails when a node loses its port before it listens',
+  async () => {
+    // This runs first in the process of n2, after `up` has found the port free.
+    const takePort = `
     import { createServer } from 'node:net'
     const flag = (name) => process.argv[process.argv.indexOf(name) + 1]
     if (flag('--name') === 'n2') createServer().listen(flag('--port'), '127.0.0.1').unref()`
-  const { child, ended } = startCommand(
-    ['up', '--nodes', '2', '--port', '18400', '--data', await folderOfTest()],
-    { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(takePort)}` },
-  )
-  onTestFinished(() => void child.kill())
-  const { code, stdout, stderr } = await ended
-  expect(code).toBe(69)
-  expect(stderr).toContain('n2 cannot start: ')
-  expect(stderr).toContain('holdfast: n2 did not start (exit code 1), so all nodes have stopped')
-  const portOfN1 = Number(/:(\d+)/.exec(stdout)?.[1])
-  expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
-})
+    const { child, ended } = startCommand(
+      ['up', '--nodes', '2', '--port', '18400', '--data', await folderOfTest()],
+      { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(takePort)}` },
+    )
+    onTestFinished(() => void child.kill())
+    const { code, stdout, stderr } = await ended
+    expect(code).toBe(69)
+    expect(stderr).toContain('n2 cannot start: ')
+    expect(stderr).toContain('holdfast: n2 did not start (exit code 1), so all nodes have stopped')
+    const portOfN1 = Number(/:(\d+)/.exec(stdout)?.[1])
+    expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
+  },
+)

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import { EXIT } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
-import { assertActing } from '../io/trouble.ts'
+import { assertGranting } from '../io/trouble.ts'
 import { giveOrder } from './give-order.ts'
 
 /**
@@ -16,7 +16,7 @@ export async function drain(cluster: Cluster, node: string, terminal: Terminal):
   for (;;) {
     const held = await heldAt(cluster, node)
     // A node without a majority knows only its own sessions.
-    await assertActing(cluster, `the locks at ${node} are not known now`)
+    await assertGranting(cluster, `the locks at ${node} are not known now`)
     if (held === 0) break
     if (held !== before) {
       terminal.tell(`waiting for ${held} locks that are held there: holdfast sessions`, { held })

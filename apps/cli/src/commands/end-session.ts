@@ -15,7 +15,7 @@ import { whose } from './show.ts'
 import {
   ANSWER_MS,
   assertReason,
-  findDoubtful,
+  findLookalikes,
   listTaken,
   namesOf,
   orphanWords,
@@ -58,8 +58,9 @@ export async function endSession(
   // The program may have got more locks while the operator read the question.
   const locks = [...taken.locks, ...(await findLocks(cluster, filter))]
   const left = await awaitEnd(cluster, target, { ...taken, locks })
-  const kept = left.filter(({ orphan }) => orphan !== true)
-  if (kept.length > 0) return tellHeld(terminal, `The program still holds ${namesOf(kept)}.`, kept)
+  const stillHeld = left.filter(({ orphan }) => orphan !== true)
+  if (stillHeld.length > 0)
+    return tellHeld(terminal, `The program still holds ${namesOf(stillHeld)}.`, stillHeld)
   const sessions = others.map(sessionId)
   const fields = { event: 'free', sessions, orphans: left.map(({ resource }) => resource) }
   terminal.tell(`done: session ${session} has ended, ${restWords(sessions, left)}`, fields)
@@ -99,12 +100,12 @@ async function awaitEnd(
     return found
   }
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
-    const kept = left.filter(({ orphan }) => orphan !== true)
+    const stillHeld = left.filter(({ orphan }) => orphan !== true)
     // In another session, a lock may be a backup that is about to end.
-    const hasMoved = kept.every((lock) => sessionId(lock) !== sessionId(target))
-    if (kept.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
+    const hasMoved = stillHeld.every((lock) => sessionId(lock) !== sessionId(target))
+    if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
   }
-  return await findDoubtful(taken, find)
+  return await findLookalikes(taken, find)
 }
 
 /** The other sessions of the same program. */

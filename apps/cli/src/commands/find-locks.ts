@@ -4,7 +4,7 @@ import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { typedName, writeResource } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
-import { assertActing } from '../io/trouble.ts'
+import { assertGranting } from '../io/trouble.ts'
 import { readLocksFlags } from './locks-flags.ts'
 
 /** A lock as the command line names it. */
@@ -28,7 +28,7 @@ export async function locksOn(
 ): Promise<readonly LockReport[]> {
   const { filter } = readLocksFlags({ resource: named.names, space: named.space, blockers: true })
   const found = await findLocks(cluster, filter)
-  if (found.length === 0) await tellElsewhere(cluster, named, terminal)
+  if (found.length === 0) await suggestOtherName(cluster, named, terminal)
   return found
 }
 
@@ -37,7 +37,7 @@ export async function locksOn(
  * forgets the lockspace, would otherwise take a busy lock for a free one. The first form is a wrong call, and ends
  * the command.
  */
-export async function tellElsewhere(
+export async function suggestOtherName(
   cluster: Cluster,
   { names }: NamedLock,
   terminal: Terminal,
@@ -71,7 +71,7 @@ export async function findLocks(
 ): Promise<readonly LockReport[]> {
   const until = performance.now() + RECOVERY_MS
   while (performance.now() < until) {
-    const found = await whileActing(cluster, () => readWhole(cluster, filter))
+    const found = await whileGranting(cluster, () => readWhole(cluster, filter))
     if (found !== undefined) return found
     await delay(100)
   }
@@ -100,23 +100,23 @@ async function readWhole(
  * Runs a query for locks. Rejects when the cluster has no majority, because no node knows all locks then, and the
  * query would wait for a majority.
  */
-export async function whileActing<Result>(
+export async function whileGranting<Result>(
   cluster: Cluster,
   query: () => Promise<Result>,
 ): Promise<Result> {
-  await assertActing(cluster)
+  await assertGranting(cluster)
   const answered = new AbortController()
   try {
-    return await Promise.race([query(), untilHelpless(cluster, answered.signal)])
+    return await Promise.race([query(), rejectOnTrouble(cluster, answered.signal)])
   } finally {
     answered.abort()
   }
 }
 
 /** Only rejects: with the trouble of the cluster, or when the query has its answer. */
-async function untilHelpless(cluster: Cluster, answered: AbortSignal): Promise<never> {
+async function rejectOnTrouble(cluster: Cluster, answered: AbortSignal): Promise<never> {
   for (;;) {
     await delay(LOOK_MS, undefined, { signal: answered })
-    await assertActing(cluster)
+    await assertGranting(cluster)
   }
 }

@@ -2,7 +2,7 @@ import { CallRefusedError, type Cluster } from '@holdfast/client'
 import { usageError } from '../io/exit-code.ts'
 import { adviceOf } from '../io/format-status.ts'
 import type { Terminal } from '../io/terminal.ts'
-import { assertActing } from '../io/trouble.ts'
+import { assertGranting } from '../io/trouble.ts'
 
 /** After this time the command tells the operator why the order waits, in ms. */
 const SLOW_MS = 4_000
@@ -18,7 +18,7 @@ export async function giveOrder(
     await cluster.order(order)
   } catch (error) {
     if (!CallRefusedError.is(error)) throw error
-    await assertActing(cluster, error.message)
+    await assertGranting(cluster, error.message)
     throw usageError(error.message, { cause: error })
   } finally {
     clearTimeout(slow)

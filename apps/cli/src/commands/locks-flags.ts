@@ -1,7 +1,7 @@
 import { type LockQueryFilter, nameOfBytes } from '@holdfast/client'
 import { defined } from '@holdfast/primitives'
 import { usageError } from '../io/exit-code.ts'
-import { readGivenName } from '../io/given-name.ts'
+import { readGivenName, readGivenSpace } from '../io/given-name.ts'
 
 export interface LocksFlags {
   readonly space?: string
@@ -25,8 +25,7 @@ export function readLocksFlags(flags: LocksFlags): LocksQuery {
   if (session !== undefined) assertSession(session)
   const asked = { resource: resourceIn(flags), session, lock: lockIn(flags), node }
   const filter = defined<LockQueryFilter>({ ...asked, details: blockers })
-  const space =
-    flags.space === undefined ? undefined : nameOfBytes(readGivenName('--space', flags.space))
+  const space = flags.space === undefined ? undefined : nameOfBytes(readGivenSpace(flags.space))
   return { filter, space }
 }
 
@@ -35,7 +34,7 @@ function resourceIn({ resource, space = 'default' }: LocksFlags): LockQueryFilte
   const name = names.at(-1)
   if (name === undefined) return undefined
   const path = names.slice(0, -1)
-  return { space: readGivenName('--space', space), name, ...(path.length === 0 ? {} : { path }) }
+  return { space: readGivenSpace(space), name, ...(path.length === 0 ? {} : { path }) }
 }
 
 function assertSession(session: string): void {

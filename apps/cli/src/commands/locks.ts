@@ -4,7 +4,7 @@ import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
-import { tellElsewhere, whileActing } from './find-locks.ts'
+import { suggestOtherName, whileGranting } from './find-locks.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
 import { byResourceAndQueue, formatLocks } from './locks-table.ts'
 
@@ -34,7 +34,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
     )
   let shown = 0
   try {
-    await whileActing(cluster, async () => {
+    await whileGranting(cluster, async () => {
       for await (const page of pagesOf(cluster, query, onPartial)) {
         show(page.toSorted(byResourceAndQueue))
         shown += page.length
@@ -45,7 +45,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   }
   if (shown === 0) {
     const { resource: names, space = 'default' } = flags
-    if (names !== undefined) await tellElsewhere(cluster, { names, space }, terminal)
+    if (names !== undefined) await suggestOtherName(cluster, { names, space }, terminal)
     terminal.print(terminal.json ? toJson({ locks: [] }) : noLocks(flags))
   }
   if (!isPartial) return EXIT.ok

@@ -12,7 +12,7 @@ import { whoHas, whose } from './show.ts'
 import {
   ANSWER_MS,
   assertReason,
-  findDoubtful,
+  findLookalikes,
   listTaken,
   namesOf,
   orphanWords,
@@ -54,13 +54,13 @@ export async function release(
     for (const lock of left) await revoker.revoke(lock)
     for (const locks of Map.groupBy(left, sessionId).values()) await revoker.endIfSilent(locks)
   }
-  const doubtful = await findDoubtful(taken, find)
-  if (doubtful.length > 0) {
+  const lookalikes = await findLookalikes(taken, find)
+  if (lookalikes.length > 0) {
     const sentence = `The same program holds ${name} in another session now. To take that lock, repeat this command.`
-    terminal.tell(sentence, { event: 'held', sessions: doubtful.map(sessionId) })
+    terminal.tell(sentence, { event: 'held', sessions: lookalikes.map(sessionId) })
     return EXIT.busy
   }
-  // An adoption parts an orphan from those below it, so they outlive it.
+  // After an adoption, the orphans below this lock no longer depend on it, so they may remain.
   const orphans = (await findLocks(cluster, { ...filter, below: true })).filter(
     ({ orphan }) => orphan,
   )
@@ -75,9 +75,9 @@ class Revoker {
   readonly #cluster: Cluster
   readonly #why: string | undefined
   readonly #terminal: Terminal
-  /** When a node agreed to revoke each lock, by `stateOf`. */
+  /** When a node agreed to revoke each lock, by `revocationKey`. */
   readonly #agreedAt = new Map<string, number>()
-  /** How often the nodes have refused each lock, by `stateOf`. */
+  /** How often the nodes have refused each lock, by `revocationKey`. */
   readonly #refusals = new Map<string, number>()
   readonly #silentSessions = new Set<string>()
 
@@ -88,15 +88,15 @@ class Revoker {
   }
 
   async revoke(lock: LockReport): Promise<void> {
-    const state = stateOf(lock)
-    if (this.#agreedAt.has(state)) return
+    const key = revocationKey(lock)
+    if (this.#agreedAt.has(key)) return
     try {
       await this.#cluster.revoke(idOf(lock), this.#why)
-      this.#agreedAt.set(state, performance.now())
+      this.#agreedAt.set(key, performance.now())
     } catch (error) {
       if (!CallRefusedError.is(error)) throw error
-      const refusals = (this.#refusals.get(state) ?? 0) + 1
-      this.#refusals.set(state, refusals)
+      const refusals = (this.#refusals.get(key) ?? 0) + 1
+      this.#refusals.set(key, refusals)
       // The first refusal may only mean that the lock has just gone.
       if (refusals !== 2) return
       this.#terminal.tell(`${error.message}. This command waits.`, { event: 'waiting' })
@@ -134,13 +134,13 @@ class Revoker {
   }
 
   #isOverdue(lock: LockReport): boolean {
-    const agreedAt = this.#agreedAt.get(stateOf(lock)) ?? Number.POSITIVE_INFINITY
+    const agreedAt = this.#agreedAt.get(revocationKey(lock)) ?? Number.POSITIVE_INFINITY
     return lock.orphan !== true && performance.now() - agreedAt >= ANSWER_MS
   }
 }
 
 /** A lock that has moved, or has become an orphan, needs another revocation. */
-function stateOf(lock: LockReport): string {
+function revocationKey(lock: LockReport): string {
   return lock.orphan === true ? `orphan ${idOf(lock)}` : idOf(lock)
 }
 

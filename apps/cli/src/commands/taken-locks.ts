@@ -75,8 +75,8 @@ function isAlike(lock: LockReport, taken: LockReport): boolean {
   )
 }
 
-/** The locks that may be new grants, or taken locks whose age and token have changed. Only the operator can decide on them. */
-export async function findDoubtful(
+/** The locks with the program, name and number of a taken lock. Each is a new grant or has moved: the operator must decide. */
+export async function findLookalikes(
   { locks, waiting }: Taken,
   find: Find,
 ): Promise<readonly LockReport[]> {

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { askedBefore, keptPorts } from '../processes/saved-ports.ts'
-import { LocalCluster, type NodeNews, type NodeProcess } from '../processes/local-cluster.ts'
+import { LocalCluster, type LogLine, type NodeProcess } from '../processes/local-cluster.ts'
 import { onRestartWanted, wantRestart } from '../processes/restarts.ts'
+import { choosePorts, lastAskedPort } from '../processes/saved-ports.ts'
 
 export interface UpOptions {
   readonly nodes: number
@@ -44,8 +44,8 @@ export async function up(options: UpOptions): Promise<number> {
 
 async function runCluster(options: UpOptions): Promise<number> {
   const { terminal, data } = options
-  const first = options.port ?? (await askedBefore(data)) ?? 7_400
-  const { ports, taken } = await keptPorts(data, first, options.nodes)
+  const first = options.port ?? (await lastAskedPort(data)) ?? 7_400
+  const { ports, taken } = await choosePorts(data, first, options.nodes)
   if (ports.length < options.nodes) {
     throw new ExitError(`fewer than ${options.nodes} ports are free`, {
       exitCode: EXIT.unavailable,
@@ -84,10 +84,10 @@ async function startNodes(options: UpOptions, ports: readonly number[]): Promise
 
   const start = (name: string): void => {
     if (isEnding || local.running.has(name)) return
-    const node = local.start(name, (news) => {
-      tellNews(terminal, node, news)
-      if (news.event === 'started') listened.add(name)
-      if (news.event === 'recovered') onServing(name)
+    const node = local.start(name, (logLine) => {
+      tellLogLine(terminal, node, logLine)
+      if (logLine.event === 'started') listened.add(name)
+      if (logLine.event === 'recovered') onServing(name)
     })
     void node.gone.then((how) => {
       if (isEnding) return
@@ -154,30 +154,33 @@ function tellReady({ terminal, cluster }: UpOptions, local: LocalCluster): (name
   const command = ['holdfast run', ...flags, 'my-lock -- sleep 10'].join(' ')
   return (name) => {
     if (!waiting.delete(name) || waiting.size > 0) return
-    terminal.tell(`${clock()}the cluster is ready; try: ${command}`, { event: 'ready', command })
+    terminal.tell(`${timeOfDay()}the cluster is ready; try: ${command}`, {
+      event: 'ready',
+      command,
+    })
   }
 }
 
 function tellGone(terminal: Terminal, name: string, how: string): void {
   const advice = 'to have it back, run the same `holdfast up` again in another terminal'
-  terminal.tell(`${clock()}${terminal.paint.bold(name)} ended: ${how}; ${advice}`, {
+  terminal.tell(`${timeOfDay()}${terminal.paint.bold(name)} ended: ${how}; ${advice}`, {
     event: 'ended',
     node: name,
     how,
   })
 }
 
-function tellNews(
+function tellLogLine(
   terminal: Terminal,
   of: NodeProcess,
-  { event, level, ...fields }: NodeNews,
+  { event, level, ...fields }: LogLine,
 ): void {
   if (!SHOWN.includes(event) && level === 'info') return
   const { time, node: _, message, ...rest } = fields
   // A user who wants to kill a node needs its process id.
   const pid = event === 'started' ? { pid: of.pid } : {}
   const process = event === 'started' ? ` (process ${of.pid})` : ''
-  terminal.tell(`${clock(time)}${terminal.paint.bold(of.name)} ${message}${process}`, {
+  terminal.tell(`${timeOfDay(time)}${terminal.paint.bold(of.name)} ${message}${process}`, {
     event,
     time,
     node: of.name,
@@ -187,7 +190,7 @@ function tellNews(
 }
 
 /** The local time of day: `12:34:56 `. The log has the whole instant. */
-function clock(time?: unknown): string {
+function timeOfDay(time?: unknown): string {
   const at = typeof time === 'string' ? new Date(time) : new Date()
   return `${at.toTimeString().slice(0, 8)} `
 }

@@ -46,7 +46,7 @@ async function followFrom(
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
     const { holder, isAhead } = inTheWay
     const session = sessionId(holder)
-    // A place in a queue waits for its own grant, whatever else its session does.
+    // A request that is ahead in the queue depends only on its own grant. A holder depends on its whole session.
     const party = isAhead ? idOf(holder) : session
     if (seen.has(party)) return { steps, isCircle: true }
     seen.add(party)

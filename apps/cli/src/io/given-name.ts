@@ -13,10 +13,13 @@ export function readGivenName(what: string, text: string): Uint8Array {
   return orUsage(what, text, () => {
     const whole = readBytes(text)
     const isLongText = whole.length > NAME_BYTES_MAX && Buffer.from(text).equals(whole)
-    const bytes = isLongText ? readBytes(shortName(text)) : whole
-    nameOfBytes(bytes)
-    return bytes
+    return checked(isLongText ? readBytes(shortName(text)) : whole)
   })
+}
+
+/** Reads the name of a lockspace in the same form. No command shortens it. */
+export function readGivenSpace(text: string): Uint8Array {
+  return orUsage('--space', text, () => checked(readBytes(text)))
 }
 
 const NAME_BYTES_MAX = 255
@@ -34,6 +37,12 @@ export function shortName(text: string, spare = 0): string {
 /** Throws unless the text can be used as a name. */
 export function assertName(what: string, text: string): void {
   orUsage(what, text, () => nameOfText(text))
+}
+
+/** Throws unless the bytes can be used as a name. */
+function checked(bytes: Uint8Array): Uint8Array {
+  nameOfBytes(bytes)
+  return bytes
 }
 
 function orUsage<Result>(what: string, text: string, read: () => Result): Result {

@@ -11,7 +11,7 @@ export function wordsOfTrouble({ why, help }: NonNullable<NodeStatus['trouble']>
 }
 
 /** Throws `ExitError` while the node that is asked grants nothing. `lead` begins its sentence. */
-export async function assertActing(
+export async function assertGranting(
   cluster: Cluster,
   lead = 'nothing is granted now',
 ): Promise<void> {

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process'
 
 /** The processes that this one has started. None of them outlives it. */
-export interface Household {
+export interface Children {
   add(child: ChildProcess): void
   /** Ends all of them now and waits until they are gone. */
   endAll(): Promise<void>
@@ -15,20 +15,20 @@ export interface Household {
  * - When this process is killed, its pipes to the children end. The children notice that, and end by
  *   themselves.
  */
-export function createHousehold(): Household {
-  const children = new Set<ChildProcess>()
+export function trackChildren(): Children {
+  const running = new Set<ChildProcess>()
   const kill = (): void => {
-    for (const child of children) child.kill('SIGKILL')
+    for (const child of running) child.kill('SIGKILL')
   }
   process.on('exit', kill)
   return {
     add(child) {
-      children.add(child)
-      child.once('exit', () => children.delete(child))
-      child.once('error', () => children.delete(child))
+      running.add(child)
+      child.once('exit', () => running.delete(child))
+      child.once('error', () => running.delete(child))
     },
     async endAll() {
-      const gone = [...children].map(
+      const gone = [...running].map(
         (child) => new Promise<void>((resolve) => child.once('exit', () => resolve())),
       )
       kill()

@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createHousehold, type Household } from './children.ts'
+import { type Children, trackChildren } from './children.ts'
 
 /** How long nodes may take to end by themselves, in ms. */
 const ENDING_MS = 2_000
 
 /** A line of a node's log. */
-export interface NodeNews {
+export interface LogLine {
   readonly event: string
   readonly level: string
   readonly [field: string]: unknown
@@ -48,7 +48,7 @@ export class LocalCluster {
   readonly names: readonly string[]
   readonly clientToken: string = randomBytes(16).toString('hex')
   /** The processes that end with the cluster. */
-  readonly household: Household = createHousehold()
+  readonly children: Children = trackChildren()
   readonly running: Map<string, NodeProcess> = new Map()
   readonly #options: LocalClusterOptions
   readonly #peerToken = randomBytes(16).toString('hex')
@@ -66,22 +66,22 @@ export class LocalCluster {
     return join(this.#options.folder, name)
   }
 
-  start(name: string, onNews: (news: NodeNews) => void = () => undefined): NodeProcess {
+  start(name: string, onLogLine: (logLine: LogLine) => void = () => undefined): NodeProcess {
     const { command, runtimeFlags = process.execArgv } = this.#options
     const args = [...runtimeFlags, command, 'node', ...this.#flagsOf(name)]
     // The node has a process group of its own, so that only the parent handles a Ctrl-C at the terminal.
     const child = spawn(process.execPath, args, { detached: true, env: this.#environment() })
-    this.household.add(child)
+    this.children.add(child)
     // The pipe breaks when the node is killed. The event `exit` reports that.
     child.stdin.on('error', () => undefined)
-    const last = readNews(child, onNews)
+    const lastError = readLog(child, onLogLine)
     const node: NodeProcess = {
       name,
       address: this.addressOf(name),
       pid: child.pid,
       gone: new Promise((resolve) => {
         child.once('error', (error) => resolve(error.message))
-        child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}${last()}`))
+        child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}${lastError()}`))
       }),
       kill: (signal) => void child.kill(signal),
       end: () => void child.stdin.end(),
@@ -98,7 +98,7 @@ export class LocalCluster {
     for (const node of this.running.values()) node.end()
     const gone = [...this.running.values()].map((node) => node.gone)
     await Promise.race([Promise.all(gone), delay(ENDING_MS, undefined, { ref: false })])
-    await this.household.endAll()
+    await this.children.endAll()
   }
 
   #portOf(name: string): number {
@@ -135,26 +135,26 @@ export class LocalCluster {
 }
 
 /**
- * Reads the log. The returned function gives the last output outside the log, which explains why a node did not
+ * Reads the log. The returned function gives the lastError output outside the log, which explains why a node did not
  * start.
  */
-function readNews(child: ChildProcess, onNews: (news: NodeNews) => void): () => string {
-  let said = ''
+function readLog(child: ChildProcess, onLogLine: (logLine: LogLine) => void): () => string {
+  let errorText = ''
   child.stderr?.on('data', (chunk: Buffer) => {
-    said = `${said}${chunk.toString('utf8')}`.slice(-2_000)
+    errorText = `${errorText}${chunk.toString('utf8')}`.slice(-2_000)
   })
   if (child.stdout !== null) {
     createInterface({ input: child.stdout }).on('line', (line) => {
-      const news = parseNews(line)
-      if (news !== undefined) onNews(news)
+      const logLine = parseLogLine(line)
+      if (logLine !== undefined) onLogLine(logLine)
     })
   }
-  return () => (said === '' ? '' : `: ${said.trim()}`)
+  return () => (errorText === '' ? '' : `: ${errorText.trim()}`)
 }
 
-function parseNews(line: string): NodeNews | undefined {
+function parseLogLine(line: string): LogLine | undefined {
   try {
-    return JSON.parse(line) as NodeNews
+    return JSON.parse(line) as LogLine
   } catch {
     return undefined
   }

@@ -2,7 +2,7 @@
  * The *root* of a command is its own process.
  *
  * Node.js reports the exit code 0 for a process that a real-time signal has ended. Linux shows the signal, but only
- * until Node.js has collected the process. So a thread starts the root, and stands still until this file has looked.
+ * until Node.js has collected the process. So a thread starts the root, and blocks until the main thread has read that signal.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { on, once } from 'node:events'

@@ -3,36 +3,40 @@ import { join } from 'node:path'
 import { findFreePorts } from './free-ports.ts'
 
 /**
- * The ports of a development cluster, kept in its data folder. So its nodes keep their addresses, even if
+ * The ports of a development cluster, saved in its data folder. So its nodes keep their addresses, even if
  * another program used one of the wanted ports at the first start.
  */
-export interface KeptPorts {
+export interface ChosenPorts {
   /** The ports to use now. Fewer than asked for when there are no more free ones. */
   readonly ports: readonly number[]
-  /** The kept ports, when one of them is in use and others are taken this time. */
+  /** The saved ports, when one of them is in use and others are taken this time. */
   readonly taken?: readonly number[]
 }
 
 /** Returns the ports of a cluster. The folder must exist. */
-export async function keptPorts(data: string, asked: number, count: number): Promise<KeptPorts> {
+export async function choosePorts(
+  data: string,
+  asked: number,
+  count: number,
+): Promise<ChosenPorts> {
   const file = join(data, 'ports')
-  const kept = await readPorts(file, asked, count)
-  const free = await Promise.all(kept.map((port) => findFreePorts(port, 1)))
-  const areFree = free.every(([port], index) => port === kept[index])
-  if (kept.length > 0 && areFree) return { ports: kept }
+  const saved = await readPorts(file, asked, count)
+  const free = await Promise.all(saved.map((port) => findFreePorts(port, 1)))
+  const areFree = free.every(([port], index) => port === saved[index])
+  if (saved.length > 0 && areFree) return { ports: saved }
   const ports = await findFreePorts(asked, count)
-  if (kept.length > 0) return { ports, taken: kept }
+  if (saved.length > 0) return { ports, taken: saved }
   await writeFile(file, `${[asked, ...ports].join(' ')}\n`)
   return { ports }
 }
 
 /** The first port that the user asked for at the last start; `undefined` for a new folder. */
-export async function askedBefore(data: string): Promise<number | undefined> {
+export async function lastAskedPort(data: string): Promise<number | undefined> {
   const [asked] = await readNumbers(join(data, 'ports'))
   return asked
 }
 
-/** The kept ports. Empty when the folder has none, or when the user asks for other ports than last time. */
+/** The saved ports. Empty when the folder has none, or when the user asks for other ports than last time. */
 async function readPorts(file: string, asked: number, count: number): Promise<readonly number[]> {
   const [askedThen, ...ports] = await readNumbers(file)
   return askedThen === asked && ports.length === count ? ports : []

@@ -4,7 +4,7 @@ import type { SessionEntry } from './world.ts'
 export type Report = Extract<RawEvent, { kind: 'report' }>
 type Query = Omit<Extract<NumberlessCall, { kind: 'query' }>, 'kind' | 'what' | 'scope'>
 
-/** Asks the whole cluster for locks, without showing the answer. */
+/** Sends a query through a session, and hides its answer from the user. */
 export type Ask = (session: SessionEntry, call: NumberlessCall) => Promise<Report | undefined>
 
 /**
@@ -25,10 +25,10 @@ export async function catchUp(
     await look(session, { limit: 1 })
     return
   }
-  const [witness] = others
-  if (witness === undefined) return
+  const [observer] = others
+  if (observer === undefined) return
   const filter = { session: session.raw.opened.session }
   const isThere = (report: Report | undefined): boolean =>
     report?.locks?.some(({ orphan }) => orphan !== true) === true
-  while (isThere(await look(witness, { filter })));
+  while (isThere(await look(observer, { filter })));
 }

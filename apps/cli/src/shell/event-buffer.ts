@@ -4,17 +4,17 @@ import type { HeardEvent } from './event-words.ts'
 
 export type Heard = AnyHeard<HeardEvent>
 
-/** How many events are kept for a script. The oldest goes first. */
-const KEPT_MAX = 10_000
+/** How many events the buffer holds for a script. The oldest goes first. */
+const EVENTS_MAX = 10_000
 
 /** The events of all sessions, in order, until a step takes them. */
 export class EventBuffer {
-  #kept: Heard[] = []
+  #events: Heard[] = []
   readonly #listeners = new Set<() => void>()
 
   add(heard: Heard): void {
-    this.#kept.push(heard)
-    if (this.#kept.length > KEPT_MAX) this.#kept.shift()
+    this.#events.push(heard)
+    if (this.#events.length > EVENTS_MAX) this.#events.shift()
     for (const listener of [...this.#listeners]) listener()
   }
 
@@ -24,24 +24,24 @@ export class EventBuffer {
   }
 
   /** What nobody has taken yet. */
-  get kept(): readonly Heard[] {
-    return this.#kept
+  get untaken(): readonly Heard[] {
+    return this.#events
   }
 
   /** Finds an event of the subject, or of any subject. Waits for one if there is none. Does not take it. */
   any(of: Subject | undefined, limit: ListenLimit): Promise<Heard | undefined> {
     const isMeant = (heard: Heard): boolean => of === undefined || isSame(heard.of, of)
-    return this.#listen(() => this.#kept.find(isMeant), limit)
+    return this.#listen(() => this.#events.find(isMeant), limit)
   }
 
-  /** Drops the events of a former lock whose name a new lock has now. */
+  /** Drops the events of an earlier lock whose name a new lock has now. */
   forget(of: Subject): void {
-    this.#kept = this.#kept.filter((heard) => !isSame(heard.of, of))
+    this.#events = this.#events.filter((heard) => !isSame(heard.of, of))
   }
 
   #take(of: Subject, stream: string): Heard | undefined {
-    const at = this.#kept.findIndex((heard) => isSame(heard.of, of) && heard.stream === stream)
-    return at < 0 ? undefined : this.#kept.splice(at, 1)[0]
+    const at = this.#events.findIndex((heard) => isSame(heard.of, of) && heard.stream === stream)
+    return at < 0 ? undefined : this.#events.splice(at, 1)[0]
   }
 
   #listen(look: () => Heard | undefined, { ms, signal }: ListenLimit): Promise<Heard | undefined> {

@@ -63,6 +63,7 @@ function formatRows(rows: readonly (readonly string[])[]): string {
 
 /** Puts the text behind `lead`, and breaks it into lines that begin in the same column. */
 function wrap(lead: string, text: string): string {
-  const lines = text.match(new RegExp(`\\S.{0,${COLUMNS - lead.length - 1}}(?= |$)|\\S+`, 'g')) ?? []
+  const lines =
+    text.match(new RegExp(`\\S.{0,${COLUMNS - lead.length - 1}}(?= |$)|\\S+`, 'g')) ?? []
   return lead + lines.join(`\n${' '.repeat(lead.length)}`)
 }

@@ -2,7 +2,7 @@ import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** How many lines are kept from one shell to the next. */
+/** How many lines the next shell gets. */
 export const HISTORY_MAX = 1_000
 
 /** The lines of earlier shells, in a file that only its user can read. */
@@ -28,9 +28,9 @@ export function createHistory(path: string): History {
     async load() {
       const text = await readFile(path, 'utf8').catch(() => '')
       const lines = text.split('\n').filter((line) => line !== '')
-      const kept = lines.slice(-HISTORY_MAX)
-      if (lines.length > 2 * HISTORY_MAX) await write(path, `${kept.join('\n')}\n`)
-      return kept.toReversed()
+      const newest = lines.slice(-HISTORY_MAX)
+      if (lines.length > 2 * HISTORY_MAX) await write(path, `${newest.join('\n')}\n`)
+      return newest.toReversed()
     },
     async add(line) {
       try {

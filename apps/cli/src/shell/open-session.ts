@@ -12,7 +12,7 @@ import type { Access } from '../access/access.ts'
 import { dialOptionsOf, openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { awaitMembers } from '../io/trouble.ts'
-import { Hindrance } from './hindrance.ts'
+import { LineFailure } from './line-failure.ts'
 
 export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onEnd'> {
   readonly access: Access
@@ -32,7 +32,10 @@ export async function openSession(request: SessionRequest): Promise<RawSession> 
 }
 
 /** The nodes that hold locks. */
-export async function membersOf(access: Access, signal: AbortSignal): Promise<NodeStatus['members']> {
+export async function membersOf(
+  access: Access,
+  signal: AbortSignal,
+): Promise<NodeStatus['members']> {
   try {
     await using cluster = await openCluster(access, { signal })
     return await awaitMembers(cluster, signal)
@@ -44,7 +47,7 @@ export async function membersOf(access: Access, signal: AbortSignal): Promise<No
 /** A cluster that does not answer fails one line, and a dialogue goes on. */
 function rethrowForShell(cause: unknown): never {
   if (!ConnectError.is(cause) && !SessionClosedError.is(cause) && !ExitError.is(cause)) throw cause
-  throw new Hindrance(cause.message, { exitCode: EXIT.unavailable, cause })
+  throw new LineFailure(cause.message, { exitCode: EXIT.unavailable, cause })
 }
 
 async function addressOf(node: string, { access, signal }: SessionRequest): Promise<string> {

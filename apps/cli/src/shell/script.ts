@@ -1,8 +1,8 @@
 import { Fault } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
-import { Hindrance } from './hindrance.ts'
 import { checkLine } from './interpret.ts'
 import { readLine } from './json-line.ts'
+import { LineFailure } from './line-failure.ts'
 import { Unmet } from './listen.ts'
 import type { Complaint, Output, Place } from './output.ts'
 import type { Shell } from './shell.ts'
@@ -74,7 +74,7 @@ function tellFailure(error: unknown, place: Place, output: Output): number {
   }
   if (!Fault.is(error)) throw error
   output.fault(complaintOf(error, place))
-  return error instanceof Hindrance ? error.exitCode : EXIT.usage
+  return error instanceof LineFailure ? error.exitCode : EXIT.usage
 }
 
 function complaintOf({ message, word }: Fault, place: Place): Complaint {

@@ -16,11 +16,11 @@ import { after } from '../io/timer.ts'
 import { wordsOfTrouble } from '../io/trouble.ts'
 import { catchUp, type Report } from './catch-up.ts'
 import type { Step } from './commands.ts'
-import { eventTable, type HeardEvent } from './event-words.ts'
 import { EventBuffer, type Heard } from './event-buffer.ts'
+import { eventTable, type HeardEvent } from './event-words.ts'
 import { helpText } from './help.ts'
-import { Hindrance } from './hindrance.ts'
 import { callOf, type Line, stepOf } from './interpret.ts'
+import { LineFailure } from './line-failure.ts'
 import { type ListenStep, listen, Unmet } from './listen.ts'
 import { membersOf, openSession } from './open-session.ts'
 import type { Output } from './output.ts'
@@ -89,14 +89,14 @@ export class Shell {
     })
   }
 
-  /** Rejects with a `Hindrance` when a call has no answer and its node grants nothing. */
+  /** Rejects with a `LineFailure` when a call has no answer and its node grants nothing. */
   async assertNotStuck(): Promise<void> {
     for (const session of this.world.sessions.values()) {
       if (session.raw.ended !== undefined || session.unanswered.size === 0) continue
       const trouble = await this.#troubleOf(session)
       if (trouble === undefined) continue
       const sentence = `a call of session ${session.label} has no answer, because ${trouble}`
-      throw new Hindrance(sentence, { exitCode: EXIT.unavailable })
+      throw new LineFailure(sentence, { exitCode: EXIT.unavailable })
     }
   }
 
@@ -162,7 +162,7 @@ export class Shell {
     if (session === undefined) throw new Fault('there is no session yet; open one: session a')
     const { label, raw } = session
     if (raw.ended === undefined) return session
-    throw new Hindrance(
+    throw new LineFailure(
       `session ${label} has ended (${raw.ended.reason}); open it again: session ${label}`,
       { exitCode: EXIT.lost, word: named },
     )
@@ -249,7 +249,7 @@ export class Shell {
     else await this.#tellTrouble(entry)
   }
 
-  /** Without this the calls of the session would wait, and nobody would say why. */
+  /** Tells the user when the node of the session grants nothing, since its calls will wait. */
   async #tellTrouble(session: SessionEntry): Promise<void> {
     const trouble = await this.#troubleOf(session)
     if (trouble !== undefined) this.#output.trouble(trouble)

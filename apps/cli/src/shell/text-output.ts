@@ -11,9 +11,9 @@ import { formatStatus } from '../io/format-status.ts'
 import { writeModes, writeQueue, writeRanges, writeResource } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'
+import { formatComparison } from './comparison.ts'
 import type { Heard } from './event-buffer.ts'
 import type { Complaint, Output, Place } from './output.ts'
-import { formatComparison } from './comparison.ts'
 import { isGone, type LockEntry, type World } from './world.ts'
 
 export interface TextOutputOptions {
@@ -142,7 +142,7 @@ function rowOf(lock: LockEntry): readonly string[] {
   const waits = [...lock.pending.values()].map((call) =>
     'mode' in call ? `${call.kind} ${call.mode}` : call.kind,
   )
-  const { label, session, space, name, parent, range, mode, told, token } = lock
+  const { label, session, space, name, parent, range, mode, blockedMode, token } = lock
   return [
     label,
     session.label,
@@ -150,7 +150,7 @@ function rowOf(lock: LockEntry): readonly string[] {
     range === undefined ? '' : rangeKind.write(range, anyNames),
     mode ?? '',
     waits.join(', '),
-    told ?? '',
+    blockedMode ?? '',
     token === undefined ? '' : String(token),
   ]
 }

@@ -27,7 +27,7 @@ export interface LockEntry {
   /** The calls without an answer, by their numbers. */
   readonly pending: Map<number, NumberlessCall>
   /** The mode that another session wanted at the last notice. */
-  told?: LockMode
+  blockedMode?: LockMode
 }
 
 /** The sessions and locks of one shell. This class has no IO. */
@@ -125,7 +125,7 @@ export class World {
     if (event.kind !== 'blocking' && event.kind !== 'lost') return undefined
     const lock = session.locks.get(event.lock)
     if (lock === undefined) return undefined
-    if (event.kind === 'blocking') lock.told = event.mode
+    if (event.kind === 'blocking') lock.blockedMode = event.mode
     else forget(lock)
     return lock
   }
@@ -162,8 +162,8 @@ function onCompletion(session: SessionEntry, event: Completion): LockEntry | und
     const other = session.locks.get(number)
     if (event.outcome === 'unlocked' && other !== undefined) forget(other)
   }
-  const isKept = call?.kind === 'unlock' && call.subtree === 'below'
-  if (event.outcome === 'unlocked' && call?.kind !== 'cancel' && !isKept) forget(lock)
+  const isOnlyBelow = call?.kind === 'unlock' && call.subtree === 'below'
+  if (event.outcome === 'unlocked' && call?.kind !== 'cancel' && !isOnlyBelow) forget(lock)
   if (event.outcome === 'lost') forget(lock)
   if (event.outcome === 'granted' || event.mode !== undefined) onHeld(lock, event)
   return lock
@@ -172,7 +172,7 @@ function onCompletion(session: SessionEntry, event: Completion): LockEntry | und
 function onHeld(lock: LockEntry, { mode, range, token, outcome }: Completion): void {
   if (mode !== undefined) lock.mode = mode
   if (outcome !== 'granted') return
-  delete lock.told
+  delete lock.blockedMode
   if (range === undefined) delete lock.range
   else lock.range = range
   if (token === undefined) delete lock.token
@@ -183,7 +183,7 @@ function forget(lock: LockEntry): void {
   delete lock.mode
   delete lock.range
   delete lock.token
-  delete lock.told
+  delete lock.blockedMode
 }
 
 function unknown(

@@ -3,7 +3,7 @@ import { type Cluster, connect, type LockReport, type NodeStatus } from '@holdfa
 import { LocalCluster } from '../processes/local-cluster.ts'
 import type { Ledger } from './ledger.ts'
 import { STORY_CLUSTER, STORY_LOCK, STORY_SPACE } from './worker.ts'
-import { fromSent, type WorkerNews } from './worker-messages.ts'
+import type { WorkerNews } from './worker-messages.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
 export interface CastOptions {
@@ -37,7 +37,7 @@ export class Cast {
 
   startWorker(name: string, role: 'writer' | 'reader'): WorkerProcess {
     const { command, file } = this.#options
-    const { names, clientToken, household } = this.nodes
+    const { names, clientToken, children } = this.nodes
     // Each worker begins with another node, so that all nodes have holders of the lock.
     const shift = this.workers.size % names.length
     const order = [...names.slice(shift), ...names.slice(0, shift)]
@@ -48,7 +48,7 @@ export class Cast {
       file,
       addresses: order.map((node) => this.nodes.addressOf(node)),
       clientToken,
-      household,
+      children,
       onNews: (news) => this.#onNews(name, news),
     })
     this.workers.set(name, worker)
@@ -73,7 +73,7 @@ export class Cast {
 
   #onNews(name: string, news: WorkerNews): void {
     const { ledger, onWorkerNews } = this.#options
-    if (news.kind === 'wrote') ledger.wrote(fromSent(news.line), performance.now())
+    if (news.kind === 'wrote') ledger.wrote(news.line, performance.now())
     if (news.kind === 'read') ledger.read()
     if (news.kind === 'fault') ledger.fault(`${name}: ${news.sentence}`)
     onWorkerNews(name, news)

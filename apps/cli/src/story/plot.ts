@@ -62,9 +62,7 @@ async function gather({ cast, screen }: Stage): Promise<void> {
     const role = WRITERS.includes(name) ? 'writer' : 'reader'
     screen.say(`${name} starts as a ${role}: process ${cast.startWorker(name, role).pid}`)
   }
-  const status = await until('the first view', PATIENCE_MS, () =>
-    viewOf(cast, cast.nodes.names, cast.nodes.names),
-  )
+  const status = await until('the first view', PATIENCE_MS, () => viewOf(cast, cast.nodes.names))
   screen.good(`view ${status.epoch} is agreed: ${membersOf(status)}`)
 }
 
@@ -99,7 +97,7 @@ async function killMaster(stage: Stage): Promise<string> {
   const { at, line } = await within('a line after the kill', lineAfter(ledger, killedAt + 50))
   const survivors = cast.nodes.names.filter((name) => name !== master)
   const status = await until('the view of the survivors', PATIENCE_MS, () =>
-    viewOf(cast, survivors, survivors),
+    viewOf(cast, survivors),
   )
   screen.good(`view ${status.epoch} without ${master}: ${membersOf(status)}`)
   const found = await until('finding the new master', PATIENCE_MS, () => cast.findMaster())
@@ -136,14 +134,12 @@ async function killHolder(stage: Stage): Promise<void> {
 }
 
 async function comeBack({ cast, screen }: Stage, name: string): Promise<void> {
-  const before = await until('a view', PATIENCE_MS, () =>
-    viewOf(cast, cast.liveNodes, cast.liveNodes),
-  )
+  const before = await until('a view', PATIENCE_MS, () => viewOf(cast, cast.liveNodes))
   const startedAt = performance.now()
   const node = cast.nodes.start(name)
   screen.say(`${name} starts again with the same folder: process ${node.pid}`)
   const status = await until('the return', PATIENCE_MS, () =>
-    viewOf(cast, cast.nodes.names, cast.nodes.names, before.epoch),
+    viewOf(cast, cast.nodes.names, before.epoch),
   )
   screen.good(
     `${name} is admitted as a new incarnation after ` +
@@ -182,16 +178,13 @@ async function stopWorkers(workers: readonly WorkerProcess[]): Promise<void> {
   await ended
 }
 
-/**
- * The status on which all of `asked` agree. Its members must be exactly `names`, and its view must be active.
- */
+/** The status, once these nodes agree on an active view with exactly them as members. */
 async function viewOf(
   cast: Cast,
-  asked: readonly string[],
   names: readonly string[],
   afterEpoch = 0,
 ): Promise<NodeStatus | undefined> {
-  const answers = await Promise.all(asked.map((name) => cast.status(name)))
+  const answers = await Promise.all(names.map((name) => cast.status(name)))
   const [first] = answers
   if (first === undefined || first.epoch <= afterEpoch) return undefined
   const members = first.members.map(({ node }) => node).toSorted()

@@ -46,7 +46,7 @@ async function readLast(file: FileHandle, size: number): Promise<Line | undefine
 }
 
 /** Reads the file twice. It must not change in between under a lock that excludes writers. */
-export async function readTwice(path: string): Promise<number> {
+export async function readTwice(path: string): Promise<void> {
   const file = await open(path, 'r')
   try {
     const { size } = await file.stat()
@@ -54,7 +54,6 @@ export async function readTwice(path: string): Promise<number> {
     await delay(5)
     const again = await file.stat()
     if (again.size !== size) throw new SharedFileFault('the file changed under a reader')
-    return size
   } finally {
     await file.close()
   }

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import type { Household } from '../processes/children.ts'
+import type { Children } from '../processes/children.ts'
 import type { WorkerNews, WorkerOrder } from './worker-messages.ts'
 
 export interface WorkerProcessOptions {
@@ -10,7 +10,7 @@ export interface WorkerProcessOptions {
   readonly file: string
   readonly addresses: readonly string[]
   readonly clientToken: string
-  readonly household: Household
+  readonly children: Children
   readonly onNews: (news: WorkerNews) => void
 }
 
@@ -29,10 +29,12 @@ export function startWorkerProcess(options: WorkerProcessOptions): WorkerProcess
   const args = [command, 'story-worker', role, name, file, ...addresses]
   const child = spawn(process.execPath, [...process.execArgv, ...args], {
     detached: true,
+    // JSON could not carry the tokens.
+    serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     env: { ...process.env, HOLDFAST_CLIENT_TOKEN: clientToken },
   })
-  options.household.add(child)
+  options.children.add(child)
   child.on('message', (news: WorkerNews) => options.onNews(news))
   return {
     name,

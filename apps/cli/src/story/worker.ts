@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, ConnectError, connect, type Lock, type Lockspace } from '@holdfast/client'
 import { appendCarelessly, readTwice, SharedFileFault } from './shared-file.ts'
-import { toSent, type WorkerNews, type WorkerOrder } from './worker-messages.ts'
+import type { WorkerNews, WorkerOrder } from './worker-messages.ts'
 
 export const STORY_CLUSTER = 'story'
 export const STORY_SPACE = 'story'
@@ -16,7 +16,7 @@ export interface WorkerOptions {
   readonly token: string
 }
 
-interface Mood {
+interface Orders {
   holdNext: boolean
   calm: boolean
   stopping: boolean
@@ -27,50 +27,48 @@ interface Mood {
  * when its parent has ended.
  */
 export async function runWorker(options: WorkerOptions): Promise<void> {
-  const mood: Mood = { holdNext: false, calm: false, stopping: false }
+  const orders: Orders = { holdNext: false, calm: false, stopping: false }
   process.on('message', (order: WorkerOrder) => {
-    if (order.kind === 'hold') mood.holdNext = true
-    if (order.kind === 'calm') mood.calm = true
-    if (order.kind === 'stop') mood.stopping = true
+    if (order.kind === 'hold') orders.holdNext = true
+    if (order.kind === 'calm') orders.calm = true
+    if (order.kind === 'stop') orders.stopping = true
   })
   // A worker must not go on after the end of its story.
   process.on('disconnect', () => process.exit(0))
   const cluster = await connectPatiently(options)
-  tell({ kind: 'connected', node: cluster.node ?? 'unknown' })
-  cluster.onClosed(({ reason }) => {
-    if (reason !== 'asked') tell({ kind: 'lost', reason })
-  })
   const space = cluster.lockspace(STORY_SPACE)
-  if (options.role === 'writer') await write(space, options, mood)
-  else await read(space, options, mood)
+  if (options.role === 'writer') await write(space, options, orders)
+  else await read(space, options, orders)
   await cluster.close()
   process.disconnect()
 }
 
-async function write(space: Lockspace, { name, file }: WorkerOptions, mood: Mood): Promise<void> {
-  for (let n = 1; !mood.stopping; ) {
+async function write(
+  space: Lockspace,
+  { name, file }: WorkerOptions,
+  orders: Orders,
+): Promise<void> {
+  for (let n = 1; !orders.stopping; ) {
     const wrote = await attempt(async () => {
       await using lock = await space.acquire(STORY_LOCK, { mode: 'EX' })
-      if (mood.holdNext) await hold(lock)
+      if (orders.holdNext) await hold(lock)
       const line = { token: lock.token ?? 0n, worker: name, n }
       await appendCarelessly(file, line, () => lock.assertHeld())
       // The worker still has the lock here, so the news come in the order of the lines.
-      tell({ kind: 'wrote', line: toSent(line) })
+      tell({ kind: 'wrote', line })
     })
     if (wrote) n += 1
-    await delay(mood.calm ? 1_000 : 10)
+    await delay(orders.calm ? 1_000 : 10)
   }
 }
 
-async function read(space: Lockspace, { file }: WorkerOptions, mood: Mood): Promise<void> {
-  while (!mood.stopping) {
+async function read(space: Lockspace, { file }: WorkerOptions, orders: Orders): Promise<void> {
+  while (!orders.stopping) {
     const done = await attempt(() =>
-      space.request(STORY_LOCK, { mode: 'PR' }, async () => {
-        await readTwice(file)
-      }),
+      space.request(STORY_LOCK, { mode: 'PR' }, () => readTwice(file)),
     )
     if (done) tell({ kind: 'read' })
-    await delay(mood.calm ? 1_000 : 150)
+    await delay(orders.calm ? 1_000 : 150)
   }
 }
 
@@ -86,7 +84,6 @@ async function attempt(work: () => Promise<void>): Promise<boolean> {
     return true
   } catch (error) {
     if (error instanceof SharedFileFault) tell({ kind: 'fault', sentence: error.message })
-    else tell({ kind: 'lost', reason: error instanceof Error ? error.message : String(error) })
     await delay(50)
     return false
   }

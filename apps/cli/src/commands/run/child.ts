@@ -32,7 +32,7 @@ export interface ChildOptions extends Launch {
   /** Called when the command has ended while these processes of it still run. */
   readonly onLeftBehind: (processes: readonly number[]) => void
   /** Called when the command could not be started. */
-  readonly onNotStarted: (error: NodeJS.ErrnoException) => void
+  readonly onNotStarted: (error: NodeJS.ErrnoException, exitCode: number) => void
 }
 
 /**
@@ -50,14 +50,15 @@ export async function runChild(options: ChildOptions): Promise<number> {
   try {
     const work = await starting
     if (work instanceof Error) {
-      options.onNotStarted(work)
-      return work.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
+      const exitCode = work.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
+      options.onNotStarted(work, exitCode)
+      return exitCode
     }
     const ending = endWhenLost(work, options)
     const code = await work.code
-    // Each look at `lock.signal` reads the clock. This process may have stood still while the command ran.
+    // Reading `lock.signal` checks the lease again, in case this process was stopped while the command ran.
     if (!leavesRunning || lock.signal.aborted) {
-      await Promise.race([endOfRest(work, options), ending.over])
+      await Promise.race([awaitOtherProcesses(work, options), ending.over])
     }
     const isLost = lock.signal.aborted
     ending.stop()
@@ -68,7 +69,7 @@ export async function runChild(options: ChildOptions): Promise<number> {
   }
 }
 
-async function endOfRest(work: Work, { onLeftBehind }: ChildOptions): Promise<void> {
+async function awaitOtherProcesses(work: Work, { onLeftBehind }: ChildOptions): Promise<void> {
   const timer = setTimeout(() => onLeftBehind(work.running()), LEFT_BEHIND_MS)
   await work.ended()
   clearTimeout(timer)

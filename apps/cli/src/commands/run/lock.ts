@@ -24,7 +24,7 @@ const SILENCE_MS = 2_000
 /** How long the command waits for a node's reason why nothing is granted, in ms. */
 const ANSWER_MS = 1_000
 
-const SILENCE = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
+const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
 
 export interface LockRequest {
   readonly name: string
@@ -65,7 +65,7 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   }
 }
 
-/** True for an error that another session may not meet. A revocation is the will of an operator. */
+/** True when a new session may succeed. An operator's revocation is final, so it is no outage. */
 function isOutage(error: unknown): boolean {
   if (LockLostError.is(error)) return error.reason !== 'revoked'
   return ConnectError.is(error) || SessionClosedError.is(error)
@@ -75,13 +75,13 @@ async function openPatiently(
   { holder, access, terminal, signal }: LockRequest,
   patienceMs: number,
 ): Promise<Cluster> {
-  const silence = after(SILENCE_MS, () =>
+  const cancelNotice = after(SILENCE_MS, () =>
     terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
   )
   try {
     return await openCluster(access, { name: holder, patienceMs, signal })
   } finally {
-    silence()
+    cancelNotice()
   }
 }
 
@@ -94,14 +94,14 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
   try {
     const signal = AbortSignal.any([request.signal, waiting.signal])
     if (leftMs >= ANSWER_MS) return await askFor(cluster, request, signal)
-    return await askBriefly(cluster, request, signal, endsAt)
+    return await tryThenWait(cluster, request, signal, endsAt)
   } catch (error) {
     const isOver = error instanceof TimeOver
     if (!isOver && !isBusy(error)) throw error
     const trouble = isOver ? await troubleError(cluster, request) : undefined
     throw (
       trouble ??
-      new NotHad(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
+      new NotGranted(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
     )
   } finally {
     stopWaiting()
@@ -110,7 +110,7 @@ async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): 
 }
 
 /** Asks without waiting first, so that the end of the time cannot overtake the grant of a free lock. */
-async function askBriefly(
+async function tryThenWait(
   cluster: Cluster,
   request: LockRequest,
   signal: AbortSignal,
@@ -131,7 +131,7 @@ async function askBriefly(
 }
 
 function isBusy(error: unknown): boolean {
-  return LockDeniedError.is(error) || error instanceof Busy
+  return LockDeniedError.is(error) || error instanceof NoFreeSlot
 }
 
 async function askFor(
@@ -145,21 +145,21 @@ async function askFor(
     const part = range === undefined ? {} : { range }
     return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part })
   }
-  const places = semaphore(lockspace, name, { slots })
-  if (!noWait) return places.acquire({ signal })
-  const free = await Promise.race([places.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
+  const pool = semaphore(lockspace, name, { slots })
+  if (!noWait) return pool.acquire({ signal })
+  const free = await Promise.race([pool.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
   if (free) return free
-  throw new Busy()
+  throw new NoFreeSlot()
 }
 
 /** All slots are taken. */
-class Busy extends Error {
-  override readonly name = 'Busy'
+class NoFreeSlot extends Error {
+  override readonly name = 'NoFreeSlot'
 }
 
 /** Another program has the lock. */
-export class NotHad extends Error {
-  override readonly name = 'NotHad'
+export class NotGranted extends Error {
+  override readonly name = 'NotGranted'
 
   constructor(
     isOver: boolean,
@@ -221,16 +221,12 @@ async function tellTrouble(
 export async function tellWhyLost(cluster: Cluster, lock: Lock, terminal: Terminal): Promise<void> {
   const { reason } = lock.signal
   if (!LockLostError.is(reason) || !isOutage(reason)) return
-  const trouble = (await statusSoon(cluster))?.trouble
+  const trouble = (await answerSoon(cluster.status()))?.trouble
   if (trouble === undefined) return
   terminal.tell(`no lock can be granted now: ${wordsOfTrouble(trouble)}`, {
     event: 'trouble',
     ...trouble,
   })
-}
-
-function statusSoon(cluster: Cluster): Promise<NodeStatus | undefined> {
-  return answerSoon(cluster.status())
 }
 
 /** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
@@ -239,19 +235,19 @@ async function troubleError(
   request: LockRequest,
 ): Promise<ExitError | undefined> {
   const { name, options } = request
-  const status = await statusSoon(cluster)
+  const status = await answerSoon(cluster.status())
   const gone = { why: 'no node answers', help: 'start a node, or check its address' }
   // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
   const isSilent =
     (status === undefined || options.noWait) && (await whoHasIt(cluster, request)) === undefined
   const known = cluster.node === undefined ? gone : status && troubleIn(status)
-  const trouble = known ?? (isSilent ? SILENCE : undefined)
+  const trouble = known ?? (isSilent ? NO_ANSWER : undefined)
   if (trouble === undefined) return undefined
   const sentence = `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
   return new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
-/** Only a program without the address of another node waits at a drained one. */
+/** Why this node grants nothing. Draining counts, because the client would have left for another node if it knew one. */
 function troubleIn({ trouble, node, members }: NodeStatus): NodeStatus['trouble'] {
   const isDrained = members.some((member) => member.node === node && member.state === 'drained')
   if (trouble !== undefined || !isDrained) return trouble

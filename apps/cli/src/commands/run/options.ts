@@ -35,7 +35,7 @@ export interface RunOptions {
   readonly range: RangeLike | undefined
   /** How many commands may run at a time. `undefined`: one. */
   readonly slots: number | undefined
-  /** For how long after its grant the lock is kept, even if the command ends earlier. */
+  /** For how long after its grant the lock is held, even if the command ends earlier. */
   readonly atLeastMs: number
   readonly noWait: boolean
   /** How long the command waits for the lock and its cluster. `undefined`: for ever. */

@@ -16,11 +16,12 @@ import { EXIT, ExitError } from '../../io/exit-code.ts'
 import { typedName } from '../../io/lock-words.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { delay } from '../../io/timer.ts'
+import { tellError } from '../../io/warning.ts'
 import { withExactBytes } from '../../processes/exact-bytes.ts'
 import type { Launch } from '../../processes/root.ts'
 import { runChild } from './child.ts'
 import { pathWarning } from './file.ts'
-import { NotHad, tellWhyLost, waitForLock } from './lock.ts'
+import { NotGranted, tellWhyLost, waitForLock } from './lock.ts'
 import { holderName } from './name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
 
@@ -45,8 +46,8 @@ export async function run(request: RunRequest): Promise<number> {
   const interruption = interruptible('SIGUSR1')
   const { signal } = interruption
   try {
-    const wish = { name, holder: holderName(command), options, access, terminal, signal }
-    const { cluster, lock, hasBackup } = await waitForLock(wish)
+    const wanted = { name, holder: holderName(command), options, access, terminal, signal }
+    const { cluster, lock, hasBackup } = await waitForLock(wanted)
     interruption.end()
     if (isVerbose) tellGranted(terminal, lock, hasBackup)
     try {
@@ -60,7 +61,7 @@ export async function run(request: RunRequest): Promise<number> {
   } catch (error) {
     // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
     const isQuiet = options.busyCode === EXIT.ok && !isVerbose && !terminal.json
-    if (error instanceof NotHad && isQuiet) return EXIT.ok
+    if (error instanceof NotGranted && isQuiet) return EXIT.ok
     throw signal.aborted ? signal.reason : explain(error, name, options)
   } finally {
     interruption.end()
@@ -77,7 +78,7 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
   const { command } = launch
   const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
   const since = performance.now()
-  // From now on, so that a signal counts that comes while the command runs or ends.
+  // The handlers start here, so that a signal during the command also ends the wait of `--at-least`.
   const interruption = interruptible()
   const code = await runChild({
     command,
@@ -85,27 +86,22 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
     lock,
     graceMs,
     leavesRunning,
-    onNotStarted: (error) => tellNotStarted(terminal, error, command),
+    onNotStarted: (error, exitCode) =>
+      tellError(notStarted(error, command), exitCode, terminal.json),
     onLost: () => tellLost(terminal, name, lock),
     onLeftBehind: (processes) =>
       terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
   })
   const end = AbortSignal.any([interruption.signal, lock.signal])
-  await keepOn(atLeastMs - (performance.now() - since), end)
+  // With `--at-least`, a short job that starts on all machines runs on one of them.
+  const restMs = atLeastMs - (performance.now() - since)
+  if (restMs > 0) await delay(restMs, end).catch(() => undefined)
   interruption.end()
   if (isVerbose) {
     const heldMs = Math.round(performance.now() - since)
     terminal.tell(`held for ${heldMs} ms`, { event: 'ended', code })
   }
   return code
-}
-
-/**
- * Keeps the lock for a while, so that a short job which starts on all machines runs on one of them. A signal or
- * the loss of the lock ends that early.
- */
-async function keepOn(ms: number, end: AbortSignal): Promise<void> {
-  if (ms > 0) await delay(ms, end).catch(() => undefined)
 }
 
 function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
@@ -117,17 +113,6 @@ function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boole
 function tellLost(terminal: Terminal, name: string, { signal }: Lock): void {
   const { message, reason } = signal.reason as LockLostError
   terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
-}
-
-/** Has the form of the errors of `main.ts`. */
-function tellNotStarted(
-  terminal: Terminal,
-  error: NodeJS.ErrnoException,
-  command: readonly string[],
-): void {
-  const lead = terminal.json ? '' : 'holdfast: '
-  const exitCode = error.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable
-  terminal.tell(lead + notStarted(error, command), { event: 'error', exitCode })
 }
 
 function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {
@@ -180,7 +165,7 @@ function explain(error: unknown, name: string, options: RunOptions): unknown {
   const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)
   const because = (sentence: string, exitCode: number): ExitError =>
     new ExitError(sentence, { exitCode, cause: error })
-  if (error instanceof NotHad) {
+  if (error instanceof NotGranted) {
     return because(`${name} ${error.message}; ${whereToLook}`, busyCode)
   }
   if (LockDeadlockError.is(error)) return because(error.message, EXIT.deadlock)

@@ -1,7 +1,7 @@
 import { Fault, type FaultOptions } from '@holdfast/lock-engine/script'
 
 /** The line is correct, but the shell cannot carry it out now. */
-export class Hindrance extends Fault {
+export class LineFailure extends Fault {
   /** The exit code of a script that ends with this error. */
   readonly exitCode: number
 

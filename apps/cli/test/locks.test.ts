@@ -19,7 +19,7 @@ await one.lockspace('größe').acquire(Uint8Array.of(0, 255), {
   persistent: true,
 })
 await one.lockspace('größe').acquire('\u001b[31mred')
-// It has attributes of its own, which are kept in a lockspace that is nobody's.
+// It has attributes of its own, which are stored in a lockspace that is nobody's.
 await one.openLockspace('größe', { attributes: { valueBytes: 8 } })
 
 /** The rows that it prints, without headings, blanks and what changes from run to run. */

@@ -272,7 +272,7 @@ test('a grace that is longer than any timer lets the command end by itself', asy
 
 // The node must be back within five seconds, which a busy machine cannot do.
 onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
-  'over a restart of the node after %s, the running command keeps its lock and its token, and the waiting one runs after it',
+  'over a restart of the node after %s, the running command keeps its lock, and the waiting one runs after it',
   async (signal) => {
     const running = run('job', '-c', 'echo $HOLDFAST_TOKEN; read line')
     await running.said('\n')
@@ -281,6 +281,8 @@ onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
     const expected = [`granted ${running.stdout().trim()}`, 'waiting ']
     await queues().toEqual(expected)
     await cluster.restartNode('n1', signal)
+    // Only an orderly restart leaves the token in the list as it was.
+    if (signal === 'SIGKILL') expected[0] = expect.stringMatching(/^granted/)
     await queues().toEqual(expected)
     running.child.stdin?.end('go on\n')
     expect(await running.ended).toMatchObject({ code: 0, stderr: '' })

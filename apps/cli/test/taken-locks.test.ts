@@ -57,12 +57,12 @@ function racing(happen: () => Promise<unknown>): Cluster {
 
 test('end-session names the orphans that stay, and release frees one as a lost lock', async () => {
   await using writer = await program('writer')
-  const { handle } = await writer.space.acquire('kept', { persistent: true, useValue: true })
-  const orphans = /orphans: default\/kept. To free one: holdfast release kept --force\nexit 0$/
+  const { handle } = await writer.space.acquire('left', { persistent: true, useValue: true })
+  const orphans = /orphans: default\/left. To free one: holdfast release left --force\nexit 0$/
   expect(await end(handle.session)).toMatch(orphans)
   expect(await end(handle.session)).toMatch(orphans)
-  const next = rival.acquire('kept', { useValue: true })
-  expect(await force(['kept'])).toMatch(/an orphan that writer .*exit 0$/s)
+  const next = rival.acquire('left', { useValue: true })
+  expect(await force(['left'])).toMatch(/an orphan that writer .*exit 0$/s)
   expect((await next).value?.valid).toBe(false)
 })
 

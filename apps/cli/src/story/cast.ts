@@ -13,7 +13,6 @@ export interface CastOptions {
   readonly file: string
   readonly ports: readonly number[]
   readonly ledger: Ledger
-  readonly onWorkerNews: (worker: string, news: WorkerNews) => void
 }
 
 /** The nodes and workers of the story, each a process of its own. */
@@ -22,6 +21,8 @@ export class Cast {
   readonly file: string
   readonly nodes: LocalCluster
   readonly workers: Map<string, WorkerProcess> = new Map()
+  /** Resolves with the token when a worker has obeyed the order `hold`. */
+  readonly holding: PromiseWithResolvers<string> = Promise.withResolvers()
   readonly #options: CastOptions
 
   constructor(options: CastOptions) {
@@ -72,11 +73,11 @@ export class Cast {
   }
 
   #onNews(name: string, news: WorkerNews): void {
-    const { ledger, onWorkerNews } = this.#options
+    const { ledger } = this.#options
     if (news.kind === 'wrote') ledger.wrote(news.line, performance.now())
     if (news.kind === 'read') ledger.read()
     if (news.kind === 'fault') ledger.fault(`${name}: ${news.sentence}`)
-    onWorkerNews(name, news)
+    if (news.kind === 'holding') this.holding.resolve(news.token)
   }
 
   async #ask<Answer>(

@@ -10,18 +10,12 @@ import { type Cast, until } from './cast.ts'
 import type { Ledger } from './ledger.ts'
 import type { Screen } from './screen.ts'
 import { type Finding, judgeFile } from './verdict.ts'
-import type { WorkerNews } from './worker-messages.ts'
 import type { WorkerProcess } from './worker-process.ts'
 
 export interface Stage {
   readonly cast: Cast
   readonly ledger: Ledger
   readonly screen: Screen
-  /** Waits for the next news of a worker. */
-  readonly nextNews: <Kind extends WorkerNews['kind']>(
-    worker: string,
-    kind: Kind,
-  ) => Promise<Extract<WorkerNews, { kind: Kind }>>
   readonly signal: AbortSignal
 }
 
@@ -116,12 +110,11 @@ async function lineAfter(ledger: Ledger, instant: number): ReturnType<Ledger['ne
 }
 
 async function killHolder(stage: Stage): Promise<void> {
-  const { cast, ledger, screen, nextNews } = stage
+  const { cast, ledger, screen } = stage
   const [name = 'w1'] = WRITERS
   const worker = cast.workers.get(name)
-  const holding = nextNews(name, 'holding')
   worker?.order({ kind: 'hold' })
-  const { token } = await within(`${name} holding the lock`, holding)
+  const token = await within(`${name} holding the lock`, cast.holding.promise)
   screen.say(`${name} holds the lock with token ${token}: kill -9 ${worker?.pid}`)
   const next = ledger.nextLine(name)
   const killedAt = performance.now()

@@ -9,7 +9,6 @@ import { Cast } from './cast.ts'
 import { createLedger, type Ledger } from './ledger.ts'
 import { judge, play, type Stage } from './plot.ts'
 import { createScreen, type Screen } from './screen.ts'
-import type { WorkerNews } from './worker-messages.ts'
 
 export interface StoryOptions {
   /** True to end after one play, with an exit code that tells whether all checks passed. */
@@ -33,19 +32,11 @@ export async function story({ once, port, command }: StoryOptions): Promise<numb
   const ports = await findFreePorts(port, NODES)
   if (ports[0] !== port) screen.say(`port ${port} is taken; using ${ports.join(', ')} instead`)
   const ledger = createLedger()
-  const desk = createNewsDesk()
-  const cast = new Cast({
-    command,
-    folder,
-    file: join(folder, 'shared-file'),
-    ports,
-    ledger,
-    onWorkerNews: (worker, news) => desk.tell(worker, news),
-  })
+  const cast = new Cast({ command, folder, file: join(folder, 'shared-file'), ports, ledger })
   screen.watch((columns) => liveLine(cast, ledger, { screen, columns }))
   const { signal } = interruption
   try {
-    return await tell({ cast, ledger, screen, nextNews: desk.next, signal }, once, ports)
+    return await tell({ cast, ledger, screen, signal }, once, ports)
   } catch (error) {
     if (signal.aborted) return once ? EXIT.interrupted : EXIT.ok
     screen.bad(error instanceof Error ? error.message : String(error))
@@ -107,28 +98,6 @@ function liveLine(
     `  ${nodes.join('  ')}  ${ledger.confirmed.length} lines${detail}`
   const fits = stripVTControlCharacters(line(written)).length < columns
   return line(fits ? written : '')
-}
-
-interface NewsDesk {
-  tell(worker: string, news: WorkerNews): void
-  readonly next: Stage['nextNews']
-}
-
-function createNewsDesk(): NewsDesk {
-  let waiting: ((worker: string, news: WorkerNews) => boolean)[] = []
-  return {
-    tell(worker, news) {
-      waiting = waiting.filter((take) => !take(worker, news))
-    },
-    next: (worker, kind) =>
-      new Promise((resolve) => {
-        waiting.push((by, news) => {
-          if (by !== worker || news.kind !== kind) return false
-          resolve(news as Extract<WorkerNews, { kind: typeof kind }>)
-          return true
-        })
-      }),
-  }
 }
 
 /** Settles like the promise, or rejects as soon as the signal aborts. */

@@ -9,7 +9,7 @@ import { folderOfTest } from './folder.ts'
 import { startPlayCluster } from './play-cluster.ts'
 import { command, isOnDemand, SOURCE } from './running.ts'
 
-const cluster = isOnDemand ? await startPlayCluster({ nodes: 1 }) : undefined
+const cluster = await startPlayCluster({ nodes: 1 })
 const hasFlock = `${spawnSync('flock', ['-V']).stdout}`.includes('util-linux')
 const holdfast = `${process.execPath} ${SOURCE} ${command} run --file`
 
@@ -19,7 +19,7 @@ async function play(locker: string, line: string): Promise<string> {
   return stdout.trim().split(/\s+/).join(' ')
 }
 
-test.runIf(isOnDemand && process.platform === 'linux').each([
+test.runIf(process.platform === 'linux').each([
   ['a real-time signal', `$L f sh -c 'kill -35 $$'`, '163'],
   ['two paths of a file', 'mkdir -p a/b; ln -s a/b l; $L a/f $L -nE7 -w9 l/../f true', '7'],
   ['a long path', 'd=$(printf %0200d/%0200d 0 0); mkdir -p $d; $L $d/f $L -n $d/g ls $d', 'f g 0'],
@@ -29,6 +29,11 @@ test.runIf(isOnDemand && process.platform === 'linux').each([
     'bytes that are no UTF-8',
     String.raw`V=$'\xfc\n' $L f sh -c 'printf %s "$V$0$1"' $'\xe4\\n' $'\xf6\\n' | od -An -tx1`,
     'fc 0a e4 5c 6e f6 5c 6e 0',
+  ],
+  [
+    'such a variable beside one that sh drops',
+    String.raw`env V=$'\xfc' a.b=kept $L f printenv a.b`,
+    'kept 0',
   ],
 ])('%s', async (_, line, expected) => {
   expect(await play(holdfast, line)).toBe(expected)

@@ -8,7 +8,10 @@ import { startedWith } from './process-list.ts'
 import type { Launch } from './root.ts'
 
 /** The command must be the end of the arguments of this process, or have one of them as its last word. */
-export function withExactBytes(command: readonly string[]): Launch {
+export function withExactBytes(
+  command: readonly string[],
+  warn: (sentence: string) => void,
+): Launch {
   const environment = { ...process.env }
   const script: string[] = []
   // The `x` keeps line ends at the end of a value.
@@ -27,7 +30,14 @@ export function withExactBytes(command: readonly string[]): Launch {
     return { text: escaped(bytes), variable }
   })
   if (script.length === 0) return { command, environment }
-  assertShellKeeps(Object.keys(environment))
+  const dropped = Object.keys(environment).find((name) => !/^[a-z_]\w*$/i.test(name))
+  if (dropped !== undefined) {
+    const sentence = `bytes that are no UTF-8 can reach the command only through sh, which drops the variable ${JSON.stringify(dropped)}: unset it`
+    if (words.some(({ text }, index) => text !== command[index])) throw usageError(sentence)
+    // The job may not even read the variable that has such bytes.
+    warn(`${sentence}; until then variables have U+FFFD in their place`)
+    return { command, environment: { ...process.env } }
+  }
   script.push(`exec ${words.map(({ variable }) => `"\${${variable}}"`).join(' ')}`)
   const shell = ['/bin/sh', '-c', script.join('\n'), 'holdfast']
   return { command: [...shell, ...words.map(({ text }) => text)], environment }
@@ -46,12 +56,4 @@ function bytesOf(word: string, fromEnd: number): Buffer {
 function escaped(bytes: Buffer): string {
   const octal = (byte: string): string => `\\0${byte.charCodeAt(0).toString(8)}`
   return bytes.toString('latin1').replace(/[\\\x80-\xff]/g, octal)
-}
-
-function assertShellKeeps(names: readonly string[]): void {
-  const odd = names.find((name) => !/^[a-z_]\w*$/i.test(name))
-  if (odd === undefined) return
-  throw usageError(
-    `bytes that are no UTF-8 can reach the command only through sh, which drops the variable ${JSON.stringify(odd)}: unset it`,
-  )
 }

@@ -49,11 +49,13 @@ export interface LockOfRun {
  */
 export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   const { noWait, waitMs = noWait ? PATIENCE_MS : undefined } = request.options
-  const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
+  const startedAt = performance.now()
+  const endsAt = startedAt + (waitMs ?? Number.POSITIVE_INFINITY)
   for (let patienceMs = waitMs ?? PATIENCE_MS; ; patienceMs = endsAt - performance.now()) {
     const cluster = await openPatiently(request, patienceMs)
     try {
       const lock = await acquire(cluster, request, endsAt)
+      assertInTime(request, performance.now() - startedAt)
       // With its backup the command survives the death of the node from its first moment on.
       const hasBackup = await lock.backUp()
       request.signal.throwIfAborted()
@@ -63,6 +65,13 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
       if (!isOutage(error) || performance.now() >= endsAt) throw error
     }
   }
+}
+
+/** With `-n`, a free lock means that the job has not run. That holds only while another machine would still keep the lock. */
+function assertInTime({ name, options: { noWait, atLeastMs } }: LockRequest, tookMs: number): void {
+  if (!noWait || atLeastMs === 0 || tookMs <= Math.max(atLeastMs / 2, ANSWER_MS)) return
+  const sentence = `${name} was granted too late for --at-least, so the job may have run elsewhere; it does not run here`
+  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
 }
 
 /** True when a new session may succeed. An operator's revocation is final, so it is no outage. */

@@ -36,7 +36,9 @@ export interface RunRequest {
 /** Resolves with the exit code. */
 export async function run(request: RunRequest): Promise<number> {
   const { command, flags, access, terminal } = request
-  const launch = withExactBytes(command)
+  const launch = withExactBytes(command, (sentence) =>
+    terminal.tell(sentence, { event: 'warning' }),
+  )
   const options = readRunFlags(request.name, flags)
   const { name, isVerbose } = options
   const isWatched = isVerbose || terminal.isLive

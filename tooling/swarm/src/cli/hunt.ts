@@ -6,7 +6,7 @@ import { createProgress } from './progress.ts'
 
 interface Catch {
   readonly plant: Plant
-  readonly seeds: number
+  readonly seed: number | undefined
   readonly seconds: number
   /** The checker that found the bug; `undefined` when none did. */
   readonly checker: string | undefined
@@ -22,7 +22,7 @@ export async function hunt(options: Arguments, name: string): Promise<number> {
   const catches: Catch[] = []
   if (!options.json && hunted.length > 1) {
     console.log(
-      '| Bug | Group | Found after seeds | By | Seconds | How |\n| --- | --- | --- | --- | --- | --- |',
+      '| Bug | Group | Seed | By | Seconds | How |\n| --- | --- | --- | --- | --- | --- |',
     )
   }
   for (const plant of hunted) {
@@ -44,6 +44,17 @@ interface Find {
 
 async function huntOne(options: Arguments, plant: Plant): Promise<Catch> {
   const startedAt = Date.now()
+  const known =
+    plant.seed === undefined
+      ? undefined
+      : await search({ ...options, from: plant.seed, seeds: 1 }, plant)
+  const find = known ?? (await search(options, plant))
+  const seconds = (Date.now() - startedAt) / 1_000
+  const sentence = find?.sentence.split('\n')[0] ?? ''
+  return { plant, seed: find?.seed, seconds, checker: find?.checker, sentence }
+}
+
+async function search(options: Arguments, plant: Plant): Promise<Find | undefined> {
   const end = options.from + options.seeds
   let from = options.from
   let find: Find | undefined
@@ -55,10 +66,7 @@ async function huntOne(options: Arguments, plant: Plant): Promise<Catch> {
     const honest = await firstFailure({ ...options, from: seen.seed, seeds: 1 }, plant, true)
     if (honest === undefined) find = seen
   }
-  const seconds = (Date.now() - startedAt) / 1_000
-  const seeds = (find === undefined ? end : find.seed + 1) - options.from
-  const sentence = find?.sentence.split('\n')[0] ?? ''
-  return { plant, seeds, seconds, checker: find?.checker, sentence }
+  return find
 }
 
 /** Returns the smallest failing seed of those that were played at the same time. */
@@ -89,8 +97,8 @@ async function firstFailure(
   return find
 }
 
-function rowOf({ plant, seeds, seconds, checker, sentence }: Catch): string {
+function rowOf({ plant, seed, seconds, checker, sentence }: Catch): string {
   const how = checker === undefined ? 'NOT FOUND' : checker
   const told = sentence.length > SENTENCE_MAX ? `${sentence.slice(0, SENTENCE_MAX)} ...` : sentence
-  return `| ${plant.name} | ${plant.group} | ${seeds} | ${how} | ${seconds.toFixed(1)} | ${told} |`
+  return `| ${plant.name} | ${plant.group} | ${seed ?? ''} | ${how} | ${seconds.toFixed(1)} | ${told} |`
 }

@@ -49,6 +49,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'conversion-drops-the-old-range',
+    seed: 20,
     file: 'packages/lock-engine/src/takeover/lock-records.ts',
     find: '    range,\n    token,\n    queued,\n',
     replace: '    token,\n    queued,\n',
@@ -104,6 +105,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'purge-of-one-node-asks-all',
+    seed: 26,
     file: 'packages/lock-engine/src/queries/purges.ts',
     find: 'const asked = node === undefined ? members : members.filter((id) => id === node)',
     replace: 'const asked = members',

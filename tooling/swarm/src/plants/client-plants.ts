@@ -31,6 +31,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'unnoticed-time-not-taken-off',
+    seed: 20,
     file: trust,
     find: ' - this.#guardMs',
     replace: '',
@@ -39,6 +40,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'clock-jump-ignored',
+    seed: 26,
     file: machine,
     find: "input.kind === 'clock-jumped') this.#onClockJumped(now)",
     replace: "input.kind === 'clock-jumped') this.#ping(now)",
@@ -62,6 +64,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'grant-without-trust',
+    seed: 22,
     file: machine,
     find: ' && !this.#mustWait(event, now)',
     replace: '',
@@ -103,6 +106,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'backup-used-before-its-grant',
+    seed: 44,
     file: 'packages/session/src/machine/backups.ts',
     find: 'const mine = [...this.#mine]',
     replace: `const mine = [...this.#mine]

@@ -15,6 +15,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'former-session-goes-on',
+    seed: 24,
     file: 'packages/lock-engine/src/holder/registry.ts',
     find: '    entry.isContinued = true\n',
     replace: '',
@@ -23,6 +24,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'handed-over-unsure',
+    seed: 62,
     file: former,
     find: 'lock.pending !== undefined || lock.cancel !== undefined',
     replace: 'false',
@@ -31,6 +33,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'broken-connection-frees-locks',
+    seed: 129,
     file: 'apps/node/src/machine/sessions/session-desk.ts',
     find: 'outlives ? this.#promises.until(session) : now',
     replace: 'now',
@@ -54,6 +57,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'next-promise-ignored',
+    seed: 67,
     file: 'packages/session/src/machine/trust.ts',
     find: '    this.#heirs.push(heir)\n',
     replace: '',
@@ -85,6 +89,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'move-meets-leaving-backup',
+    seed: 79,
     file: heir,
     find: 'own?.unlock === undefined ? undefined : own',
     replace: 'undefined',
@@ -109,6 +114,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'stale-backup-spares-value',
+    seed: 85,
     file: 'packages/lock-engine/src/master/backups.ts',
     find: 'partner.granted === granted &&\n    isSame(partner.range, range)',
     replace: 'true',
@@ -117,6 +123,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'trust-of-the-next-session',
+    seed: 46,
     file: 'packages/session/src/machine/session-machine.ts',
     find: 'const isTooLate = this.#held.size > 0 && now >= this.#trust.until',
     replace:
@@ -156,6 +163,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'adopted-beside-its-backup',
+    seed: 447,
     file: 'packages/lock-engine/src/master/survival.ts',
     find: 'isOrphan(copy) && partnerOf(copy) === undefined',
     replace: 'isOrphan(copy)',
@@ -164,6 +172,7 @@ export const continuationPlants: readonly Bug[] = [
   },
   {
     name: 'revoked-locks-end-with-connection',
+    seed: 54,
     file: 'apps/node/src/machine/sessions/session-desk.ts',
     find: "this.#endByNode(session, 'revoked', now, detail)",
     replace:

@@ -4,6 +4,7 @@ import type { Bug } from './plant.ts'
 export const deadlockPlants: readonly Bug[] = [
   {
     name: 'no-second-reading',
+    seed: 23,
     file: 'packages/lock-engine/src/deadlock/batch.ts',
     find: 'const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))',
     replace: 'const whole = this.#deadlocks',
@@ -30,6 +31,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'queue-order-not-an-edge',
+    seed: 33,
     file: 'packages/lock-engine/src/deadlock/line.ts',
     find: '  return isBefore(copy, waiter) ? blockerOf(copy, false) : undefined\n',
     replace: '  return undefined\n',

@@ -41,6 +41,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'unlock-passes-request',
+    seed: 206,
     file: 'packages/session/src/machine/early-calls.ts',
     find: 'this.fresh.add(asked.call.lock)',
     replace: '',
@@ -95,6 +96,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'backup-promised-unasked',
+    seed: 56,
     file: 'packages/client/src/keeper/second-session.ts',
     find: 'await this.#hurry(lock)',
     replace: 'if (lock > 0) return true',
@@ -142,6 +144,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'second-node-gets-the-blame',
+    seed: 89,
     file: 'packages/session/src/machine/backed-locks.ts',
     find: 'until > (trusts[1] ?? until) + this.#pauseMs / 2',
     replace: 'trusts.length > 1',
@@ -157,6 +160,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'second-session-stays',
+    seed: 37,
     file: keeper,
     find: 'for (const session of this.#open) session.close()',
     replace: 'this.#current?.close()',
@@ -172,6 +176,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
+    seed: 29,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - news.at)',
     replace: 'now',

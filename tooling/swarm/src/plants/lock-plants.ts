@@ -61,6 +61,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'cancel-drops-the-old-mode',
+    seed: 21,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: "  resource.remove(copy)\n  keepGranted(master, copy)\n  pass(master, resource, ['nothing'])\n",
     replace: "  resource.remove(copy)\n  pass(master, resource, ['nothing'])\n",
@@ -84,6 +85,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'value-outlives-its-dead-writer',
+    seed: 45,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: 'if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {',
     replace: 'if (copy.placed) {',
@@ -91,6 +93,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'value-outlives-its-session',
+    seed: 44,
     file: 'packages/lock-engine/src/holder/session-calls.ts',
     find: 'const invalidate = canWriteValue(lock.granted)',
     replace: 'const invalidate = false',
@@ -127,6 +130,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'retiring-master-grants',
+    seed: 94,
     file: 'packages/lock-engine/src/master/master-table.ts',
     find: "tree === undefined || tree.state === 'retiring' || tree.takenOver < fields.takenOver",
     replace: 'tree === undefined || tree.takenOver < fields.takenOver',

@@ -18,6 +18,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'clock-stops-in-suspend',
+    seed: 219,
     file: 'packages/membership/src/self-watch.ts',
     find: '  state.lease.void()\n',
     replace: '',
@@ -54,6 +55,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'half-of-the-votes',
+    seed: 22,
     file: 'packages/membership/src/quorum.ts',
     find: 'if (2 * votes === total) return winsTie(electorate, present)',
     replace: 'if (2 * votes === total) return true',
@@ -69,6 +71,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-drift-factor',
+    seed: 269,
     file: 'packages/membership/src/timing.ts',
     find: 'return (1 + rho) / (1 - rho)',
     replace: 'return 1',
@@ -234,6 +237,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'support-after-accepting',
+    seed: 222,
     file: 'packages/membership/src/heartbeat.ts',
     find: 'const mayBeReplaced = accepted !== undefined',
     replace: 'const mayBeReplaced = false',

@@ -14,6 +14,8 @@ export interface Bug extends Edit {
   readonly note: string
   /** The hand-written script that hits it, where chance alone takes too long. */
   readonly schedule?: string
+  /** A seed that finds a rare bug. The hunt tries it first, and then searches as for every other bug. */
+  readonly seed?: number
   /** True for a bug in the client library, which only worlds with programs run. */
   readonly programs?: true
 }

@@ -33,6 +33,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'ghost-locks-freed-at-install',
+    seed: 65,
     file: 'packages/recovery/src/coordinator.ts',
     find: '  yield* sendPortion(round, context)\n',
     replace:
@@ -91,6 +92,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'packets-of-a-former-start',
+    seed: 121,
     file: 'apps/node/src/machine/node-machine.ts',
     find: ' || packet.to !== this.#self.incarnation) return',
     replace: ') return',

@@ -33,6 +33,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'grants-while-saving',
+    seed: 25,
     file: node,
     find: "this.#acting && this.#restart.saving.phase !== 'writing'",
     replace: 'this.#acting',
@@ -41,6 +42,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'saved-locks-forgotten-early',
+    seed: 25,
     file: restart,
     find: 'if (this.#node.engine.holds(session)) return true',
     replace: '',
@@ -81,6 +83,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'own-cut-counts-as-crash',
+    seed: 36,
     file: saved,
     find: 'if (isOwn && !this.#outlives) return false // V3',
     replace: '',
@@ -97,6 +100,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'running-save-not-stale',
+    seed: 23,
     file: ahead,
     find: 'keptMs, isStale: true }',
     replace: 'keptMs }',
@@ -129,6 +133,7 @@ export const restartPlants: readonly Bug[] = [
   },
   {
     name: 'unanswered-write-repeated',
+    seed: 32,
     file: saved,
     find: 'gone.add(call.lock) // V4',
     replace: '{}',

@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
+import { getPriority, setPriority } from 'node:os'
 import { join, relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
 
@@ -6,16 +7,21 @@ const root = new URL('../..', import.meta.url).pathname
 /** The script `test` of a package runs that package's tests. At the root, Vitest finds all tests. */
 const folder = relative(root, process.cwd()) || '{packages,apps,tooling}/*'
 const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root })
-/** These tests need no real clock, so the garbage and the timers of one file cannot disturb the next one. */
-const inVirtualTime = [
-  'packages/{lock-engine,membership,primitives,recovery,session,simulator}/test/**/*.test.ts',
-  // These wait for real timers, but each test has its own nodes and its own ports.
-  'packages/{client,transport,transport-ws}/test/**/*.test.ts',
-  'apps/node/test/**/*.test.ts',
-  'tooling/{swarm,tidy}/test/**/*.test.ts',
-]
+/** The tests of these folders need no real clock. */
+const inVirtualTime = globSync(
+  [
+    'packages/{lock-engine,membership,primitives,recovery,session,simulator}',
+    'tooling/{swarm,tidy}',
+  ],
+  { cwd: root },
+)
+// Turbo runs two packages at once, and the one with real leases must get the processor first.
+if (inVirtualTime.includes(folder)) setPriority(Math.max(10, getPriority()))
+/** The tests of these folders wait for real timers, but each has its own nodes and its own ports. */
+const selfContained = ['packages/{client,transport,transport-ws}', 'apps/node']
+const sharingGlobs = [...inVirtualTime, ...selfContained].map((one) => `${one}/test/**/*.test.ts`)
 /** A file that replaces modules or methods through `vi` shares no process. */
-const sharing = globSync(inVirtualTime, { cwd: root }).filter(
+const sharing = globSync(sharingGlobs, { cwd: root }).filter(
   (file) => files.includes(file) && !/\bvi\./.test(readFileSync(join(root, file), 'utf8')),
 )
 
@@ -53,8 +59,9 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { interval: 50, timeout: 300_000 } },
-    // One more than the processors of a small machine: tests of real processes mostly wait.
-    maxWorkers: 3,
+    // With more at once, a small machine starves real nodes for longer than their leases last.
+    maxWorkers: 2,
+    maxConcurrency: 3,
     // Threads that the sources start resolve packages by themselves.
     execArgv: ['--conditions=@holdfast/source'],
     // The tests start hundreds of processes. Without the cache, each of them strips the types of the sources again.

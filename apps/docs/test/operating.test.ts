@@ -70,8 +70,8 @@ async function follow(chosen: typeof sections): Promise<Record<string, string>> 
   return Object.fromEntries(chosen.map(({ heading }, index) => [heading, parts[index]]))
 }
 
-/** Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
-test.runIf(process.platform === 'linux')(
+/** `pnpm scenarios` runs this. Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
+test.runIf(process.platform === 'linux' && process.env['MODE'] === 'on-demand')(
   'the commands of the page do what it says, from the first node to the loss of most disks',
   async () => {
     const parts = await follow(sections.filter((section) => !isAlone(section)))

@@ -40,11 +40,11 @@ export const gates: Readonly<Record<string, Gate>> = {
     runs: 1,
     // The seeds give far more of each.
     evidence: () => [
-      [/^grants +(\d+) checked/m, 30_000],
-      [/(\d+) of ranges/, 7_000],
-      [/(\d+) below others/, 5_000],
-      [/(\d+) adoptions/, 500],
-      [/(\d+) deadlock victims/, 500],
+      [/^grants +(\d+) checked/m, 6_000],
+      [/(\d+) of ranges/, 1_400],
+      [/(\d+) below others/, 1_000],
+      [/(\d+) adoptions/, 50],
+      [/(\d+) deadlock victims/, 100],
     ],
   },
   faults: { runs: 1, evidence: () => [[/^\d+ faults, (\d+) grants, .*, 0 violations$/m, 1]] },

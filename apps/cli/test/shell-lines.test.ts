@@ -67,7 +67,7 @@ const meantTerms = {
 
 const lines: readonly (readonly [string, unknown])[] = [
   [
-    `request w r EX space=s ${terms} use-value notify=no expedite parent=x owner="order 42" alone keep master-here`,
+    `request w r EX space=s ${terms} use-value notify=no expedite parent=x owner="order 42" label=audit alone keep master-here`,
     {
       kind: 'request',
       lock: 4,
@@ -79,6 +79,7 @@ const lines: readonly (readonly [string, unknown])[] = [
       expedite: true,
       parent: 1,
       owner: 'order 42',
+      label: 'audit',
       alone: true,
       keep: true,
       masterHere: true,

@@ -13,6 +13,7 @@ import {
   isCount,
   isFlag,
   isHost,
+  isLabel,
   isMillis,
   isMode,
   isName,
@@ -76,6 +77,10 @@ const isFilter = isShape<LockFilter>(
     lock: isCount,
     node: isName,
     details: isFlag,
+    inTheWayOf: isShape<NonNullable<LockFilter['inTheWayOf']>>(
+      { mode: isMode },
+      { range: isRange, owner: isOwner, anyOrder: isFlag },
+    ),
   },
 )
 
@@ -92,6 +97,7 @@ const calls: Shapes<SessionCall> = {
       alone: isFlag,
       keep: isFlag,
       masterHere: isFlag,
+      label: isLabel,
     },
   ],
   adopt: [

@@ -12,6 +12,7 @@ import {
 } from '@holdfast/primitives'
 import {
   isHost,
+  isLabel,
   isMillis,
   isMode,
   isName,
@@ -162,6 +163,7 @@ const isLock = isShape<LockReport>(
     range: isRange,
     wantedRange: isRange,
     owner: isName,
+    label: isLabel,
     priority: isUint(),
     persistent: isFlag,
     kept: isFlag,

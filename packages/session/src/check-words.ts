@@ -33,6 +33,7 @@ export const isMode: Check<LockMode> = isWord<LockMode>({
 export const isName: Check<string> = isSendableText(512, 'a name of 1 to 255 bytes')
 export const isProgramName: Check<string> = isSendableText(64, 'a name of 1 to 64 characters')
 export const isHost: Check<string> = isSendableText(64, 'the name of a host, 64 characters at most')
+export const isLabel: Check<string> = isSendableText(256, 'a text of 1 to 64 characters')
 export const isValue: Check<Uint8Array> = worded(
   'a Uint8Array of 1,024 bytes at most',
   plain.isBytes(4_096),

@@ -15,13 +15,20 @@ import {
   textKind,
   wholeKind,
 } from '@holdfast/lock-engine/script'
-import type { ResourceName } from '@holdfast/session'
+import type { LockFilter, ResourceName } from '@holdfast/session'
 
 /** Calls that are no calls of the lock engine. */
 export type NodeCallKind = Exclude<NumberlessCall['kind'], CallKind>
 
 /** The fields of a call, without those that the shell fills in. */
-type FieldsOf<Name extends NodeCallKind> = Omit<Extract<NumberlessCall, { kind: Name }>, 'kind'>
+type FieldsOf<Name extends NodeCallKind> = Omit<
+  Extract<NumberlessCall, { kind: Name }>,
+  'kind' | 'filter'
+> &
+  (Name extends 'query' ? { readonly filter?: Filter } : unknown)
+
+/** In the shell, `details` tells which locks are in the way. */
+type Filter = Omit<LockFilter, 'inTheWayOf'>
 
 const sessionIdKind: Kind<string> = {
   form: 'SESSION',

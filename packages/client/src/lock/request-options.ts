@@ -29,6 +29,8 @@ export interface AcquireOptions extends CommonOptions {
    * up to 250 ms later. With `noQueue` the call waits only for such a node.
    */
   readonly timeoutMs?: number
+  /** What the lock is for, in 1 to 64 characters. Operators see it in lists, and so do programs that wait for the lock. */
+  readonly label?: string
   /** Gets the value block with the grant, as `lock.value`. Default false. */
   readonly useValue?: boolean
   /**

@@ -1,7 +1,7 @@
 /** Finds the fault of a call, in words that say what to do. Returns `undefined` for a good call. */
 import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
-import { ownerLengthMax, priorityMax } from '../model/limits.ts'
+import { labelLengthMax, ownerLengthMax, priorityMax } from '../model/limits.ts'
 import { canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
 import { partOrWhole, rangeFault } from '../model/range.ts'
@@ -44,8 +44,12 @@ function placeFault({ call, parent }: NewLockGiven): string | undefined {
 
 function ownerFault({ owner }: NewLockCall): string | undefined {
   if (owner === undefined) return undefined
-  const isGood = typeof owner === 'string' && owner.length > 0 && owner.length <= ownerLengthMax
-  return isGood ? undefined : `owner: a name of 1 to ${ownerLengthMax} characters`
+  if (isShortText(owner, ownerLengthMax)) return undefined
+  return `owner: a name of 1 to ${ownerLengthMax} characters`
+}
+
+function isShortText(text: string, lengthMax: number): boolean {
+  return typeof text === 'string' && text.length > 0 && text.length <= lengthMax
 }
 
 function requestFault(request: Request, { mastering }: SpaceAttributes): string | undefined {
@@ -57,7 +61,12 @@ function requestFault(request: Request, { mastering }: SpaceAttributes): string 
   if (expedite === true && mode !== 'NL') return `expedite: for NL only, not for ${mode}`
   if (expedite === true && noQueue) return 'expedite never waits: leave out noQueue'
   if (owner !== undefined && alone === true) return 'owner or alone: a lock has one party'
-  return termsFault(request)
+  return labelFault(request) ?? termsFault(request)
+}
+
+function labelFault({ label }: Request): string | undefined {
+  if (label === undefined || isShortText(label, labelLengthMax)) return undefined
+  return `label: a text of 1 to ${labelLengthMax} characters`
 }
 
 type TermsWithMode = GrantTerms & { readonly mode: LockMode }
@@ -69,7 +78,6 @@ function termsFault(terms: TermsWithMode): string | undefined {
     return 'tellHolders: with noQueue only; who is queued tells anyway'
   }
   if (atHead === true && noQueue) return 'atHead: nothing is queued with noQueue'
-  if (timeoutMs !== undefined && noQueue) return 'timeoutMs: nothing waits with noQueue'
   if (timeoutMs !== undefined && !isPositive(timeoutMs))
     return 'timeoutMs: a number of ms above 0; to give up at once, use tryAcquire or noQueue'
   const fault = rangeFault(range)
@@ -122,7 +130,8 @@ function waitFault(lock: HeldLock, granted: LockMode, convert: Convert): string 
   const to = { mode: convert.mode, range }
   if (convert.queueFair && neverWaits(from, to)) return neverWaitsFault(from, to, 'queueFair')
   if (!isDown(from, to)) return undefined
-  const given = waitingTerms.find((name) => convert[name] !== undefined && convert[name] !== false)
+  // Only flags count. A conversion that never waits ends within any time limit.
+  const given = waitingTerms.find((name) => convert[name] === true)
   return given === undefined ? undefined : neverWaitsFault(from, to, given)
 }
 

@@ -107,6 +107,7 @@ interface Identity {
   /** The locks one level below. */
   below: Set<HeldLock> | undefined
   owner: string | undefined
+  readonly label: string | undefined
   priority: number
   traits: number
 }

@@ -140,5 +140,5 @@ function isLikeLone(held: HeldLock): boolean {
 function hasExtras(held: HeldLock): boolean {
   const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
   const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
-  return others.some((field) => field !== undefined)
+  return held.label !== undefined || others.some((field) => field !== undefined)
 }

@@ -24,7 +24,7 @@ export interface NewLock {
 export function newLock(fields: NewLock): HeldLock {
   const { call, session, number, key, tree, parent, attributes } = fields
   const flags = flagsOfNew(call, attributes)
-  const { priority = priorityDefault } = call.kind === 'request' ? call : {}
+  const { priority = priorityDefault, label } = call.kind === 'request' ? call : {}
   const range = call.kind === 'request' ? rangeOf(call) : undefined
   return {
     number,
@@ -35,6 +35,7 @@ export function newLock(fields: NewLock): HeldLock {
     parent,
     below: undefined,
     owner: call.owner,
+    label,
     priority,
     traits: flags & traits,
     granted: undefined,

@@ -19,7 +19,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   lock: HeldLock,
   pending: Pending,
 ): { readonly kind: Kind } & RequestFields {
-  const { number, session, sessionLock, key, owner, parent, tree } = lock
+  const { number, session, sessionLock, key, owner, label, parent, tree } = lock
   const { attempt, mode, flags } = pending
   const takenOver = tree.mastery?.takenOver ?? 0
   const fields: Draft<{ readonly kind: Kind } & RequestFields> = {
@@ -34,6 +34,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
     flags,
   }
   if (owner !== undefined) fields.owner = owner
+  if (label !== undefined) fields.label = label
   if (parent !== undefined) fields.parent = parent.sessionLock
   if (pending.former !== undefined) fields.former = pending.former
   addTerms(fields, pending)

@@ -1,7 +1,11 @@
 /** Which locks block a queued call, and which queued calls a lock blocks. */
 import { flag, has } from '../model/flags.ts'
+import { isCompatible } from '../model/lock-mode.ts'
+import type { SupposedRequest } from '../model/messages.ts'
+import { overlaps } from '../model/range.ts'
+import { haveSameOwner } from './claims.ts'
 import { isBlocking } from './grant-test.ts'
-import type { MasterCopy } from './resource.ts'
+import type { MasterCopy, Resource } from './resource.ts'
 
 /** The locks whose granted mode conflicts with the call. */
 export function blockingHolders(copy: MasterCopy): ReadonlySet<MasterCopy> {
@@ -13,8 +17,27 @@ export function blockingHolders(copy: MasterCopy): ReadonlySet<MasterCopy> {
     return false
   }
   for (const holder of resource.wholeHolders()) visit(holder)
-  resource.held.somePart(wanted.mode, wanted.range, visit)
+  resource.held.somePart(wanted.mode, wanted.range, visit, copy.owner)
   return found
+}
+
+/** So few locks always fit into one answer. */
+const inTheWayMax = 16
+
+/** The first locks that such a request would wait for: conflicting holders, and then queued calls. */
+export function locksInTheWay(resource: Resource, request: SupposedRequest): readonly MasterCopy[] {
+  const { mode, range, owner, anyOrder } = request
+  const found = new Set<MasterCopy>()
+  const isLast = (copy: MasterCopy): boolean => found.add(copy).size === inTheWayMax
+  for (const holder of resource.wholeHolders()) {
+    if (isCompatible(holder.granted, mode) || haveSameOwner(holder, { owner })) continue
+    if (overlaps(holder.range, range) && isLast(holder)) return [...found]
+  }
+  if (resource.held.somePart(mode, range, isLast, owner) || anyOrder === true) return [...found]
+  for (const queue of [resource.converting, resource.waiting]) {
+    for (const copy of queue) if (isLast(copy)) return [...found]
+  }
+  return [...found]
 }
 
 /** The calls ahead in the queues. The call waits for them whatever they want. */

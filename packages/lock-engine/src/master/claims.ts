@@ -67,11 +67,16 @@ export class Claims<Item extends Claimant> {
     return this.#parts?.[rank]?.someOther(range, item.owner ?? item) === true
   }
 
-  /** Calls `visit` for each conflicting claim on a part of the resource. Stops when `visit` returns true. */
-  somePart(mode: LockMode, range: LockRange | undefined, visit: (other: Item) => boolean): boolean {
+  /** Calls `visit` for each conflicting claim on a part of the resource, except those of `owner`. Stops when `visit` returns true. */
+  somePart(
+    mode: LockMode,
+    range: LockRange | undefined,
+    visit: (other: Item) => boolean,
+    owner?: string,
+  ): boolean {
     if (this.#parts === undefined) return false
     for (const other of conflictsWith(mode)) {
-      if (this.#parts[rankOf(other)]?.some(range, visit) === true) return true
+      if (this.#parts[rankOf(other)]?.some(range, visit, owner) === true) return true
     }
     return false
   }

@@ -16,6 +16,7 @@ interface Identity extends LockId {
   readonly session: number
   readonly sessionLock: number
   readonly owner: string | undefined
+  readonly label: string | undefined
   /** The session's number of the parent lock. */
   readonly parent: number | undefined
   /** Rises in the order in which the master learned of its locks. */

@@ -67,10 +67,10 @@ export class IntervalTree<Item> {
 
   /**
    * Returns true as soon as `test` does for an overlapping item. Visits the items by rising start. The tree must
-   * not change meanwhile.
+   * not change meanwhile. The items of the party `except` are left out, and cost nothing.
    */
-  some(range: LockRange | undefined, test: (item: Item) => boolean): boolean {
-    return someBelow(this.#root, startOf(range), endOf(range), test)
+  some(range: LockRange | undefined, test: (item: Item) => boolean, except?: unknown): boolean {
+    return someBelow(this.#root, { start: startOf(range), end: endOf(range), except, test })
   }
 
   /** True when an item of another party overlaps `range`. Costs O(log n), however many items that party has. */
@@ -89,17 +89,18 @@ export class IntervalTree<Item> {
   }
 }
 
-function someBelow<Item>(
-  node: Node<Item> | undefined,
-  start: bigint,
-  end: bigint,
-  test: (item: Item) => boolean,
-): boolean {
-  if (node === undefined || node.furthest.end < start) return false
-  if (someBelow(node.left, start, end, test)) return true
+interface Search<Item> extends LockRange {
+  readonly except: unknown
+  readonly test: (item: Item) => boolean
+}
+
+function someBelow<Item>(node: Node<Item> | undefined, search: Search<Item>): boolean {
+  const { start, end, except, test } = search
+  if (node === undefined || !reaches(node, start, except)) return false
+  if (someBelow(node.left, search)) return true
   if (node.start > end) return false
-  if (node.end >= start && test(node.item)) return true
-  return someBelow(node.right, start, end, test)
+  if (node.end >= start && node.party !== except && test(node.item)) return true
+  return someBelow(node.right, search)
 }
 
 /** Looks at one side of each node only: all items on the left start early enough. */

@@ -7,7 +7,7 @@ import type { MasterCopy, Resource } from './resource.ts'
 /** The fields that requests and records of locks have in common. */
 type LockFields = Pick<
   RequestFields,
-  'lock' | 'ask' | 'session' | 'sessionLock' | 'owner' | 'parent' | 'flags' | 'priority'
+  'lock' | 'ask' | 'session' | 'sessionLock' | 'owner' | 'label' | 'parent' | 'flags' | 'priority'
 >
 
 /** A lock that has nothing, wants nothing, and is in no queue. */
@@ -17,7 +17,7 @@ export function newCopy(
   fields: LockFields,
   since: Instant,
 ): MasterCopy {
-  const { lock, ask, session, sessionLock, owner, parent } = fields
+  const { lock, ask, session, sessionLock, owner, label, parent } = fields
   const { flags, priority = priorityDefault } = fields
   return {
     holder,
@@ -26,6 +26,7 @@ export function newCopy(
     sessionLock,
     resource,
     owner,
+    label,
     parent,
     serial: resource.tree.nextVersion(),
     traits: flags & traits,

@@ -88,6 +88,8 @@ export type EngineCall =
        * LOCAL).
        */
       readonly masterHere?: boolean
+      /** What the lock is for, in 1 to 64 characters. Only reports use it. */
+      readonly label?: string
     } & GrantTerms)
   /**
    * Adopts an orphan of that name and granted mode. Its session may have been on any node (dlm ORPHAN). Ends
@@ -264,4 +266,15 @@ export interface LockFilter {
   readonly node?: NodeName
   /** Adds `value`, `counts`, `blockedBy` and `blocks` to each lock. Default false. */
   readonly details?: boolean
+  /**
+   * With `resource`, and without `below`: only locks that such a request would wait for, at most 16. Holders come first.
+   * A master of an older release ignores this field.
+   */
+  readonly inTheWayOf?: SupposedRequest
+}
+
+/** The terms that decide which locks a request would wait for. */
+export interface SupposedRequest extends Pick<GrantTerms, 'range' | 'anyOrder'> {
+  readonly mode: LockMode
+  readonly owner?: string
 }

@@ -197,6 +197,8 @@ export interface LockReport extends Partial<LockDetails> {
   readonly wantedRange?: LockRange
   /** The owner that the request named. */
   readonly owner?: string
+  /** What the lock is for, in the words of its request. */
+  readonly label?: string
   readonly priority?: number
   readonly persistent?: boolean
   /** The holder asked for the lock with `keep`, and may not be using it. */

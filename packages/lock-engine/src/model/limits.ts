@@ -72,6 +72,8 @@ export const pathBytesMax = 1_024
 export const valueBytesMax = 1_024
 /** The name of an owner, in characters. */
 export const ownerLengthMax = 64
+/** The label of a lock, in characters. */
+export const labelLengthMax = 64
 export const priorityMax = 255
 export const priorityDefault = 128
 /** How long a call waits before the deadlock search looks at it, unless its lockspace says otherwise. */

@@ -9,6 +9,7 @@ export type {
   LockFilter,
   LockRange,
   ResourceName,
+  SupposedRequest,
 } from './calls.ts'
 export type {
   EngineEvent,

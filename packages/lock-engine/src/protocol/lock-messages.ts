@@ -24,7 +24,7 @@ import {
 } from '@holdfast/primitives'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'
-import { ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
+import { labelLengthMax, ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
@@ -41,6 +41,7 @@ export interface RequestFields extends Terms {
   readonly sessionLock: number
   readonly key: ResourceKey
   readonly owner?: string
+  readonly label?: string
   /**
    * The session's number of the parent lock. An adoption below a parent takes only orphans with the parent's
    * owner.
@@ -209,6 +210,7 @@ export type LockMessage = DirectoryMessage | HolderMessage | MasterMessage | Rec
 export const isMode: Check<LockMode> = isOneOf(lockModes)
 export const isValue: Check<Uint8Array> = isBytes(valueBytesMax)
 export const isOwner: Check<string> = isText(ownerLengthMax)
+export const isLabel: Check<string> = isText(labelLengthMax)
 export const isPriority: Check<number> = isUint(priorityMax)
 const number = isUint()
 const isCounter: Check<number> = isUint(counterMax)
@@ -230,7 +232,7 @@ const isFormer = hasShape<FormerLock>(
 
 const request: Shape<RequestFields> = [
   { ...holder, ...terms, session: number, sessionLock: number, key: isKey },
-  { ...optionalTerms, owner: isOwner, parent: number, former: isFormer },
+  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number, former: isFormer },
 ]
 const answer = { lock: number, ask: number }
 

@@ -20,10 +20,10 @@ import {
 } from '@holdfast/primitives'
 import { nameBytesMax } from '../model/limits.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import type { LockCounts, LockRange, ValueBlock } from '../model/messages.ts'
+import type { LockCounts, LockRange, SupposedRequest, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
-import { isMode, isOwner, isPriority, isValue } from './lock-messages.ts'
+import { isLabel, isMode, isOwner, isPriority, isValue } from './lock-messages.ts'
 
 /** Locks of one page, and of one answer. */
 export const pageLocksMax = 1_000
@@ -41,6 +41,7 @@ export interface AskedFilter {
   readonly session?: number
   readonly lock?: number
   readonly details: boolean
+  readonly inTheWayOf?: SupposedRequest
 }
 
 export type Queue = 'granted' | 'converting' | 'waiting'
@@ -54,6 +55,7 @@ export interface LockFacts {
   readonly range?: LockRange
   readonly wantedRange?: LockRange
   readonly owner?: string
+  readonly label?: string
   readonly priority: number
   readonly persistent?: boolean
   readonly kept?: boolean
@@ -117,9 +119,21 @@ export type QueryMessage =
 const number = isUint()
 const queue = isWord<Queue>({ granted: true, converting: true, waiting: true })
 
+export const isSupposedRequest: Check<SupposedRequest> = hasShape<SupposedRequest>(
+  { mode: isMode },
+  { range: isRange, owner: isOwner, anyOrder: isFlag },
+)
+
 const isFilter = hasShape<AskedFilter>(
   { details: isFlag },
-  { key: isKey, below: isFlag, holder: number, session: number, lock: number },
+  {
+    key: isKey,
+    below: isFlag,
+    holder: number,
+    session: number,
+    lock: number,
+    inTheWayOf: isSupposedRequest,
+  },
 )
 
 const isName = hasShape<ToldName>(
@@ -160,6 +174,7 @@ const isTold = hasShape<ToldLock>(
     range: isRange,
     wantedRange: isRange,
     owner: isOwner,
+    label: isLabel,
     persistent: isFlag,
     kept: isFlag,
     orphan: isFlag,

@@ -12,7 +12,15 @@ import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import type { Terms } from '../model/terms.ts'
 import type { Mastery } from '../model/view.ts'
-import { isLockId, isMode, isOwner, isPriority, isValue, termShape } from './lock-messages.ts'
+import {
+  isLabel,
+  isLockId,
+  isMode,
+  isOwner,
+  isPriority,
+  isValue,
+  termShape,
+} from './lock-messages.ts'
 
 /** What one node tells another about its locks after a change of view. */
 export type TransferRecord =
@@ -28,6 +36,7 @@ export type TransferRecord =
       readonly flags: number
       readonly priority?: number
       readonly owner?: string
+      readonly label?: string
       /** The session's number of the parent lock. */
       readonly parent?: number
       readonly granted?: LockMode
@@ -193,6 +202,7 @@ const isRecord = isOpenUnion<TransferRecord>({
     {
       priority: isPriority,
       owner: isOwner,
+      label: isLabel,
       parent: number,
       granted: isMode,
       heldMs: number,

@@ -1,5 +1,6 @@
 import type { LoneReader } from '../lone/lone-reader.ts'
 import { isBackup } from '../master/backups.ts'
+import { locksInTheWay } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -38,8 +39,13 @@ export class LocksHere {
   }
 
   *findWithUnlisted(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
-    const { key, below, holder } = filter
+    const { key, below, holder, inTheWayOf } = filter
     const { trees } = this.masters
+    if (key !== undefined && inTheWayOf !== undefined) {
+      const resource = trees.get(key) ?? this.#lone.copyAt(key)?.resource
+      if (resource !== undefined) yield* locksInTheWay(resource, inTheWayOf)
+      return
+    }
     if (key !== undefined) {
       yield* [...(trees.get(key)?.copies() ?? [])]
       yield this.#lone.copyAt(key)

@@ -4,7 +4,7 @@ import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
 import type { EngineCall, LockFilter } from '../model/messages.ts'
 import { isKey, keyOfPath } from '../model/resource-key.ts'
-import { type AskedFilter, pageLocksMax } from '../protocol/query-messages.ts'
+import { type AskedFilter, isSupposedRequest, pageLocksMax } from '../protocol/query-messages.ts'
 import type { NodeNames } from './node-names.ts'
 
 export type QueryCall = Extract<EngineCall, { readonly kind: 'query' }>
@@ -63,11 +63,20 @@ function readFilter(filter: LockFilter, names: NodeNames): AskedFilter | string 
   if (key === undefined && below) return '`below` says what else to tell: give the `resource`'
   const whose: Whose | string = session === undefined ? {} : readSession(session)
   if (typeof whose === 'string') return whose
-  const fault = holderFault(filter, whose, names)
+  const fault = holderFault(filter, whose, names) ?? requestFault(filter)
   if (fault !== undefined) return fault
   const holder = names.idOf(node ?? whose.node ?? '')
   const asked = { key, below: below || undefined, holder, session: whose.number, lock, details }
-  return defined<AskedFilter>(asked)
+  return defined<AskedFilter>({ ...asked, inTheWayOf: filter.inTheWayOf })
+}
+
+function requestFault({ inTheWayOf, resource, below }: LockFilter): string | undefined {
+  if (inTheWayOf === undefined) return undefined
+  if (resource === undefined || below === true) {
+    return '`inTheWayOf` is for one resource: give the `resource`, and leave out `below`'
+  }
+  if (isSupposedRequest(inTheWayOf)) return undefined
+  return '`inTheWayOf` has a mode, a range or an owner that no request can have'
 }
 
 function holderFault(

@@ -19,7 +19,7 @@ import {
 import { wholeMs } from '../services/lock-times.ts'
 
 export function factsOf(copy: MasterCopy): LockFacts {
-  const { queue, granted, wanted, token, range, owner, priority, traits, parent } = copy
+  const { queue, granted, wanted, token, range, owner, label, priority, traits, parent } = copy
   const marks = {
     persistent: has(traits, flag.persistent) || undefined,
     kept: has(traits, flag.keep) || undefined,
@@ -32,6 +32,7 @@ export function factsOf(copy: MasterCopy): LockFacts {
     token,
     range,
     owner,
+    label,
     priority,
     parent,
     ...wants,
@@ -114,8 +115,8 @@ function firstNames(
 }
 
 /** An upper bound for the lock's bytes in a message. A number counts 9 bytes. */
-export function sizeOf({ key, owner = '', details }: ToldLock): number {
-  const own = 300 + 2 * key.length + 3 * owner.length
+export function sizeOf({ key, owner = '', label = '', details }: ToldLock): number {
+  const own = 300 + 2 * key.length + 3 * (owner.length + label.length)
   if (details === undefined) return own
   const { value, blockedBy: before, blocks } = details
   return own + 250 + value.bytes.length + 100 * (before.length + blocks.length)

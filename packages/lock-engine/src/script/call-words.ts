@@ -125,6 +125,11 @@ const request: Fields<FieldsOf<'request'>> = {
   expedite: flag('expedite', 'grants an NL lock past all queues (EXPEDITE)'),
   parent,
   owner,
+  label: named(
+    'label',
+    textKind('TEXT', 'a text of 1 to 64 characters'),
+    'what the lock is for; operators see it',
+  ),
   alone: flag('alone', 'a party of its own: the session may wait for itself'),
   keep: flag('keep', 'reserves tokens, so that the holder can use the lock several times'),
   masterHere: flag(

@@ -103,6 +103,7 @@ export class LeftOrphans {
       parent: copy.parent === undefined ? undefined : locks.get(copy.parent),
       below: undefined,
       owner,
+      label: copy.label,
       priority,
       traits: copy.traits & ~flag.notify,
       granted,
@@ -132,7 +133,8 @@ export class LeftOrphans {
     const { masters, view } = this.#tables
     const { resource, since } = former
     const { number: lock, session, sessionLock, owner, parent, traits: flags, priority } = held
-    const fields = { lock, ask: 1, session, sessionLock, flags, priority }
+    const { label } = held
+    const fields = { lock, ask: 1, session, sessionLock, flags, priority, ...(label && { label }) }
     const named = { ...(owner && { owner }), ...(parent && { parent: parent.sessionLock }) }
     const copy = newCopy(resource, view.self, { ...fields, ...named }, since)
     copy.queue = 'granted'

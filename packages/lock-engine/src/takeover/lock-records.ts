@@ -90,6 +90,7 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     sessionLock,
     flags: lock.traits,
     priority: priority === priorityDefault ? undefined : priority,
+    label: lock.label,
     owner,
     parent: parent?.sessionLock,
     granted,

@@ -102,7 +102,7 @@ export function isWrongRequest(call: CallOf<'request'>): boolean {
 }
 
 function areWrongTerms({ mode, range, priority = 0, timeoutMs, ...call }: Asked): boolean {
-  if (call.noQueue ? call.atHead || timeoutMs !== undefined : call.tellHolders) return true
+  if (call.noQueue ? call.atHead : call.tellHolders) return true
   if ((call.alternatePR && mode === 'PR') || (call.alternateCW && mode === 'CW')) return true
   if (!(priority >= 0 && priority <= 255 && (timeoutMs ?? 1) > 0)) return true
   return range !== undefined && !(range.start <= range.end && isInside(range, allOfIt))
@@ -130,7 +130,7 @@ export function isWrongConversion(call: CallOf<'convert'>, lock: Lock): boolean 
 /** Flags without a sense where nothing is refused and nothing waits. */
 function asksForMore(call: CallOf<'convert'>): boolean {
   if (call.atHead || call.anyOrder || call.tellHolders) return true
-  if (call.noDeadlockWait || call.demote || call.timeoutMs !== undefined) return true
+  if (call.noDeadlockWait || call.demote) return true
   return call.alternatePR === true || call.alternateCW === true
 }
 

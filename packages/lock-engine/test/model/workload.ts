@@ -377,7 +377,7 @@ const ranges: readonly LockRange[] = [
 const wrongTerms: readonly object[] = [
   { noQueue: false, tellHolders: true },
   { noQueue: true, atHead: true },
-  { noQueue: true, timeoutMs: 5 },
+  { noQueue: true, timeoutMs: -5 },
   { mode: 'PR', alternatePR: true },
   { mode: 'CW', alternateCW: true },
   { priority: -1 },

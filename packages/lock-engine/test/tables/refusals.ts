@@ -90,7 +90,8 @@ export const refusedRequests: readonly RefusedRequest[] = [
   },
   { what: 'tellHolders without noQueue', names: /tellHolders/, flags: { tellHolders: true } },
   { what: 'atHead with noQueue', names: /atHead/, flags: { atHead: true, noQueue: true } },
-  { what: 'timeoutMs with noQueue', names: /timeoutMs/, flags: { timeoutMs: 5, noQueue: true } },
+  { what: 'an empty label', names: /label/, flags: { label: '' } },
+  { what: 'a label of 65 characters', names: /label/, flags: { label: 'x'.repeat(65) } },
   { what: 'alternatePR in PR', names: /alternatePR/, mode: 'PR', flags: { alternatePR: true } },
   { what: 'alternateCW in CW', names: /alternateCW/, mode: 'CW', flags: { alternateCW: true } },
   { what: 'owner with alone', names: /owner|alone/, flags: { owner: 't1', alone: true } },
@@ -126,7 +127,6 @@ const down = modePairs.filter(([from, to]) => classOf(from, to) === 'down')
 const aboutWaiting: readonly (readonly [RegExp, ConvertFlags])[] = [
   [/atHead/, { atHead: true }],
   [/anyOrder/, { anyOrder: true }],
-  [/timeoutMs/, { timeoutMs: 5 }],
   [/alternatePR/, { alternatePR: true }],
   [/alternateCW/, { alternateCW: true }],
   [/demote/, { demote: true }],
@@ -147,12 +147,6 @@ export const refusedConversions: readonly RefusedConversion[] = [
     flags: { tellHolders: true },
   },
   { what: 'atHead with noQueue', names: /atHead/, ...up, flags: { atHead: true, noQueue: true } },
-  {
-    what: 'timeoutMs with noQueue',
-    names: /timeoutMs/,
-    ...up,
-    flags: { timeoutMs: 5, noQueue: true },
-  },
   {
     what: 'alternatePR to PR',
     names: /alternatePR/,

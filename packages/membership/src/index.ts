@@ -6,24 +6,24 @@
  * views come out. It knows no locks, sockets or clocks. Use it for any work that at most one node at a time
  * may do.
  */
-export type { Ballot } from './ballot.ts'
-export { parseMessage } from './check-message.ts'
-export type { DurableRecord } from './durable-record.ts'
-export type { MembershipFact } from './facts.ts'
-export type { FoundAnewOptions, FoundedAnew } from './found-anew.ts'
-export { foundAnew } from './found-anew.ts'
-export type { MembershipInput } from './inputs.ts'
+export type { Ballot } from './model/ballot.ts'
+export { parseMessage } from './model/check-message.ts'
+export type { DurableRecord } from './model/durable-record.ts'
+export type { MembershipFact } from './model/facts.ts'
+export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
+export { foundAnew } from './by-voters/found-anew.ts'
+export type { MembershipInput } from './model/inputs.ts'
 export type { Membership } from './membership.ts'
 export { createMembership } from './membership.ts'
-export type { MembershipMessage } from './messages.ts'
-export type { MembershipOptions } from './options.ts'
-export type { MembershipOutput } from './outputs.ts'
-export type { Electorate } from './quorum.ts'
-export { isQuorum } from './quorum.ts'
-export type { QuorumReport, VoterStatus } from './quorum-report.ts'
-export { formatRefusal } from './record-formats.ts'
-export type { MemberStatus, MembershipStatus, Seat } from './status.ts'
-export type { MembershipTiming } from './timing.ts'
+export type { MembershipMessage } from './model/messages.ts'
+export type { MembershipOptions } from './model/options.ts'
+export type { MembershipOutput } from './model/outputs.ts'
+export type { Electorate } from './model/quorum.ts'
+export { isQuorum } from './model/quorum.ts'
+export type { QuorumReport, VoterStatus } from './common/quorum-report.ts'
+export { formatRefusal } from './model/record-formats.ts'
+export type { MemberStatus, MembershipStatus, Seat } from './common/status.ts'
+export type { MembershipTiming } from './model/timing.ts'
 export {
   checkTiming,
   leaseMs,
@@ -32,7 +32,7 @@ export {
   TIMING_FAST,
   TIMING_WAN,
   waitMs,
-} from './timing.ts'
-export { TIMINGS } from './timing-words.ts'
-export type { Ghost, ProcessId, View, ViewMember, ViewNote, ViewVoter } from './view.ts'
-export { isNewcomer } from './view.ts'
+} from './model/timing.ts'
+export { TIMINGS } from './model/timing-words.ts'
+export type { Ghost, ProcessId, View, ViewMember, ViewNote, ViewVoter } from './model/view.ts'
+export { isNewcomer } from './model/view.ts'

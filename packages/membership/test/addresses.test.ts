@@ -1,7 +1,7 @@
 import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
-import { startState } from '../src/start.ts'
-import { destination, learnAddress } from '../src/state.ts'
+import { startState } from '../src/common/start.ts'
+import { destination, learnAddress } from '../src/common/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { started, type World } from './world/world.ts'
 

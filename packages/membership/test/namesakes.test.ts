@@ -1,6 +1,6 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { givesWay, isOutranked } from '../src/cluster-order.ts'
+import { givesWay, isOutranked } from '../src/model/cluster-order.ts'
 import {
   createLoneVoter,
   type LoneVoter,

@@ -6,7 +6,7 @@ import {
 } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
-import { loadRecord } from '../src/durable-record.ts'
+import { loadRecord } from '../src/model/durable-record.ts'
 
 function startWith(record: unknown, votes = 1): readonly MembershipOutput[] {
   const random = createRandom('record')

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { hasAnsweredRollCall, noteDisk } from '../src/roll-call.ts'
-import type { Leadership, State } from '../src/state.ts'
+import { hasAnsweredRollCall, noteDisk } from '../src/by-voters/roll-call.ts'
+import type { Leadership, State } from '../src/common/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 
 it('an answer to the roll call counts only until its sender could be suspected', () => {

@@ -1,8 +1,8 @@
 import { isNewcomer, TIMING_DEFAULT, type View } from '@holdfast/membership'
 import { expect, it } from 'vitest'
-import { isView } from '../src/check-view.ts'
-import { RHO_MAX } from '../src/timing.ts'
-import { isSameElectorate, isSameProcess, isVoterOf } from '../src/view.ts'
+import { isView } from '../src/model/check-view.ts'
+import { RHO_MAX } from '../src/model/timing.ts'
+import { isSameElectorate, isSameProcess, isVoterOf } from '../src/model/view.ts'
 import { processOf, viewOf } from './world/lone-voter.ts'
 import { started } from './world/world.ts'
 

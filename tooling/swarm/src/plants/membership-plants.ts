@@ -4,14 +4,14 @@ import type { Bug } from './plant.ts'
 export const membershipPlants: readonly Bug[] = [
   {
     name: 'activate-without-ghost-wait',
-    file: 'packages/membership/src/activation.ts',
+    file: 'packages/membership/src/common/activation.ts',
     find: 'if (ghostsOverAt > state.now) {',
     replace: 'if (ghostsOverAt > Number.MAX_VALUE) {',
     note: 'a view acts before the leases of those it is without are over',
   },
   {
     name: 'fence-frees-locks-of-clients',
-    file: 'packages/membership/src/fencing.ts',
+    file: 'packages/membership/src/common/fencing.ts',
     find: "return answer === 'fenced' ? promisedUntil : Infinity",
     replace: "return answer === 'fenced' ? state.now : Infinity",
     note: 'a fence that stopped a node frees the locks that its remote clients trust',
@@ -19,21 +19,21 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'clock-stops-in-suspend',
     seed: 219,
-    file: 'packages/membership/src/self-watch.ts',
+    file: 'packages/membership/src/common/self-watch.ts',
     find: '  state.lease.void()\n',
     replace: '',
     note: 'a suspended machine believes its lease when it wakes',
   },
   {
     name: 'activate-without-barrier',
-    file: 'packages/membership/src/activation.ts',
+    file: 'packages/membership/src/common/activation.ts',
     find: 'const isBarrierComplete = missingMembers(state, activation).length === 0',
     replace: 'const isBarrierComplete = true',
     note: 'a view acts before all its members have given up the one before',
   },
   {
     name: 'leader-keeps-to-a-hung-disk',
-    file: 'packages/membership/src/disk-watch.ts',
+    file: 'packages/membership/src/by-voters/disk-watch.ts',
     find: "if (isHung && isReplaceable && state.role.current.kind !== 'follower') resign(state)",
     replace: '',
     note: 'a leader whose disk hangs goes on leading',
@@ -47,7 +47,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'former-timing-forgotten',
-    file: 'packages/membership/src/agreed-timing.ts',
+    file: 'packages/membership/src/common/agreed-timing.ts',
     find: 'return Math.max(timing.promiseMs, former?.promiseMs ?? 0)',
     replace: 'return timing.promiseMs',
     note: 'after a change of the timing, a restarted voter answers for the new promises only',
@@ -56,14 +56,14 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'half-of-the-votes',
     seed: 22,
-    file: 'packages/membership/src/quorum.ts',
+    file: 'packages/membership/src/model/quorum.ts',
     find: 'if (2 * votes === total) return winsTie(electorate, present)',
     replace: 'if (2 * votes === total) return true',
     note: 'half of the votes is enough without a tie breaker',
   },
   {
     name: 'support-regardless-of-epoch',
-    file: 'packages/membership/src/heartbeat.ts',
+    file: 'packages/membership/src/common/heartbeat.ts',
     find: 'const isInSameView = message.epoch === view.epoch && isMember(view, from)',
     replace: 'const isInSameView = true',
     note: 'voters support members of other views',
@@ -72,14 +72,14 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'no-drift-factor',
     seed: 269,
-    file: 'packages/membership/src/timing.ts',
+    file: 'packages/membership/src/model/timing.ts',
     find: 'return (1 + rho) / (1 - rho)',
     replace: 'return 1',
     note: 'leases are compared as if all clocks ran alike',
   },
   {
     name: 'majority-of-visible-voters',
-    file: 'packages/membership/src/state.ts',
+    file: 'packages/membership/src/common/state.ts',
     find: '  return view\n}',
     replace:
       '  return { ...view, voters: view.voters.filter(({ node }) => !state.voters.isSuspect(node)) }\n}',
@@ -87,7 +87,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-full-wait-after-electorate-change',
-    file: 'packages/membership/src/activation.ts',
+    file: 'packages/membership/src/common/activation.ts',
     find: 'let until = state.waits.electorateChangedUntil',
     replace: 'let until = state.now',
     note: 'new voters do not know what the old ones promised',
@@ -95,14 +95,14 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'votes-counted-per-message',
-    file: 'packages/membership/src/quorum.ts',
+    file: 'packages/membership/src/model/quorum.ts',
     find: 'const present = [...new Set(names)]',
     replace: 'const present = [...names]',
     note: 'a repeated answer is a second vote',
   },
   {
     name: 'lease-from-echo-time',
-    file: 'packages/membership/src/lease/holder.ts',
+    file: 'packages/membership/src/common/lease/holder.ts',
     find: 'const since = sends.get(sequence)',
     replace: 'const since = sends.has(sequence) ? now : undefined',
     note: 'a lease runs from the answer, not from the question',
@@ -110,7 +110,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'restart-forgets-promise',
-    file: 'packages/membership/src/start.ts',
+    file: 'packages/membership/src/common/start.ts',
     find: '    const { storageId, promised, accepted, view, formerEra } = loaded.record',
     replace:
       '    const { storageId, promised, accepted, view, formerEra } = { ...loaded.record, promised: undefined, accepted: undefined }',
@@ -119,7 +119,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'new-leader-ignores-accepted',
-    file: 'packages/membership/src/paxos/leadership.ts',
+    file: 'packages/membership/src/by-voters/paxos/leadership.ts',
     find: 'const accepted = newestAccepted(promises, ',
     replace: 'const accepted = newestAccepted([], ',
     note: 'a view that may be decided is not proposed again',
@@ -127,19 +127,19 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'new-electorate-decides',
-    file: 'packages/membership/src/paxos/proposer.ts',
+    file: 'packages/membership/src/by-voters/paxos/proposer.ts',
     find: 'const deciding = isFirst ? proposal.view : state.memory.view',
     replace: 'const deciding = proposal.view',
     note: 'the voters of the next view decide on it',
   },
   {
     name: 'founds-without-listening',
-    file: 'packages/membership/src/start.ts',
+    file: 'packages/membership/src/common/start.ts',
     find: 'now + listenMs',
     replace: 'now',
     also: [
       {
-        file: 'packages/membership/src/paxos/acceptor.ts',
+        file: 'packages/membership/src/by-voters/paxos/acceptor.ts',
         find: '(state.options.listenMs ?? 0)',
         replace: '0',
       },
@@ -149,7 +149,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'only-the-founder-listens',
-    file: 'packages/membership/src/paxos/acceptor.ts',
+    file: 'packages/membership/src/by-voters/paxos/acceptor.ts',
     find: '(state.options.listenMs ?? 0)',
     replace: '0',
     note: 'a new cluster grants locks that clients of its other first voters still trust',
@@ -157,7 +157,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'founded-anew-with-old-timing',
-    file: 'packages/membership/src/found-anew.ts',
+    file: 'packages/membership/src/by-voters/found-anew.ts',
     find: 'Math.max(promiseMsMax, longestPromiseMs(view))',
     replace: 'longestPromiseMs(view)',
     note: 'a survivor that has missed an order waits only for the shorter promises that it knows',
@@ -165,7 +165,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-substitutes',
-    file: 'packages/membership/src/substitutes.ts',
+    file: 'packages/membership/src/by-voters/substitutes.ts',
     find: "areSubstitutes ? 'found' : undefined",
     replace: 'areSubstitutes ? undefined : undefined',
     note: 'nodes without disks that were restarted in turn never serve again',
@@ -173,7 +173,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'folder-of-a-trial-serves',
-    file: 'packages/membership/src/start.ts',
+    file: 'packages/membership/src/common/start.ts',
     find: 'if (peers.some((node) => known.has(node))) return []',
     replace: 'if (peers.length > 0) return []',
     note: 'a node that was tried alone goes on as a cluster of one beside its peers',
@@ -181,7 +181,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'namesake-never-gives-way',
-    file: 'packages/membership/src/namesakes.ts',
+    file: 'packages/membership/src/by-voters/namesakes.ts',
     find: 'if (isAlive || isReplaced(own, other)) moveTo(state, other)',
     replace: 'if (isReplaced(own, other)) moveTo(state, other)',
     note: 'two clusters of one name go on serving after they have met',
@@ -189,13 +189,13 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'founded-anew-without-ghosts',
-    file: 'packages/membership/src/substitutes.ts',
+    file: 'packages/membership/src/by-voters/substitutes.ts',
     find: 'ghosts: [...members, ...view.ghosts]',
     replace: 'ghosts: [...view.ghosts]',
     // After `found-anew` a second rule waits for the same promises.
     also: [
       {
-        file: 'packages/membership/src/activation.ts',
+        file: 'packages/membership/src/common/activation.ts',
         find: 'state.now, unknownUntil,',
         replace: 'state.now,',
       },
@@ -205,7 +205,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'backup-repeats-tokens',
-    file: 'packages/membership/src/era.ts',
+    file: 'packages/membership/src/common/era.ts',
     find: 'staying === 0 ? eraNow(state) : 0',
     replace: '0',
     note: 'a cluster that was restored from backups gives out its fencing tokens a second time',
@@ -213,7 +213,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'old-disk-blocks-substitutes',
-    file: 'packages/membership/src/substitutes.ts',
+    file: 'packages/membership/src/by-voters/substitutes.ts',
     find: ' || !isQuorum(view, onDisks)',
     replace: '',
     note: 'nodes without disks never serve again beside one that has kept its disk',
@@ -221,7 +221,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'own-timing-wins',
-    file: 'packages/membership/src/state.ts',
+    file: 'packages/membership/src/common/state.ts',
     find: 'view?.timing ?? timing ?? TIMING_DEFAULT',
     replace: 'timing ?? view?.timing ?? TIMING_DEFAULT',
     note: 'a node keeps to the timing in its options, and not to the agreed one',
@@ -229,7 +229,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-restart-quarantine',
-    file: 'packages/membership/src/start.ts',
+    file: 'packages/membership/src/common/start.ts',
     find: 'promisedMs === undefined ? undefined : now + promisedMs',
     replace: 'undefined',
     note: 'a restarted voter forgets whom it supported',
@@ -238,7 +238,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'support-after-accepting',
     seed: 222,
-    file: 'packages/membership/src/heartbeat.ts',
+    file: 'packages/membership/src/common/heartbeat.ts',
     find: 'const mayBeReplaced = accepted !== undefined',
     replace: 'const mayBeReplaced = false',
     note: 'a voter supports the old view after it accepted the next',
@@ -246,7 +246,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'promises-forgotten-at-install',
-    file: 'packages/membership/src/lease/supporter.ts',
+    file: 'packages/membership/src/common/lease/supporter.ts',
     find: 'if (until <= now) promises.delete(key)',
     replace: 'promises.delete(key)',
     note: 'a voter forgets its promises when it is asked for them',
@@ -254,13 +254,13 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-joined-epoch',
-    file: 'packages/membership/src/installation.ts',
+    file: 'packages/membership/src/common/installation.ts',
     find: 'const isSameSeat = isListed && seat.joined === state.life.joined',
     replace: 'const isSameSeat = isListed',
     note: 'a late request admits a removed process again, and it goes on with what it had',
     also: [
       {
-        file: 'packages/membership/src/admission.ts',
+        file: 'packages/membership/src/common/admission.ts',
         find: 'unheard: message.epoch === view.epoch ? message.unheard : view.members.map(({ node }) => node),',
         replace: 'unheard: message.unheard,',
       },
@@ -269,7 +269,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'support-for-others-counts',
-    file: 'packages/membership/src/heartbeat.ts',
+    file: 'packages/membership/src/common/heartbeat.ts',
     find: 'if (message.supported !== state.self.incarnation) return',
     replace: '',
     note: 'a node renews its lease with the support that voters gave to another',
@@ -277,7 +277,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'votes-for-whoever-comes',
-    file: 'packages/membership/src/back-off.ts',
+    file: 'packages/membership/src/common/back-off.ts',
     find: '  return promises * state.timing.promiseMs\n',
     replace: '  return 0 * promises\n',
     note: 'nodes that die soon after each start get votes, and the others come to need them',
@@ -285,7 +285,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'vote-stays-with-the-dead',
-    file: 'packages/membership/src/electorate.ts',
+    file: 'packages/membership/src/by-voters/electorate.ts',
     find: 'hasVote: true, stays: isBack(voter.node) }',
     replace: 'hasVote: true, stays: true }',
     note: 'the machine that replaces a dead one under a new name gets no vote',
@@ -293,7 +293,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'departed-voter-counts',
-    file: 'packages/membership/src/electorate.ts',
+    file: 'packages/membership/src/by-voters/electorate.ts',
     find: ' && (!isAway(node) || state.pending.joins.has(node))',
     replace: '',
     note: 'a cluster that shrinks quickly counts on nodes that have just left',
@@ -301,7 +301,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-roll-call',
-    file: 'packages/membership/src/roll-call.ts',
+    file: 'packages/membership/src/by-voters/roll-call.ts',
     find: 'return isQuorum(next, names)',
     replace: 'return true',
     note: 'the only vote passes to a node that has just died',
@@ -309,7 +309,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'removal-takes-no-vote',
-    file: 'packages/membership/src/orders/remove-node.ts',
+    file: 'packages/membership/src/common/orders/remove-node.ts',
     find: 'voters: view.voters.filter((voter) => voter.node !== node)',
     replace: 'voters: view.voters',
     note: 'a node that an operator removed is still needed',
@@ -317,7 +317,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'tie-breaker-moves-unnoticed',
-    file: 'packages/membership/src/view.ts',
+    file: 'packages/membership/src/model/view.ts',
     find: '[view.tieBreaker, ...voters.sort()]',
     replace: 'voters.sort()',
     note: 'nobody waits for the leases that the tie breaker before backed',
@@ -325,7 +325,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'addresses-of-the-disk-only',
-    file: 'packages/membership/src/state.ts',
+    file: 'packages/membership/src/common/state.ts',
     find: '[heard, listed?.address, agreed?.address]',
     replace: '[heard, agreed?.address ?? listed?.address]',
     note: 'nodes that have all moved never find each other',

@@ -1,0 +1,192 @@
+import type { NodeName } from '@holdfast/primitives'
+import { probationMs } from '../common/back-off.ts'
+import { VOTERS_DEFAULT } from '../model/limits.ts'
+import { isQuorum, votesOf, votesTotal } from '../model/quorum.ts'
+import { isSelfMember, isVoter, type State } from '../common/state.ts'
+import { byNode, memberOf, type View, type ViewMember, type ViewVoter } from '../model/view.ts'
+
+/**
+ * The voters of the next view, who decide the view after it. The cluster chooses its voters by itself:
+ *
+ * - Keep: a voter that is present keeps its vote, so a running cluster seldom changes its voters.
+ * - Replace: the vote of a voter that is gone or leaving passes to a member without a vote.
+ * - Grow: members with a disk get votes up to `votersMax`, the longest in the cluster first. Each must have
+ *   been a member for a while (`probationMs`).
+ * - Shrink: when a member leaves and no other can take its vote, the cluster may give up votes. It does so
+ *   if the members that stay can then bear more crashes. So two of five may leave, then two more. When all
+ *   leave at once, all keep their votes.
+ * - Even out: a vote that only makes the total even is left out: see `withoutIdleVote`.
+ *
+ * A crash alone never reduces the number of votes. So after a power cut any majority of the disks can start
+ * the cluster again.
+ *
+ * No choice here can harm a lock. A quorum of the present voters decides each change, and the next view
+ * needs a quorum of the new voters. A bad choice only costs availability, so the leader must hear a quorum
+ * of the voters that it chooses (`roll-call.ts`).
+ *
+ * Windows failover clusters ("dynamic quorum") also shrink after crashes, and then need the right disk
+ * after a power cut. Consul's autopilot removes a dead server when the rest has a quorum without it. As
+ * with a learner of etcd, a member votes here only after a view with that member was active.
+ */
+export function electorate(state: State, base: View, mayChange: boolean): readonly ViewVoter[] {
+  if (!mayChange) return base.voters
+  const next = withoutIdleVote({ ...base, voters: bestVoters(state, base) })
+  const live = next.voters.map(({ node }) => node).filter((node) => isLive(state, base, node))
+  return isQuorum(next, live) ? [...next.voters].sort(byNode) : base.voters
+}
+
+/** The voters, and the one that wins an even split. */
+type VotingPart = Pick<View, 'voters' | 'tieBreaker'>
+
+/** A disk that has a vote, or could get one. */
+interface Candidate {
+  readonly voter: ViewVoter
+  readonly hasVote: boolean
+  /** True when the node is present and is not leaving. */
+  readonly stays: boolean
+  /** The candidate with the lower number gets a vote first and loses it last. */
+  readonly since: number
+}
+
+/** The first of all candidates, as many as let the cluster bear the most crashes. */
+function bestVoters(state: State, base: View): readonly ViewVoter[] {
+  const spare = (chosen: readonly ViewVoter[]): number =>
+    spareVoters({ ...base, voters: chosen }, staying)
+  const candidates = candidatesOf(state, base)
+  const voters = candidates.map(({ voter }) => voter)
+  const staying = candidates.filter(({ stays }) => stays).map(({ voter }) => voter.node)
+  const had = candidates.filter(({ hasVote }) => hasVote).length
+  const most = Math.min(base.votersMax ?? VOTERS_DEFAULT, Math.max(staying.length, had))
+  let best = voters.slice(0, most)
+  if (!base.members.some((member) => isLeaving(state, member))) return best
+  for (let length = most - 1; length >= Math.min(most, staying.length); length -= 1) {
+    const fewer = voters.slice(0, length)
+    if (spare(fewer) > spare(best)) best = fewer
+  }
+  return best
+}
+
+function candidatesOf(state: State, base: View): readonly Candidate[] {
+  const members = candidateMembers(state, base)
+  const witnesses = askingWitnesses(state, base)
+  const isListed = ({ node }: ViewVoter): boolean =>
+    memberOf(base, node) !== undefined || witnesses.some(({ voter }) => voter.node === node)
+  // The other voters are witnesses, or absent nodes that may come back.
+  const isAway = (node: NodeName): boolean => base.names.some((known) => known.node === node)
+  // A node that has left a moment ago is not suspected yet.
+  const isBack = (node: NodeName): boolean =>
+    isLive(state, base, node) && (!isAway(node) || state.pending.joins.has(node))
+  const others = base.voters
+    .filter((voter) => !isListed(voter))
+    .map((voter) => ({ voter, hasVote: true, stays: isBack(voter.node) }))
+    .map((seat) => ({ ...seat, since: isAway(seat.voter.node) ? Number.POSITIVE_INFINITY : 0 }))
+  return [...members, ...witnesses, ...others].sort((a, b) => comparePlaces(state, base, a, b))
+}
+
+function candidateMembers(state: State, base: View): readonly Candidate[] {
+  const isClosing = base.members.every((member) => isLeaving(state, member))
+  return base.members.flatMap((member) => {
+    const { node, storageId, address, joined: since } = member
+    const votes = isLeavingForGood(state, member) ? 0 : member.votes
+    const hasVote = votesOf(base, node) > 0
+    const stays = isClosing || !isLeaving(state, member)
+    const mayVote = hasVote || (stays && isLive(state, base, node) && isProven(state, node))
+    if (storageId === undefined || votes === 0 || !mayVote) return []
+    return [{ voter: { node, storageId, votes, address }, hasVote, stays, since }]
+  })
+}
+
+function askingWitnesses(state: State, base: View): readonly Candidate[] {
+  return [...state.pending.joins.values()].flatMap(
+    ({ role, process, storageId, votes, address, since }) => {
+      const { node } = process
+      const isWitness = role === 'witness' && votes > 0 && memberOf(base, node) === undefined
+      const hasVote = votesOf(base, node) > 0
+      // The vote stays with a disk that answers. Two witnesses of one name would take it from each other for ever.
+      const mayVote = hasVote
+        ? !isLive(state, base, node)
+        : state.now - since >= probationMs(state, node)
+      if (storageId === undefined || !isWitness || !mayVote) return []
+      return [{ voter: { node, storageId, votes, address }, hasVote, stays: true, since: 0 }]
+    },
+  )
+}
+
+/**
+ * The order in which candidates get votes. Candidates that stay come first. Among them the tie breaker
+ * comes first, because it has no effect without a vote. Then come the present voters, led by the leader.
+ * Seniority decides the rest.
+ */
+function comparePlaces(state: State, base: View, a: Candidate, b: Candidate): number {
+  const isLeader = ({ voter }: Candidate): boolean => voter.node === state.self.node
+  const breaksTies = ({ voter }: Candidate): boolean => voter.node === base.tieBreaker
+  return (
+    Number(b.stays) - Number(a.stays) ||
+    Number(breaksTies(b)) - Number(breaksTies(a)) ||
+    Number(b.hasVote) - Number(a.hasVote) ||
+    Number(isLeader(b)) - Number(isLeader(a)) ||
+    (a.since === b.since ? byNode(a.voter, b.voter) : a.since - b.since)
+  )
+}
+
+function isLeaving(state: State, { node, incarnation, leaving }: ViewMember): boolean {
+  return leaving || state.pending.leaves.get(node)?.incarnation === incarnation
+}
+
+function isLeavingForGood(state: State, { node, incarnation }: ViewMember): boolean {
+  const wish = state.pending.leaves.get(node)
+  return wish?.incarnation === incarnation && wish.permanent
+}
+
+/**
+ * How many of `names` may crash, the heaviest first, before the quorum is lost. -1 when there is no quorum
+ * now.
+ */
+function spareVoters(voting: VotingPart, names: readonly NodeName[]): number {
+  const weight = ({ node, votes }: ViewVoter): number =>
+    node === voting.tieBreaker ? votes + 0.5 : votes
+  const left = voting.voters.filter(({ node }) => names.includes(node))
+  left.sort((a, b) => weight(a) - weight(b))
+  let spare = -1
+  while (
+    isQuorum(
+      voting,
+      left.map(({ node }) => node),
+    )
+  ) {
+    left.pop()
+    spare += 1
+  }
+  return spare
+}
+
+/**
+ * Leaves out a single vote that makes the total even. An even total needs one vote more than half. Without
+ * that vote, half of the old total is enough, so each quorum stays a quorum without that voter. Four voters
+ * bear one crash, and so do three. Two voters bear none, and one voter alone bears the crash of all others.
+ * The member without a vote stands by, and takes over the vote of a voter that is gone. With a tie breaker
+ * the two halves are not equal, so all voters keep their votes.
+ */
+function withoutIdleVote(voting: VotingPart): VotingPart {
+  const { voters, tieBreaker } = voting
+  const hasTieBreaker = voters.some(({ node }) => node === tieBreaker)
+  if (hasTieBreaker || votesTotal(voting) % 2 === 1) return voting
+  const idle = voters.findLast(({ votes }) => votes === 1)
+  return { ...voting, voters: voters.filter((voter) => voter !== idle) }
+}
+
+/**
+ * True when the node has been a member for long enough to get a vote. Time in which it was silent does not
+ * count.
+ */
+function isProven(state: State, node: NodeName): boolean {
+  const isSelf = node === state.self.node
+  return isSelf || state.members.heardForMs(node) >= probationMs(state, node)
+}
+
+/** True when the voter would answer now. A new voter was heard as a member, or has asked for admission. */
+function isLive(state: State, base: View, node: NodeName): boolean {
+  if (node === state.self.node) return isVoter(state) || isSelfMember(state)
+  if (memberOf(base, node) !== undefined) return !state.members.isSuspect(node)
+  return !state.voters.isSuspect(node)
+}

@@ -1,0 +1,113 @@
+import type { NodeName } from '@holdfast/primitives'
+import { eraNow } from '../common/era.ts'
+import { REPLACED_MAX } from '../model/limits.ts'
+import { newestAccepted } from './paxos/proposer.ts'
+import type { Reply, State } from '../common/state.ts'
+import { successorOf } from './substitutes.ts'
+import {
+  byNode,
+  isMember,
+  type ProcessId,
+  type View,
+  type ViewMember,
+  type ViewVoter,
+} from '../model/view.ts'
+
+/**
+ * True for the node that proposes the first view: the one with the smallest name. All nodes of the explicit
+ * list of first voters must promise and accept that view. So two halves of a list cannot found two
+ * clusters, and no node starts alone because it heard no answer. As all nodes are needed, a second proposer
+ * would bring nothing.
+ */
+export function isFounder(state: State): boolean {
+  const names = state.options.genesis.map(({ node }) => node).sort()
+  return names[0] === state.self.node
+}
+
+/**
+ * The first view to propose, after all founders have promised. A first view that some of them accepted
+ * before may be decided already. So it is proposed again if every disk that it lists is still there. If one
+ * of these disks is lost, no present node can have learned that view, and a new view replaces it.
+ */
+export function firstView(state: State, promises: readonly Reply[]): View {
+  const latest = new Map<NodeName, Reply>()
+  for (const reply of promises) latest.set(reply.node, reply)
+  const { view } = state.memory
+  const before = newestAccepted(promises, ({ clusterId }) => clusterId !== view?.clusterId)
+  const isWhole = before?.voters.every(
+    ({ node, storageId }) => latest.get(node)?.storageId === storageId,
+  )
+  if (before !== undefined && isWhole === true) return before
+  const fresh =
+    view === undefined ? foundingView(state, latest) : substitutesView(state, view, latest)
+  return before === undefined ? fresh : inPlaceOf(before, fresh)
+}
+
+function substitutesView(state: State, view: View, latest: ReadonlyMap<NodeName, Reply>): View {
+  const voters = view.voters.map((voter) => {
+    const { storageId, address } = latest.get(voter.node) ?? voter
+    return { ...voter, storageId, address }
+  })
+  const clusterId = newClusterId(state)
+  return successorOf(view, { clusterId, voters, founded: eraNow(state) })
+}
+
+/**
+ * Makes the members of a lost first view ghosts of the new one, so that the new view waits for their
+ * leases.
+ */
+function inPlaceOf(lost: View, fresh: View): View {
+  const epoch = Math.max(fresh.epoch, lost.epoch + 1)
+  const founded = Math.max(fresh.founded, lost.founded)
+  const members = fresh.members.map((member) => ({ ...member, joined: epoch }))
+  const isHere = (ghost: ProcessId): boolean => isMember(fresh, ghost)
+  const gone = lost.members.map(({ node, incarnation }) => ({ node, incarnation }))
+  const ghosts = [...fresh.ghosts, ...gone.filter((ghost) => !isHere(ghost))]
+  const replaces = [lost.clusterId, ...fresh.replaces].slice(0, REPLACED_MAX)
+  return { ...fresh, epoch, founded, members, ghosts, replaces }
+}
+
+function newClusterId({ random }: State): string {
+  return random.hex16() + random.hex16()
+}
+
+/** The view of all first voters, with the properties that each of them sent last. */
+function foundingView(state: State, latest: ReadonlyMap<NodeName, Reply>): View {
+  const listed = [...state.options.genesis].sort(byNode)
+  const members: ViewMember[] = []
+  const voters: ViewVoter[] = []
+  const names: { readonly node: NodeName; readonly id: number }[] = []
+  for (const { node, votes } of listed) {
+    const reply = latest.get(node)
+    if (reply === undefined) continue
+    const { process, storageId, address } = reply
+    voters.push({ node, storageId, votes, address })
+    if (reply.introduction?.role === 'witness') continue
+    const id = names.length + 1
+    names.push({ node, id })
+    const { incarnation } = process
+    const weight = reply.introduction?.weight ?? 1
+    const speaks = reply.introduction?.speaks ?? 1
+    const member = { node, id, incarnation, joined: 1, address, votes, storageId, weight, speaks }
+    members.push({ ...member, leaving: false })
+  }
+  const { tieBreaker, votersMax } = state.options
+  return {
+    clusterId: newClusterId(state),
+    epoch: 1,
+    founded: eraNow(state),
+    lastActive: 0,
+    members,
+    voters,
+    ...(votersMax === undefined ? {} : { votersMax }),
+    ...(tieBreaker === undefined ? {} : { tieBreaker }),
+    protocol: Math.min(...members.map(({ speaks }) => speaks)),
+    timing: state.timing,
+    ghosts: [],
+    names,
+    lastId: names.length,
+    notes: [],
+    replaces: [],
+    reason: 'founded',
+  }
+}

@@ -1,0 +1,67 @@
+import type { Millis, NodeName } from '@holdfast/primitives'
+import { type Ballot, compareBallots } from '../model/ballot.ts'
+import { hasVotingName, type State } from '../common/state.ts'
+
+/**
+ * How long a voter waits for a leader: between one and two `electionMs`, and longer when this process runs
+ * late.
+ */
+export function electionWaitMs(state: State): Millis {
+  const spread = 1 + state.random.below(1000) / 1000
+  return state.timing.electionMs * spread * (1 + state.condition.lateness / 4)
+}
+
+export function restartElectionTimer(state: State): void {
+  if (!hasVotingName(state) || state.memory.view === undefined) return
+  state.timers.set('election', state.now + electionWaitMs(state))
+}
+
+/**
+ * True when this voter has accepted the next view, and has not heard of its decision. Such a voter supports no member
+ * (`heartbeat.ts`). If the leader dies now, all leases could end during an ordinary wait for an election.
+ */
+export function isElectionUrgent({ memory: { view, accepted } }: State): boolean {
+  return accepted !== undefined && accepted.view.clusterId === view?.clusterId
+}
+
+/** A leader that is silent for so long counts as gone. It repeats an open proposal each `retryMs`, so its death shows sooner then. */
+export function leaderSilenceMs({ timing }: State, isUrgent: boolean): Millis {
+  return isUrgent ? Math.min(timing.electionMs, 2 * timing.retryMs) : timing.electionMs
+}
+
+/** Sets the timer that repeats unanswered messages. */
+export function retryLater(state: State): void {
+  state.timers.set('retry', state.now + state.timing.retryMs)
+}
+
+/** Stops leading, or asking for votes, and waits for a leader. */
+export function stepDown(state: State): void {
+  state.role.current = { kind: 'follower' }
+  state.timers.clear('batch')
+  restartElectionTimer(state)
+}
+
+/**
+ * Notes that another process leads this epoch. A process with a lower ballot than the promised one is no
+ * leader.
+ */
+export function noteLeader(state: State, node: NodeName, ballot: Ballot): void {
+  state.election.roundSeen = Math.max(state.election.roundSeen, ballot.round)
+  if (compareBallots(ballot, state.memory.promised) < 0) return
+  if (state.leader?.node !== node) state.out.observe({ kind: 'leader-changed', leader: node })
+  state.leader = { node, ballot }
+  state.election.leaderHeardAt = state.now
+  if (node === state.self.node) return
+  // A leader or candidate has promised its own ballot, so that of the other leader is higher.
+  stepDown(state)
+  if (!isElectionUrgent(state)) return
+  // Only the first attempt comes so soon. Otherwise candidates with slow disks could interrupt each other for ever.
+  const spread = 2 + state.random.below(1000) / 1000
+  state.timers.set('election', state.now + spread * leaderSilenceMs(state, true))
+}
+
+export function forgetLeader(state: State): void {
+  if (state.leader === undefined) return
+  state.leader = undefined
+  state.out.observe({ kind: 'leader-changed', leader: undefined })
+}

@@ -1,0 +1,105 @@
+import { givesWay, isKin, isOutranked, isReplaced, namesOf } from '../model/cluster-order.ts'
+import type { MembershipInput } from '../model/inputs.ts'
+import type { MessageOf } from '../model/messages.ts'
+import { sendView } from '../common/spread.ts'
+import { end, halt, isWitness, type State, save } from '../common/state.ts'
+import { newStorageId } from './substitutes.ts'
+import { isMember, isPeer, type ProcessId, type View } from '../model/view.ts'
+
+/**
+ * Handles a view of another cluster with the same name, a namesake. Nodes that lost their disks may found a
+ * namesake while they cannot hear the old cluster. A namesake also comes about when nodes run alone first. The
+ * nodes of both clusters send each other their views, and one of the clusters gives way.
+ */
+export function onNamesake(
+  state: State,
+  from: ProcessId,
+  message: MessageOf<'view'> | MessageOf<'commit'>,
+): void {
+  const own = state.memory.view
+  const other = message.view
+  // Only a member or voter of a cluster may send its view.
+  if (own === undefined || !isPeer(other, from.node)) return
+  // A process that has no place in its own view may have read it from the folder of a cluster that ended long ago.
+  const isAlive = isMember(other, from)
+  if (givesWay(own, other)) {
+    if (isAlive || isReplaced(own, other)) moveTo(state, other)
+    return
+  }
+  if (isAlive && state.life.joined === undefined && isKin(own, other) && !isReplaced(other, own)) {
+    onOldRecord(state, own, other)
+    return
+  }
+  if (isOutranked(own, other) && !isKin(own, other) && isExpected(state, own, from)) {
+    halt(state, strangersText(state, own, from))
+    return
+  }
+  if (isOutranked(other, own)) sendView(state, from.node)
+}
+
+/**
+ * A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members.
+ * And a record is not old when this node has just moved to its cluster.
+ */
+function onOldRecord(state: State, own: View, other: View): void {
+  if (isWitness(state) || state.memory.formerEra !== undefined) return
+  if (state.options.inMemory === true) moveTo(state, other)
+  else halt(state, oldRecordText(own, other))
+}
+
+function oldRecordText(own: View, other: View): string {
+  const [mine, running] = [own, other].map((view) => [...namesOf(view)].join(', '))
+  return (
+    `its data folder belongs to a cluster of ${mine}, but another cluster of that name runs on ${running}. ` +
+    'If that one was founded by mistake, stop it, and start this node again. ' +
+    'If this node is to join it, start it with an empty data folder'
+  )
+}
+
+/**
+ * True when the other cluster may stop this node although the two clusters have no name in common. That is
+ * so when this node's operator named the peer, or when no other node has ever joined this one.
+ */
+function isExpected(state: State, own: View, { node }: ProcessId): boolean {
+  return own.lastId === 1 || state.options.seeds.some((seed) => seed.node === node)
+}
+
+function strangersText(state: State, own: View, { node }: ProcessId): string {
+  const members = [...namesOf(own)].sort().join(', ')
+  return (
+    `${node} belongs to another cluster called ${state.options.cluster}; this node's cluster has ${members}. ` +
+    'Both clusters would grant the same locks, so this node stops. To make it part of the other ' +
+    'cluster, start it with an empty data folder and `join`. To keep both clusters, rename one'
+  )
+}
+
+/**
+ * Replaces the own cluster's view with the other one's, and ends this start of the process. The next start
+ * joins the other cluster with nothing but its disk. It must begin after the view is on the disk, or it
+ * would go on in the old cluster.
+ *
+ * The disk forgets what it has accepted, so it must never vote in its previous cluster again. It gets a new identity,
+ * unless that cluster was replaced: no node returns to such a cluster.
+ */
+export function moveTo(state: State, view: View): void {
+  const { memory, options } = state
+  const reason = `its cluster ${memory.view?.clusterId} gave way to ${view.clusterId}, also called ${options.cluster}`
+  end(state)
+  const previous = memory.view ?? view
+  if (!isReplaced(previous, view)) memory.storageId = newStorageId(options)
+  memory.formerEra = Math.max(memory.formerEra ?? 0, previous.founded + previous.epoch)
+  memory.view = view
+  memory.accepted = undefined
+  save(state)
+  state.life.moving = reason
+  finishMove(state)
+}
+
+/** Reports the end of this start once the view is on the disk, or the disk has failed. */
+export function finishMove(state: State, input?: MembershipInput): void {
+  if (state.life.moving === undefined) return
+  if (input?.kind === 'stored') state.out.stored(input.write, state.now)
+  if (state.out.isWriting && input?.kind !== 'store-failed') return
+  state.out.emit({ kind: 'evicted', reason: state.life.moving })
+  state.life.moving = undefined
+}

@@ -1,0 +1,139 @@
+/**
+ * The acceptor of Paxos: a voter's answers to `prepare`, `propose` and `commit`. One instance of Paxos decides one
+ * view, by the voters of the view before it. `promised` rises over all instances. `accepted` belongs to the running
+ * instance.
+ */
+import { type Ballot, compareBallots } from '../../model/ballot.ts'
+import { isReplaced } from '../../model/cluster-order.ts'
+import { learn } from '../../common/installation.ts'
+import { noteLeader, stepDown } from '../leader-contact.ts'
+import type { MessageOf } from '../../model/messages.ts'
+import { protocolsOf } from '../../common/protocol.ts'
+import {
+  epochOf,
+  hasVotingName,
+  isSelfMember,
+  isVoter,
+  isVoterMessage,
+  isWitness,
+  type State,
+  save,
+  send,
+  sendWhenStored,
+  weightOf,
+} from '../../common/state.ts'
+import { isSubstitute } from '../substitutes.ts'
+import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+
+/** Answers `prepare`, the first step of a process that wants to lead. */
+export function onPrepare(state: State, from: ProcessId, message: MessageOf<'prepare'>): void {
+  if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
+  if (!hasVotingName(state)) return
+  if (message.epoch === 0 && message.founding !== state.founding) {
+    const reason = 'another list of first voters, tie breaker, votersMax or timing'
+    state.out.observe({ kind: 'rejected', from: from.node, reason })
+    return
+  }
+  promise(state, from, message.ballot)
+}
+
+/** Promises the ballot, or answers with the higher one that this voter has promised already. */
+function promise(state: State, to: ProcessId, ballot: Ballot): void {
+  const { memory } = state
+  const order = compareBallots(ballot, memory.promised)
+  if (order < 0 && memory.promised !== undefined) {
+    send(state, to.node, { kind: 'preempted', promised: memory.promised })
+    return
+  }
+  if (order > 0) {
+    memory.promised = ballot
+    save(state)
+    // Gives the process with this ballot time to lead.
+    stepDown(state)
+  }
+  const { accepted } = memory
+  sendWhenStored(state, to.node, {
+    kind: 'promise',
+    ballot,
+    ...(accepted === undefined ? {} : { accepted }),
+    outstanding: state.supporter.outstanding(state.now),
+    introduction: {
+      role: isWitness(state) ? 'witness' : 'member',
+      votes: state.options.self.votes,
+      weight: weightOf(state.options),
+      speaks: protocolsOf(state).newest,
+    },
+  })
+}
+
+export function onPropose(state: State, from: ProcessId, message: MessageOf<'propose'>): void {
+  const { memory } = state
+  if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
+  if (!mayFollow(state, message.view)) return
+  if (compareBallots(message.ballot, memory.promised) < 0) {
+    if (memory.promised !== undefined) {
+      send(state, from.node, { kind: 'preempted', promised: memory.promised })
+    }
+    return
+  }
+  if (compareBallots(memory.accepted?.ballot, message.ballot) !== 0) {
+    memory.promised = message.ballot
+    memory.accepted = { ballot: message.ballot, view: message.view }
+    save(state)
+  }
+  noteLeader(state, from.node, message.ballot)
+  sendWhenStored(state, from.node, {
+    kind: 'accepted',
+    ballot: message.ballot,
+    outstanding: state.supporter.outstanding(state.now),
+  })
+}
+
+/**
+ * True when this voter's disk may accept `view` as the next one. That is the view with the next epoch of
+ * this cluster, or a first view. The voters of a first view must be those of the operator's list, or the
+ * substitutes of this cluster.
+ */
+function mayFollow(state: State, view: View): boolean {
+  const { view: present, storageId } = state.memory
+  if (present?.clusterId === view.clusterId) {
+    return view.epoch === present.epoch + 1 && isVoter(state)
+  }
+  if (!isVoterOf(view, state.self.node, storageId)) return false
+  // An earlier start of this node may have made promises that no record remembers.
+  if (state.now < state.life.startedAt + (state.options.listenMs ?? 0)) return false
+  if (present !== undefined) return isReplaced(present, view) && canSubstitute(present, state)
+  const listed = state.options.genesis.map(({ node, votes }) => `${node} ${votes}`).sort()
+  const proposed = view.voters.map(({ node, votes }) => `${node} ${votes}`).sort()
+  return listed.join() === proposed.join()
+}
+
+/**
+ * The present view may be an old one: see `substitutes.ts`. So a node with a disk founds anew only as a first voter,
+ * and an operator can rule that out. A node without a disk could never serve again by that rule.
+ */
+function canSubstitute(present: View, { self, memory, options }: State): boolean {
+  const isFirst = options.genesis.some(({ node }) => node === self.node)
+  if (options.inMemory !== true && !isFirst) return false
+  return present.voters.some(
+    (voter) => voter.node === self.node && isSubstitute(present, voter, memory.storageId),
+  )
+}
+
+/**
+ * Installs a decided view. For a voter the message is also a `prepare` of the same leader for the next
+ * instance.
+ */
+export function onCommit(state: State, from: ProcessId, message: MessageOf<'commit'>): void {
+  learn(state, message.view)
+  if (state.life.ended || message.view.epoch !== epochOf(state)) return
+  if (message.ballot.node !== from.node) return
+  if (isSelfMember(state)) {
+    sendWhenStored(state, from.node, { kind: 'installed', installed: message.view.epoch })
+  }
+  // A leader may decide a view in which it has no vote. It still sends the view, but does not lead any
+  // more.
+  if (!isVoter(state) || !isVoterMessage(state, from.node, message)) return
+  noteLeader(state, from.node, message.ballot)
+  promise(state, from, message.ballot)
+}

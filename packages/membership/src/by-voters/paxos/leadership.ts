@@ -1,0 +1,202 @@
+import { repeatCommit, startActivation, tryActivate } from '../../common/activation.ts'
+import { type Ballot, compareBallots } from '../../model/ballot.ts'
+import { firstView } from '../founding.ts'
+import {
+  electionWaitMs,
+  forgetLeader,
+  isElectionUrgent,
+  leaderSilenceMs,
+  noteLeader,
+  retryLater,
+  stepDown,
+} from '../leader-contact.ts'
+import type { MessageOf } from '../../model/messages.ts'
+import {
+  epochOf,
+  hasVotingName,
+  isVoter,
+  type Reply,
+  type State,
+  save,
+  send,
+  sendWhenStored,
+} from '../../common/state.ts'
+import { type Power, powerOf, type Voice, votersAmong } from '../substitutes.ts'
+import { memberOf, type ProcessId } from '../../model/view.ts'
+import {
+  askVoters,
+  newestAccepted,
+  propose,
+  remember,
+  repeatProposal,
+  toReply,
+} from './proposer.ts'
+
+/**
+ * The elections. A leader is a voter whose ballot a quorum has promised, and its only power is to propose
+ * views. A leader has no lease, so an election does not wait for the old one to end: a higher ballot
+ * replaces it.
+ */
+export function onElectionTimeout(state: State): void {
+  if (!hasVotingName(state)) return
+  if (epochOf(state) === 0) {
+    // The founder has listened long enough and heard no cluster.
+    standForElection(state)
+    return
+  }
+  state.timers.set('election', state.now + electionWaitMs(state))
+  forgetLeader(state)
+  // This process could not store a promise, so it must not lead: see `disk-watch.ts`.
+  if (state.condition.isDiskHung) return
+  // A leader's timer ends only while it founds a cluster: a voter that did not answer may have got another
+  // disk.
+  const ballot = nextBallot(state)
+  // The pre-vote comes first, so that a voter that was cut off does not disturb a leader that all others
+  // hear.
+  state.role.current = { kind: 'pre-candidate', ballot, granted: [] }
+  askVoters(state, { kind: 'pre-vote', ballot, ...(isElectionUrgent(state) && { isUrgent: true }) })
+}
+
+function nextBallot(state: State): Ballot {
+  const round = Math.max(state.memory.promised?.round ?? 0, state.election.roundSeen) + 1
+  return { round, ...state.self }
+}
+
+export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre-vote'>): void {
+  if (message.epoch !== epochOf(state) || !hasVotingName(state)) return
+  const { current } = state.role
+  if (current.kind === 'leader' || hasNameOfLiveMember(state, from)) return
+  if (hasNameOfLiveWitness(state, from)) return
+  const heardAt = state.election.leaderHeardAt
+  const hearsLeader =
+    state.leader !== undefined &&
+    state.leader.node !== from.node &&
+    heardAt !== undefined &&
+    state.now - heardAt < leaderSilenceMs(state, message.isUrgent === true)
+  if (hearsLeader || compareBallots(message.ballot, state.memory.promised) <= 0) {
+    const { promised } = state.memory
+    if (!hearsLeader && promised !== undefined)
+      send(state, from.node, { kind: 'preempted', promised })
+    return
+  }
+  send(state, from.node, { kind: 'pre-vote-granted', ballot: message.ballot })
+}
+
+/** True for a second process with the name of a live member. As a leader, that process would evict the member. */
+function hasNameOfLiveMember({ memory, members }: State, from: ProcessId): boolean {
+  const isHeard = members.heardForMs(from.node) > 0 && !members.isSuspect(from.node)
+  return isHeard && memberOf(memory.view, from.node)?.incarnation !== from.incarnation
+}
+
+/** True for another disk with the name of a live witness. As a leader, its process would take the witness's vote. */
+function hasNameOfLiveWitness({ memory, voters, peers }: State, { node }: ProcessId): boolean {
+  const isHeard = voters.heardForMs(node) > 0 && !voters.isSuspect(node)
+  return isHeard && peers.otherDisks.has(node) && memberOf(memory.view, node) === undefined
+}
+
+export function onPreVoteGranted(
+  state: State,
+  from: ProcessId,
+  message: MessageOf<'pre-vote-granted'>,
+): void {
+  const { current } = state.role
+  if (current.kind !== 'pre-candidate' || message.epoch !== epochOf(state)) return
+  if (compareBallots(message.ballot, current.ballot) !== 0) return
+  const { storageId } = message
+  if (storageId === undefined) return
+  remember(current.granted, { node: from.node, storageId })
+  if (powerTogether(state, current.granted) !== undefined) standForElection(state)
+}
+
+/**
+ * Asks for promises with a new ballot. The ballot is on this node's disk before any voter hears of it. So a
+ * restarted candidate never uses one ballot for two different views.
+ */
+function standForElection(state: State): void {
+  const ballot = nextBallot(state)
+  state.memory.promised = ballot
+  save(state)
+  state.role.current = { kind: 'candidate', ballot, promises: [] }
+  askForPromises(state)
+  retryLater(state)
+}
+
+function askForPromises(state: State): boolean {
+  const { current } = state.role
+  if (current.kind !== 'candidate') return false
+  const { view } = state.memory
+  const founding = view === undefined ? { founding: state.founding } : {}
+  const { ballot } = current
+  askVoters(state, { kind: 'prepare', ballot, ...founding }, sendWhenStored)
+  return true
+}
+
+export function onPromise(state: State, from: ProcessId, message: MessageOf<'promise'>): void {
+  const { current } = state.role
+  if (current.kind !== 'candidate' || message.epoch !== epochOf(state)) return
+  if (compareBallots(message.ballot, current.ballot) !== 0) return
+  if (message.storageId === undefined) return
+  remember(current.promises, toReply(state, from, message))
+  const power = powerTogether(state, current.promises)
+  if (power === 'go on') lead(state, current.ballot, current.promises)
+  if (power === 'found') found(state, current.ballot, current.promises)
+}
+
+function powerTogether(state: State, voices: readonly Voice[]): Power | undefined {
+  return powerOf(state.memory.view, state.options.genesis, voices)
+}
+
+/** Proposes the first view of a cluster. Every disk that the view lists must accept it. */
+function found(state: State, ballot: Ballot, promises: readonly Reply[]): void {
+  state.role.current = { kind: 'leader', ballot, proposal: undefined }
+  state.timers.set('election', state.now + electionWaitMs(state))
+  propose(state, firstView(state, promises))
+}
+
+/**
+ * Leads, after a quorum has promised the ballot. The leader first finishes a view that may be decided
+ * already.
+ */
+function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
+  const { view } = state.memory
+  if (view === undefined) return
+  const promises = votersAmong(view, answers)
+  state.role.current = { kind: 'leader', ballot, proposal: undefined }
+  // Each leader watches the links itself: one that was bad may have healed while nobody watched it.
+  state.evidence.badLinks.clear()
+  noteLeader(state, state.self.node, ballot)
+  state.timers.clear('election')
+  state.timers.set('heartbeat', state.now)
+  if (state.waits.activation === undefined) {
+    startActivation(state, view, ballot, promises)
+    repeatCommit(state)
+    tryActivate(state)
+  }
+  const accepted = newestAccepted(promises, (next) => next.clusterId === view.clusterId)
+  if (accepted !== undefined) propose(state, accepted)
+}
+
+export function onPreempted(state: State, message: MessageOf<'preempted'>): void {
+  state.election.roundSeen = Math.max(state.election.roundSeen, message.promised.round)
+  const { current } = state.role
+  if (current.kind === 'follower' || message.epoch !== epochOf(state)) return
+  if (compareBallots(message.promised, current.ballot) <= 0) return
+  stepDown(state)
+  // Only this founder proposes the first view, so it goes on with a higher ballot.
+  if (state.memory.view === undefined) standForElection(state)
+}
+
+/** Stands for election at once, because a leader that leaves has asked for it. */
+export function onNominate(state: State, message: MessageOf<'nominate'>): void {
+  if (message.epoch !== epochOf(state) || !isVoter(state) || state.condition.isDiskHung) return
+  if (state.role.current.kind === 'follower') standForElection(state)
+}
+
+/** Repeats the questions that have no answer yet. */
+export function onRetry(state: State): void {
+  const isAsking = askForPromises(state)
+  const isProposing = repeatProposal(state)
+  const isSpreading = repeatCommit(state)
+  const isWaiting = isAsking || isProposing || isSpreading
+  if (isWaiting) retryLater(state)
+}

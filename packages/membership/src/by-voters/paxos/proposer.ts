@@ -1,0 +1,132 @@
+/**
+ * The proposer of Paxos. The leader proposes the next view, and decides it when a quorum of the voters has accepted.
+ * Then the leader sends `commit` to all, and starts the activation (`../../common/activation.ts`).
+ */
+import type { NodeName } from '@holdfast/primitives'
+import { startActivation, tryActivate } from '../../common/activation.ts'
+import { compareBallots } from '../../model/ballot.ts'
+import { learn } from '../../common/installation.ts'
+import { retryLater } from '../leader-contact.ts'
+import type { MessageBody, MessageOf } from '../../model/messages.ts'
+import { moveTo } from '../namesakes.ts'
+import { isQuorum } from '../../model/quorum.ts'
+import {
+  electorateOf,
+  epochOf,
+  isVoter,
+  type Proposal,
+  peersOf,
+  type Reply,
+  type State,
+  send,
+} from '../../common/state.ts'
+import { nominate } from '../succession.ts'
+import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+
+/** How many answers the leader remembers for each question. Further ones replace the oldest. */
+const REPLIES_MAX = 256
+
+export function toReply(
+  state: State,
+  from: ProcessId,
+  message: MessageOf<'promise'> | MessageOf<'accepted'>,
+): Reply {
+  const isPromise = message.kind === 'promise'
+  return {
+    node: from.node,
+    process: from,
+    receivedAt: state.now,
+    outstanding: message.outstanding,
+    accepted: isPromise ? message.accepted : undefined,
+    introduction: isPromise ? message.introduction : undefined,
+    storageId: message.storageId ?? '',
+    address: message.address,
+  }
+}
+
+export function remember<T>(replies: T[], reply: T): void {
+  if (replies.length >= REPLIES_MAX) replies.splice(0, 1)
+  replies.push(reply)
+}
+
+/** The accepted view with the highest ballot. By the rule of Paxos, that view may be decided already. */
+export function newestAccepted(
+  promises: readonly Reply[],
+  counts: (view: View) => boolean,
+): View | undefined {
+  const accepted = promises.flatMap((reply) => reply.accepted ?? [])
+  const counting = accepted.filter(({ view }) => counts(view))
+  return counting.sort((a, b) => compareBallots(b.ballot, a.ballot))[0]?.view
+}
+
+/** True while this node proposes the first view of a cluster. */
+export function isFounding(state: State): boolean {
+  const { current } = state.role
+  if (current.kind !== 'leader' || current.proposal === undefined) return false
+  return current.proposal.view.clusterId !== state.memory.view?.clusterId
+}
+
+/** Asks all voters, also those that have answered before: a voter may have got another disk since then. */
+export function askVoters(
+  state: State,
+  body: MessageBody,
+  ask: (state: State, node: NodeName, body: MessageBody) => void = send,
+): void {
+  for (const { node } of electorateOf(state).voters) ask(state, node, body)
+}
+
+/** Proposes the next view. A quorum must have promised the leader's ballot before. */
+export function propose(state: State, view: View): void {
+  const { current } = state.role
+  if (current.kind !== 'leader') return
+  current.proposal = { view, accepts: [] }
+  state.out.observe({ kind: 'proposed', epoch: view.epoch, reason: view.reason })
+  repeatProposal(state)
+  retryLater(state)
+}
+
+/** Sends the proposal again. Returns false when there is none. */
+export function repeatProposal(state: State): boolean {
+  const { current } = state.role
+  if (current.kind !== 'leader' || current.proposal === undefined) return false
+  askVoters(state, { kind: 'propose', ballot: current.ballot, view: current.proposal.view })
+  return true
+}
+
+/** Counts an acceptance. The voters of the present view count, and not those of the proposed view. */
+export function onAccepted(state: State, from: ProcessId, message: MessageOf<'accepted'>): void {
+  const { current } = state.role
+  if (current.kind !== 'leader' || current.proposal === undefined) return
+  if (message.epoch !== epochOf(state)) return
+  if (compareBallots(message.ballot, current.ballot) !== 0) return
+  const { proposal } = current
+  // All disks that a first view lists must accept it.
+  const isFirst = isFounding(state)
+  const deciding = isFirst ? proposal.view : state.memory.view
+  if (deciding === undefined || !isVoterOf(deciding, from.node, message.storageId)) return
+  remember(proposal.accepts, toReply(state, from, message))
+  const accepting = proposal.accepts.map(({ node }) => node)
+  const electorate = isFirst ? { voters: deciding.voters, unanimous: true as const } : deciding
+  if (isQuorum(electorate, accepting)) decide(state, proposal)
+}
+
+function decide(state: State, proposal: Proposal): void {
+  const { current } = state.role
+  const before = state.memory.view
+  if (current.kind !== 'leader') return
+  const { ballot } = current
+  const { view, accepts } = proposal
+  const old = before === undefined ? [] : peersOf(before, state.self.node)
+  const audience = new Set([...old, ...peersOf(view, state.self.node)])
+  const isOther = before !== undefined && before.clusterId !== view.clusterId
+  if (isOther) moveTo(state, view)
+  else learn(state, view)
+  for (const node of audience) send(state, node, { kind: 'commit', ballot, view })
+  if (state.life.ended) return
+  startActivation(state, view, ballot, accepts)
+  // The same ballot goes on in the next instance, once a quorum of the new voters has promised it.
+  if (isVoter(state)) state.role.current = { kind: 'candidate', ballot, promises: [] }
+  else nominate(state, view)
+  send(state, state.self.node, { kind: 'commit', ballot, view })
+  tryActivate(state)
+}

@@ -1,0 +1,227 @@
+/** Admission: a process asks for a place in the view, and the members answer it. */
+import type { NodeName } from '@holdfast/primitives'
+import { pauseMs } from './back-off.ts'
+import { PENDING_JOINS_MAX } from '../model/limits.ts'
+import type { MessageOf } from '../model/messages.ts'
+import { protocolsOf } from './protocol.ts'
+import { votesOf } from '../model/quorum.ts'
+import { sendView } from './spread.ts'
+import {
+  destination,
+  hasPlace,
+  isWitness,
+  learnAddress,
+  mayTell,
+  peersOf,
+  type State,
+  send,
+  weightOf,
+} from './state.ts'
+import type { PendingJoin } from './state-parts.ts'
+import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
+
+/** Notes that a member was heard while this process asks for admission. */
+export function noteHeard(state: State, from: ProcessId): void {
+  const { view } = state.memory
+  const { joining } = state.life
+  if (joining === undefined || view === undefined || joining.heard.has(from.node)) return
+  if (!isMember(view, from)) return
+  joining.heard.add(from.node)
+  if (unheard(state).length === 0) state.timers.set('join', state.now)
+}
+
+/** Asks for admission, again and again, until this process has a place in the newest view. */
+export function askToJoin(state: State): void {
+  if (hasPlace(state)) {
+    state.timers.clear('join')
+    return
+  }
+  state.life.joining ??= { since: state.now, heard: new Set(), hint: undefined }
+  const isEager = state.now - state.life.joining.since < 10 * state.timing.heartbeatMs
+  const again = isEager ? state.timing.retryMs : state.timing.heartbeatMs
+  state.timers.set('join', state.now + again)
+  // A process that cannot write now could not install the view that admits it. It would be evicted at once.
+  if (state.out.isWriting) return
+  for (const node of whomToAsk(state)) ask(state, node)
+}
+
+function ask(state: State, node: NodeName): void {
+  send(state, node, {
+    kind: 'join',
+    role: isWitness(state) ? 'witness' : 'member',
+    votes: state.options.self.votes,
+    weight: weightOf(state.options),
+    speaks: protocolsOf(state).newest,
+    unheard: unheard(state),
+    formerEra: state.memory.formerEra ?? 0,
+  })
+}
+
+/**
+ * A node that connects to this one may belong to a cluster, so a process without a cluster asks it for
+ * admission.
+ */
+export function onReached(state: State, node: NodeName): void {
+  if (state.memory.view === undefined) ask(state, node)
+}
+
+function whomToAsk(state: State): readonly NodeName[] {
+  const { view } = state.memory
+  const hint = state.life.joining?.hint
+  if (state.life.joining !== undefined) state.life.joining.hint = undefined
+  // A hint counts for one question only, because the named leader may have given up the lead.
+  if (hint !== undefined) return [hint]
+  const known = view === undefined ? [] : peersOf(view, state.self.node)
+  const listed = [...state.options.seeds, ...state.options.genesis].map(({ node }) => node)
+  // A restarted voter may itself become the leader, and then admits itself.
+  return [...new Set([...known, ...listed, state.self.node])]
+}
+
+/**
+ * Members that this process has not heard since it began to ask. The leader admits only a process that
+ * hears all members: a process with a bad link would soon be evicted again.
+ */
+export function unheard({ life: { joining }, memory, self }: State): readonly NodeName[] {
+  if (joining === undefined) return []
+  const names = (memory.view?.members ?? []).map(({ node }) => node)
+  return names.filter((node) => node !== self.node && !joining.heard.has(node))
+}
+
+export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>): void {
+  const { view } = state.memory
+  if (view === undefined) return
+  if (isMember(view, from)) {
+    sendView(state, from.node)
+    return
+  }
+  if (state.role.current.kind !== 'leader') {
+    answerAsFollower(state, from, message.address)
+    return
+  }
+  const reason = refusal(state, from)
+  if (reason !== undefined) {
+    send(state, from.node, { kind: 'join-answer', outcome: 'refused', reason })
+    return
+  }
+  const known = state.pending.joins.get(from.node)
+  const isKnown = known?.process.incarnation === from.incarnation
+  const since = isKnown ? known.since : state.now
+  if (!isKnown && state.pending.joins.size >= PENDING_JOINS_MAX) return
+  if (message.role === 'witness' && isVoterOf(view, from.node, message.storageId)) return
+  if (isNameInUse(state, from.node, since)) tellDuplicate(state, from, message.address)
+  if (isSecondNewWitness(view, known, message)) return
+  state.pending.joins.set(from.node, {
+    process: from,
+    role: message.role,
+    votes: message.votes,
+    weight: message.weight,
+    speaks: message.speaks,
+    storageId: message.storageId,
+    address: message.address,
+    unheard: message.epoch === view.epoch ? message.unheard : view.members.map(({ node }) => node),
+    formerEra: message.formerEra ?? 0,
+    askedAt: state.now,
+    since,
+  })
+}
+
+function answerAsFollower(state: State, from: ProcessId, address: string): void {
+  if (isRivalOfLeader(state, from)) tellDuplicate(state, from, address)
+  else redirect(state, from)
+}
+
+/** Two new witnesses of one name would restart each other's probation for ever. So the first request stays. */
+function isSecondNewWitness(
+  view: View,
+  first: PendingJoin | undefined,
+  message: MessageOf<'join'>,
+): boolean {
+  if (first?.role !== 'witness' || message.role !== 'witness') return false
+  return first.storageId !== message.storageId && votesOf(view, first.process.node) === 0
+}
+
+/** Why this process is not admitted now, in words for its operator. */
+function refusal(state: State, { node }: ProcessId): string | undefined {
+  const seconds = Math.ceil(pauseMs(state, node) / 1000)
+  if (seconds === 0) return undefined
+  return `${node} was evicted again and again soon after it had joined; it may join in ${seconds} s`
+}
+
+/**
+ * True when the member or witness of that name was heard well after another process had asked for the name. Until
+ * then it may have died a moment ago.
+ */
+function isNameInUse(state: State, node: NodeName, since: number): boolean {
+  if (node === state.self.node) return false
+  const hasMember = memberOf(state.memory.view, node) !== undefined
+  // Only the disk tells a witness from the process that has just asked.
+  if (!hasMember && !state.peers.otherDisks.has(node)) return false
+  const detector = hasMember ? state.members : state.voters
+  const spokeAt = state.now - detector.silentMs(node, state.now)
+  return !detector.isSuspect(node) && spokeAt > since + state.timing.suspectMs
+}
+
+/** A process sends nothing to another one of its own name. So the followers judge a process with the leader's name. */
+function isRivalOfLeader(state: State, { node, incarnation }: ProcessId): boolean {
+  const { peers, leader, now } = state
+  if (node !== leader?.node) return false
+  if (peers.rival?.incarnation !== incarnation) peers.rival = { incarnation, since: now }
+  return isNameInUse(state, node, peers.rival.since)
+}
+
+function tellDuplicate(state: State, from: ProcessId, address: string): void {
+  const reason = 'another live process has this name'
+  send(state, from.node, { kind: 'join-answer', outcome: 'duplicate', reason })
+  reportConflict(state, from, address)
+}
+
+function reportConflict(state: State, asking: ProcessId, address: string): void {
+  const { view } = state.memory
+  const holder =
+    memberOf(view, asking.node) ?? view?.voters.find(({ node }) => node === asking.node)
+  const addresses = holder === undefined ? [address] : [holder.address, address]
+  state.out.observe({ kind: 'conflict', ...asking, addresses })
+}
+
+function redirect(state: State, from: ProcessId): void {
+  sendView(state, from.node)
+  if (from.node === state.self.node || !mayTell(state, `leader ${from.node}`)) return
+  const { leader } = state
+  if (leader === undefined) {
+    send(state, from.node, { kind: 'join-answer', outcome: 'wait', reason: 'there is no leader' })
+    return
+  }
+  send(state, from.node, {
+    kind: 'join-answer',
+    outcome: 'ask-leader',
+    leader: destination(state, leader.node),
+    reason: '',
+  })
+}
+
+export function onJoinAnswer(
+  state: State,
+  from: ProcessId,
+  message: MessageOf<'join-answer'>,
+): void {
+  if (hasPlace(state) || state.life.joining === undefined) return
+  if (message.outcome === 'duplicate' && mayTell(state, 'duplicate')) {
+    reportConflict(state, state.self, state.options.self.address)
+  }
+  if (message.outcome === 'refused' && mayTell(state, 'refused')) {
+    state.out.observe({ kind: 'refused', by: from.node, reason: message.reason })
+  }
+  const { leader } = message
+  if (leader === undefined) return
+  learnAddress(state, leader.node, leader.address)
+  state.life.joining.hint = leader.node
+  state.timers.set('join', state.now)
+}
+
+/** Drops requests that are not repeated: their processes are gone, or another leader has admitted them. */
+export function dropStaleJoins(state: State): void {
+  for (const [node, join] of state.pending.joins) {
+    const isStale = state.now - join.askedAt > 3 * state.timing.heartbeatMs
+    if (isStale) state.pending.joins.delete(node)
+  }
+}

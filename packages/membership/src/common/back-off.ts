@@ -1,0 +1,51 @@
+import type { Millis, NodeName } from '@holdfast/primitives'
+import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
+import type { State } from './state.ts'
+import { isMember, isSameProcess, type View } from '../model/view.ts'
+
+/** The number of recent evictions that cost a name no pause. */
+const FREE = 2
+/**
+ * The longest pause, and the time without an eviction after which a name's count starts anew. Both are in
+ * promises (`promiseMs`).
+ */
+const PAUSE_MAX = 8
+const CALM = 20
+
+/**
+ * Counts the evictions of each name. A process that dies again and again soon after its admission costs the
+ * others a change of view each time. So its name has to wait longer each time. Each process counts what it
+ * sees in the views, so the next leader has a count, too. A wrong count only delays an admission.
+ */
+export function countEvictions(state: State, before: View, view: View): void {
+  for (const member of before.members) {
+    const isEvicted = view.ghosts.some((ghost) => isSameProcess(ghost, member))
+    if (isMember(view, member) || !isEvicted) continue
+    const count = recentEvictions(state, member.node) + 1
+    if (state.peers.evictions.size >= ADDRESS_BOOK_MAX) state.peers.evictions.clear()
+    state.peers.evictions.set(member.node, { count, last: state.now })
+  }
+}
+
+function recentEvictions({ peers, now, timing }: State, node: NodeName): number {
+  const known = peers.evictions.get(node)
+  return known === undefined || now - known.last > CALM * timing.promiseMs ? 0 : known.count
+}
+
+/** How long the name has to wait before its next admission; 0 when the leader may admit it now. */
+export function pauseMs(state: State, node: NodeName): Millis {
+  const known = state.peers.evictions.get(node)
+  // A voter that leads may have to admit itself.
+  if (known === undefined || known.count <= FREE || node === state.self.node) return 0
+  const promises = Math.min(PAUSE_MAX, 2 ** (known.count - FREE - 1))
+  return Math.max(0, known.last + promises * state.timing.promiseMs - state.now)
+}
+
+/**
+ * How long a process must have been a member before it gets a vote. A dead process keeps its vote. Without
+ * this wait, two processes that die soon after each start could cost the others their quorum.
+ */
+export function probationMs(state: State, node: NodeName): Millis {
+  const promises = Math.min(PAUSE_MAX, 2 ** recentEvictions(state, node))
+  return promises * state.timing.promiseMs
+}

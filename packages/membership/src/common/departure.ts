@@ -1,0 +1,67 @@
+import type { MessageOf } from '../model/messages.ts'
+import { end, isSelfMember, type State, send } from './state.ts'
+import { isMember, memberOf, type ProcessId, voterNames } from '../model/view.ts'
+
+/**
+ * Begins the departure of this process, which has two steps. First the next view marks this member as
+ * leaving, and the member hands over its work. Then the member says goodbye, and a later view is without
+ * it.
+ *
+ * `electorate.ts` decides what happens to its vote. With `permanent` the node gives up its vote in any
+ * case, if the others have a quorum without it.
+ */
+export function onLeave(state: State, permanent: boolean): void {
+  if (state.life.leaving !== undefined) return
+  state.life.leaving = { permanent }
+  if (!isSelfMember(state)) {
+    depart(state)
+    return
+  }
+  askToLeave(state)
+}
+
+/**
+ * The caller has handed over all work. From now on this process does not act, whatever the cluster answers.
+ */
+export function onHandedOver(state: State): void {
+  state.life.saidGoodbye = true
+  if (!isSelfMember(state)) {
+    depart(state)
+    return
+  }
+  askToLeave(state)
+}
+
+function depart(state: State): void {
+  state.out.emit({ kind: 'left' })
+  end(state)
+}
+
+/** Repeats the request to leave until a view answers it. */
+export function askToLeave(state: State): void {
+  const { view } = state.memory
+  if (view === undefined || !isSelfMember(state)) return
+  const isMarked = memberOf(view, state.self.node)?.leaving === true
+  const isAnswered = isMarked && !state.life.saidGoodbye
+  if (isAnswered) {
+    state.timers.clear('leave')
+    return
+  }
+  state.timers.set('leave', state.now + state.timing.retryMs)
+  const stage = state.life.saidGoodbye ? 'goodbye' : 'leaving'
+  const permanent = state.life.leaving?.permanent ?? false
+  for (const node of voterNames(view)) send(state, node, { kind: 'leave', stage, permanent })
+}
+
+/** Every voter keeps the request, so a change of leader does not lose it. */
+export function onLeaveRequest(state: State, from: ProcessId, message: MessageOf<'leave'>): void {
+  const { view } = state.memory
+  if (view === undefined || !isMember(view, from)) return
+  const known = state.pending.leaves.get(from.node)
+  const isGoodbye = message.stage === 'goodbye' || known?.stage === 'goodbye'
+  state.pending.leaves.set(from.node, {
+    incarnation: from.incarnation,
+    stage: isGoodbye ? 'goodbye' : 'leaving',
+    permanent: message.permanent,
+  })
+}

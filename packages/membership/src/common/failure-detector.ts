@@ -1,0 +1,143 @@
+import type { Incarnation, Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { MembershipTiming } from '../model/timing.ts'
+
+/**
+ * Suspects peers that have been silent for too long. Suspicion is evidence for a leader, and no rule of
+ * safety depends on it.
+ *
+ * The timeout follows the gaps between the messages of each peer: the mean plus four mean deviations, as in
+ * TCP's retransmission timer. It stays between `suspectMs` and three times that. It grows when this process
+ * itself runs late, because a late process must doubt itself first (as in Lifeguard).
+ */
+export interface FailureDetector {
+  /**
+   * Watches exactly these peers. Peers that were watched before keep their history. New ones count as just
+   * heard.
+   */
+  watch(peers: readonly WatchedPeer[], now: Instant): void
+  heard(node: NodeName, now: Instant): void
+  /** Suspects this process of the node for as long as it is watched. */
+  condemn(node: NodeName): void
+  /**
+   * Takes `pauseMs` off every silence, because this process did not run in that time and could hear no
+   * peer.
+   */
+  forgive(pauseMs: Millis, now: Instant): void
+  /**
+   * Judges all peers and returns those whose state has changed. `lateness` is the lateness score of this
+   * process.
+   */
+  judge(now: Instant, lateness: number): readonly Verdict[]
+  isSuspect(node: NodeName): boolean
+  suspects(): readonly NodeName[]
+  silentMs(node: NodeName, now: Instant): Millis
+  /** The time from the first watch of this process to its last message. */
+  heardForMs(node: NodeName): Millis
+  /** The earliest instant at which a peer could become suspect. */
+  next(lateness: number): Instant | undefined
+}
+
+export interface WatchedPeer {
+  readonly node: NodeName
+  /** The start of the process that is watched. Absent for a voter, which is watched by its disk. */
+  readonly incarnation?: Incarnation
+  /** The disk of a voter. A new disk does not inherit the silence of the one before it. */
+  readonly storageId?: string
+}
+
+export interface Verdict {
+  readonly node: NodeName
+  readonly isSuspect: boolean
+}
+
+interface Peer {
+  /** The process of a member, or the disk of a voter. */
+  readonly identity: string | undefined
+  readonly since: Instant
+  heardAt: Instant
+  gapMean: Millis
+  gapDeviation: Millis
+  isSuspect: boolean
+  isCondemned: boolean
+}
+
+function fresh(now: Instant, { heartbeatMs }: MembershipTiming): Omit<Peer, 'identity'> {
+  return {
+    since: now,
+    heardAt: now,
+    gapMean: heartbeatMs,
+    gapDeviation: 0,
+    isSuspect: false,
+    isCondemned: false,
+  }
+}
+
+/** `timing` returns the timing of the newest view. */
+export function createFailureDetector(timing: () => MembershipTiming): FailureDetector {
+  const peers = new Map<NodeName, Peer>()
+
+  const timeoutMs = (peer: Peer, lateness: number): Millis => {
+    const { suspectMs } = timing()
+    const adaptive = peer.gapMean + 4 * peer.gapDeviation
+    const floored = Math.max(suspectMs, Math.min(adaptive, 3 * suspectMs))
+    return floored * (1 + lateness / 4)
+  }
+
+  return {
+    watch(wanted, now) {
+      const before = new Map(peers)
+      peers.clear()
+      for (const { node, incarnation, storageId } of wanted) {
+        const identity = incarnation ?? storageId
+        const known = before.get(node)
+        const isKnown = known !== undefined && known.identity === identity
+        peers.set(node, isKnown ? known : { ...fresh(now, timing()), identity })
+      }
+    },
+    heard(node, now) {
+      const peer = peers.get(node)
+      if (peer === undefined) return
+      const { heartbeatMs, suspectMs } = timing()
+      const gap = Math.min(now - peer.heardAt, 3 * suspectMs)
+      // Answers come in bursts, so only gaps of at least half a heartbeat interval count.
+      if (gap >= heartbeatMs / 2) {
+        peer.gapDeviation += (Math.abs(gap - peer.gapMean) - peer.gapDeviation) / 4
+        peer.gapMean += (gap - peer.gapMean) / 8
+      }
+      peer.heardAt = now
+    },
+    condemn(node) {
+      const peer = peers.get(node)
+      if (peer !== undefined) peer.isCondemned = true
+    },
+    forgive(pauseMs, now) {
+      for (const peer of peers.values()) peer.heardAt = Math.min(now, peer.heardAt + pauseMs)
+    },
+    judge(now, lateness) {
+      const verdicts: Verdict[] = []
+      for (const [node, peer] of peers) {
+        const isSuspect = peer.isCondemned || now - peer.heardAt >= timeoutMs(peer, lateness)
+        if (isSuspect === peer.isSuspect) continue
+        peer.isSuspect = isSuspect
+        verdicts.push({ node, isSuspect })
+      }
+      return verdicts
+    },
+    isSuspect: (node) => peers.get(node)?.isSuspect ?? false,
+    suspects: () => [...peers].filter(([, peer]) => peer.isSuspect).map(([node]) => node),
+    silentMs: (node, now) => Math.max(0, now - (peers.get(node)?.heardAt ?? now)),
+    heardForMs(node) {
+      const peer = peers.get(node)
+      return peer === undefined ? 0 : peer.heardAt - peer.since
+    },
+    next(lateness) {
+      let earliest: Instant | undefined
+      for (const peer of peers.values()) {
+        if (peer.isSuspect || peer.isCondemned) continue
+        const at = peer.heardAt + timeoutMs(peer, lateness)
+        if (earliest === undefined || at < earliest) earliest = at
+      }
+      return earliest
+    },
+  }
+}

@@ -1,0 +1,138 @@
+/** Installs a decided view in this process. The process ends when the view has evicted it. */
+
+import { noteActive, tellActivated } from './active-epoch.ts'
+import { formerTimingOverAt, longestPromiseMs, waitOutMs } from './agreed-timing.ts'
+import { countEvictions } from './back-off.ts'
+import { givesWay } from '../model/cluster-order.ts'
+import { withSettled } from '../model/deprecated.ts'
+import { forgetLeader, restartElectionTimer } from '../by-voters/leader-contact.ts'
+import { reviewNotes } from './notes.ts'
+import { answerOrders } from './orders/own-orders.ts'
+import { end, epochOf, hasPlace, isSelfMember, isWitness, type State, save } from './state.ts'
+import { isMember, isPeer, isSameElectorate, memberOf, processKey, type View } from '../model/view.ts'
+
+/**
+ * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
+ * a fact, so voters and joining nodes learn views by this function, too. Views of another cluster do not
+ * come here: see `receive.ts` and `namesakes.ts`.
+ */
+export function learn(state: State, view: View): void {
+  const before = state.memory.view
+  if (before !== undefined && view.epoch <= before.epoch) return
+  if (isForeignFounding(state, view)) return
+  // A process that skipped a view cannot know whether the voters changed and changed back.
+  const isNext = before !== undefined && view.epoch === before.epoch + 1
+  const electorateChanged = !isNext || !isSameElectorate(before, view)
+  if (electorateChanged) startFullWait(state, view)
+  state.waits.formerTimingUntil = formerTimingOverAt(state, before, view)
+  if (before !== undefined) countEvictions(state, before, view)
+  state.memory.view = view
+  state.memory.accepted = undefined
+  if (isMember(view, state.self)) state.memory.formerEra = undefined
+  state.lease.onInstall(electorateChanged, view.timing)
+  state.role.current = { kind: 'follower' }
+  state.waits.activation = undefined
+  state.evidence.reports.clear()
+  state.timers.clear('batch')
+  save(state)
+  forgetServed(state, view)
+  reviewNotes(state, view)
+  state.pending.orders.clear()
+  answerOrders(state, view)
+  watchView(state)
+  takeSeat(state, view)
+  if (state.life.ended) return
+  if (state.leader !== undefined && !isPeer(view, state.leader.node)) forgetLeader(state)
+  restartElectionTimer(state)
+  state.timers.set('heartbeat', state.now)
+  // A member may have taken the vote of a witness, which then asks for admission again.
+  if (!hasPlace(state)) state.timers.set('join', state.now)
+}
+
+/**
+ * True for another cluster's first view, which this node must not follow. A node that has accepted a first
+ * view follows another one only if its own cluster would have to give way.
+ */
+function isForeignFounding(state: State, view: View): boolean {
+  const { accepted } = state.memory
+  if (state.memory.view !== undefined || accepted === undefined) return false
+  return accepted.view.clusterId !== view.clusterId && !givesWay(accepted.view, view)
+}
+
+/**
+ * Starts the "full wait" after a change of the voters: the new voters do not know the promises of the old
+ * ones. No quorum of the old voters has supported a process since the decision. So all leases that they
+ * backed are over when the longest promise is over on any clock.
+ */
+export function startFullWait(state: State, view: View): void {
+  state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
+}
+
+/** Drops the requests that the view fulfils, so that a late copy is not served twice. */
+function forgetServed(state: State, view: View): void {
+  for (const [node, join] of state.pending.joins) {
+    const member = memberOf(view, node)
+    const isWitnessVoter = view.voters.some(
+      (voter) => voter.node === node && voter.storageId === join.storageId,
+    )
+    const isServed =
+      join.role === 'witness' ? isWitnessVoter : member?.incarnation === join.process.incarnation
+    if (isServed) state.pending.joins.delete(node)
+  }
+  for (const [node, leave] of state.pending.leaves) {
+    const member = memberOf(view, node)
+    const isGone = member === undefined || member.incarnation !== leave.incarnation
+    const isMarked = leave.stage === 'leaving' && member?.leaving === true
+    if (isGone || isMarked) state.pending.leaves.delete(node)
+  }
+}
+
+/** Watches the members by their processes, and the voters by their disks. */
+export function watchView(state: State): void {
+  const { view } = state.memory
+  if (view === undefined) return
+  const self = processKey(state.self)
+  state.members.watch(
+    view.members.filter((member) => processKey(member) !== self),
+    state.now,
+  )
+  state.voters.watch(
+    view.voters.filter(({ node }) => node !== state.self.node),
+    state.now,
+  )
+  state.timers.set('suspect', state.now + state.timing.suspectMs)
+}
+
+/**
+ * Takes the place that the view gives this process. When `joined` has changed, the cluster has evicted this process,
+ * and admitted it again for a late request. The others have taken over its work meanwhile, so the process must end.
+ * (Linux dlm_controld calls that a "stateful merge".)
+ */
+function takeSeat(state: State, view: View): void {
+  const seat = memberOf(view, state.self.node)
+  const isListed = seat?.incarnation === state.self.incarnation
+  if (state.life.joined !== undefined) {
+    const isSameSeat = isListed && seat.joined === state.life.joined
+    if (!isSameSeat) {
+      leave(state, view)
+      return
+    }
+  }
+  if (isListed) state.life.joined = seat.joined
+  if (!isSelfMember(state) && !isWitness(state)) return
+  state.life.joining = undefined
+  state.out.emit({ kind: 'installed', view: withSettled(view) })
+  if (state.activeEpoch === view.epoch) tellActivated(state)
+}
+
+function leave(state: State, view: View): void {
+  const reason = `view ${view.epoch}: ${view.reason}`
+  state.out.emit(state.life.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
+  end(state)
+}
+
+/** Learns a decided view, together with the newest epoch that its sender knew to be active. */
+export function learnWithActive(state: State, view: View, active: number): void {
+  learn(state, view)
+  if (!state.life.ended && active <= epochOf(state)) noteActive(state, active)
+}

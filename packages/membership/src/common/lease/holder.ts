@@ -1,0 +1,105 @@
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { SENDS_MAX } from '../../model/limits.ts'
+import { type Electorate, isQuorum } from '../../model/quorum.ts'
+import { isSameTiming, leaseMs, type MembershipTiming } from '../../model/timing.ts'
+
+/**
+ * The member's side of leases: until when it may act, by its own clock.
+ *
+ * The lease runs until s + L. L is the length of a lease, and s is a send time: voters with a quorum have
+ * echoed a heartbeat that this member sent at s or later. s is before each promise that backs the lease, so
+ * no delay of a message can make the lease outlast the promises.
+ *
+ * Why an evicted member cannot act: let member p of view e have a lease from a quorum QL of e's voters. Let
+ * a quorum QA of the same voters accept view e+1, which is without p. Some voter v is in both.
+ *
+ * - v stops its support in e when it accepts e+1, and reports how long its promise to p still runs.
+ * - The leader that activates e+1 waits for that time. By the lease inequality (`leaseMs` in `timing.ts`) p's lease is
+ *   over first.
+ * - To renew its lease, p would need another quorum, which also shares a voter with QA.
+ *
+ * Why the lease stays valid when p is a member of both views (`onInstall` keeps it): only a later view
+ * without p ends p's right to act.
+ *
+ * - While the voters stay the same, the quorum that accepts such a view shares a voter with QL. Voters keep
+ *   their promises across epochs, so the leader that activates the view learns of the old promise.
+ * - When the voters change between e and e+1, no quorum of e's voters supports a member in e after the
+ *   decision. So a lease from e ends within D, the length of a promise, after the decision. Every leader that activates
+ *   a view waits for D, counted from when it learned of the change (the "full wait").
+ */
+export interface LeaseHolder {
+  /** Notes that a heartbeat with this number leaves now. */
+  sent(sequence: number, now: Instant): void
+  /** Notes that a voter has echoed the number of a heartbeat. Unknown numbers change nothing. */
+  echoed(voter: NodeName, sequence: number, now: Instant): void
+  /** Computes the end of the lease anew, for the voters of the installed view. */
+  refresh(electorate: Electorate): void
+  /**
+   * Adapts to a new view. This process must be a member of it and, if it has a lease, of the view before
+   * it.
+   */
+  onInstall(electorateChanged: boolean, timing: MembershipTiming): void
+  /** Ends the lease. Echoes of heartbeats that were sent before count no more. */
+  void(): void
+  /** How long the last echo of each voter took. */
+  readonly roundTrips: ReadonlyMap<NodeName, Millis>
+  /** The instant at which the lease ends; `undefined` when there is none. */
+  readonly until: Instant | undefined
+}
+
+export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
+  let timing = first
+  let lengthMs = leaseMs(timing)
+  const sends = new Map<number, Instant>()
+  const supportedSince = new Map<NodeName, Instant>()
+  const roundTrips = new Map<NodeName, Millis>()
+  let until: Instant | undefined
+
+  return {
+    roundTrips,
+    sent(sequence, now) {
+      sends.set(sequence, now)
+      for (const [old, sentAt] of sends) {
+        if (sends.size <= SENDS_MAX && now - sentAt <= timing.promiseMs) break
+        sends.delete(old)
+      }
+    },
+    echoed(voter, sequence, now) {
+      const since = sends.get(sequence)
+      if (since === undefined || now - since >= lengthMs) return
+      roundTrips.set(voter, now - since)
+      const before = supportedSince.get(voter)
+      if (before === undefined || before < since) supportedSince.set(voter, since)
+    },
+    refresh(electorate) {
+      const sentTimes = [...new Set(supportedSince.values())].sort((a, b) => b - a)
+      for (const since of sentTimes) {
+        const supporters = [...supportedSince.keys()].filter(
+          (voter) => (supportedSince.get(voter) ?? Number.NEGATIVE_INFINITY) >= since,
+        )
+        if (!isQuorum(electorate, supporters)) continue
+        const end = since + lengthMs
+        if (until === undefined || until < end) until = end
+        return
+      }
+    },
+    onInstall(electorateChanged, next) {
+      // Support by voters of the earlier view backs the present lease, but no new one.
+      if (electorateChanged) supportedSince.clear()
+      if (isSameTiming(timing, next)) return
+      // The same holds for promises of another length, those in flight included.
+      supportedSince.clear()
+      sends.clear()
+      timing = next
+      lengthMs = leaseMs(next)
+    },
+    void() {
+      sends.clear()
+      supportedSince.clear()
+      until = undefined
+    },
+    get until() {
+      return until
+    },
+  }
+}

@@ -1,0 +1,100 @@
+import { areNotes } from '../model/check-view.ts'
+import { isHalfSure } from './evidence.ts'
+import { NOTES_LENGTH_MAX, NOTES_MAX } from '../model/limits.ts'
+import type { MessageOf } from '../model/messages.ts'
+import { epochOf, isSelfMember, type State, send } from './state.ts'
+import { isMember, type ProcessId, type View, type ViewNote } from '../model/view.ts'
+
+/**
+ * Notes: short texts of the layer above that become a part of the agreed view.
+ *
+ * A proposal counts only for the view after the proposer's own. When that view is installed, each text is
+ * either in it or void. A proposer that misses a text proposes it again, for the next view. So a late copy
+ * of a proposal is never served twice.
+ */
+export function onProposeNotes(state: State, texts: readonly string[]): void {
+  if (!isSelfMember(state)) return
+  if (!areNotes(texts)) {
+    const reason = 'notes beyond their limits'
+    state.out.observe({ kind: 'rejected', from: state.self.node, reason })
+    return
+  }
+  state.notes.number += 1
+  state.notes.own = { number: state.notes.number, since: epochOf(state), texts }
+  sendNotes(state)
+  // An empty proposal is sent only once. If it is lost, the view gets notes without a reader, which do no
+  // harm.
+  if (texts.length === 0) state.notes.own = undefined
+}
+
+/** Sends the own notes to the leader, again and again until a view brings them. */
+export function sendNotes(state: State): void {
+  const { leader } = state
+  const ownNotes = state.notes.own
+  if (ownNotes === undefined || leader === undefined) return
+  const { number, texts } = ownNotes
+  send(state, leader.node, { kind: 'notes', number, notes: texts })
+}
+
+/** A process keeps the notes even if it does not lead: it may lead again before the next view. */
+export function onNotes(state: State, from: ProcessId, message: MessageOf<'notes'>): void {
+  const { view } = state.memory
+  if (view === undefined || message.epoch !== view.epoch || !isMember(view, from)) return
+  const known = state.pending.notes.get(from.node)
+  if (known !== undefined && known.number >= message.number) return
+  state.pending.notes.set(from.node, { number: message.number, texts: message.notes })
+}
+
+/**
+ * Drops the proposals for this view, and proposes those of its own texts again that the view does not
+ * bring.
+ */
+export function reviewNotes(state: State, view: View): void {
+  state.pending.notes.clear()
+  if (bringsNotes(view)) state.notes.learnedAt = state.now
+  const ownNotes = state.notes.own
+  if (ownNotes === undefined) return
+  const brought = view.notes.filter(({ epoch }) => epoch > ownNotes.since)
+  const texts = ownNotes.texts.filter((text) => !brought.some((note) => note.text === text))
+  state.notes.own = texts.length === 0 ? undefined : { ...ownNotes, texts }
+}
+
+export function bringsNotes({ epoch, notes }: View): boolean {
+  return notes.some((note) => note.epoch === epoch)
+}
+
+/**
+ * The notes of the view after `base`: those of views that a member may have skipped, and new ones. New
+ * notes that find no room wait for a later view.
+ */
+export function notesAfter(state: State, base: View, lastActive: number): readonly ViewNote[] {
+  const notes = base.notes.filter(({ epoch }) => epoch > lastActive)
+  let room = NOTES_LENGTH_MAX - notes.reduce((sum, { text }) => sum + text.length, 0)
+  for (const text of inTurn(state)) {
+    if (notes.length >= NOTES_MAX || text.length > room) continue
+    room -= text.length
+    notes.push({ epoch: base.epoch + 1, text })
+  }
+  return notes
+}
+
+/** All proposed texts, one of each member in turn, so that no member takes all the room. */
+function inTurn(state: State): readonly string[] {
+  const lists = [...state.pending.notes.values()].map(({ texts }) => texts)
+  const longest = Math.max(0, ...lists.map((texts) => texts.length))
+  const turns: string[] = []
+  for (let turn = 0; turn < longest; turn += 1) {
+    for (const texts of lists) turns.push(...texts.slice(turn, turn + 1))
+  }
+  return turns
+}
+
+/**
+ * True when a view may come for notes alone. Such views keep an interval. The notes also wait while a member is
+ * silent. Their work could not go on before that member is back or evicted.
+ */
+export function isTimeForNotes(state: State, base: View): boolean {
+  const notesAt = state.notes.learnedAt
+  if (notesAt !== undefined && state.now - notesAt < state.timing.notesMs) return false
+  return state.members.suspects().length === 0 && !isHalfSure(state, base, new Map())
+}

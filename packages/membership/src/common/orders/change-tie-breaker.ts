@@ -1,0 +1,41 @@
+import { votesOf } from '../../model/quorum.ts'
+import { memberOf, type View } from '../../model/view.ts'
+import type { OrderReader } from './order.ts'
+
+/** The word with which an operator takes the tie breaker away: no half wins an even split then. */
+const NOBODY = 'none'
+
+/**
+ * Changes which node wins an even split of the votes.
+ *
+ * Why the change is safe: the tie breaker belongs to the electorate, as the votes do (`isSameElectorate`).
+ * The voters of the present view decide the change by their present rule. Support that was given under that
+ * rule renews no lease afterwards. The leader that activates the new view waits for all earlier leases (the
+ * "full wait"). So the two halves of an even split never act at the same time.
+ */
+export const changeTieBreaker: OrderReader = ([node, ...rest]) => {
+  if (node === undefined || rest.length > 0) return undefined
+  if (node === NOBODY) {
+    return {
+      isDone: (view) => view.tieBreaker === undefined,
+      faultOf: () => undefined,
+      carryOut: withoutTieBreaker,
+    }
+  }
+  return {
+    isDone: (view) => view.tieBreaker === node && votesOf(view, node) > 0,
+    faultOf(view) {
+      const member = memberOf(view, node)
+      if (votesOf(view, node) > 0 || (member !== undefined && member.votes > 0)) return undefined
+      return member === undefined
+        ? `${node} is no member of the cluster: start it first, or name another node`
+        : `${node} was started without a vote, so no tie can go to it: name another node`
+    },
+    // The next view gives the tie breaker a vote if it has none.
+    carryOut: (view) => (view.tieBreaker === node ? view : { ...view, tieBreaker: node }),
+  }
+}
+
+export function withoutTieBreaker({ tieBreaker: _, ...view }: View): View {
+  return view
+}

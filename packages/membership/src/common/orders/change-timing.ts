@@ -1,0 +1,49 @@
+import {
+  checkTiming,
+  isSameTiming,
+  type MembershipTiming,
+  ORDERED_PROMISE_MAX,
+  TIMING_FAST,
+} from '../../model/timing.ts'
+import { readTiming } from '../../model/timing-words.ts'
+import type { OrderReader } from './order.ts'
+
+/** Changes the timing of the whole cluster. `agreed-timing.ts` says why that is safe. */
+export const changeTiming: OrderReader = (words) => {
+  const timing = readTiming(words)
+  if (timing === undefined) return undefined
+  return {
+    isDone: (view) => isSameTiming(view.timing, timing),
+    faultOf(view) {
+      const broken = checkTiming(timing)
+      const faults = broken.length > 0 ? broken : risksOf(timing, view.timing)
+      return faults.length === 0 ? undefined : faults.join('; ')
+    },
+    carryOut(view) {
+      // Leases may still rest on the timing before the present one, and at most two timings may be in use.
+      if (view.former !== undefined) return view
+      const { promiseMs, rho } = view.timing
+      return { ...view, timing, former: { epoch: view.epoch, promiseMs, rho } }
+    },
+  }
+}
+
+const FLOORED = ['guardMs', 'suspectMs', 'electionMs', 'installMs', 'retryMs'] as const
+const CAPPED = ['promiseMs', 'electionMs', 'installMs'] as const
+
+/**
+ * A cluster that cannot agree on a view cannot take a timing back. And a shorter guard would not cover the time that
+ * a clock loses unnoticed. So an order must not lower these lengths below those of `fast`. Nor may it make
+ * the cluster wait so long for a leader or a member that the cluster seems dead.
+ */
+function risksOf(timing: MembershipTiming, present: MembershipTiming): readonly string[] {
+  const risks = FLOORED.filter(
+    (field) => timing[field] < Math.min(TIMING_FAST[field], present[field]),
+  ).map((field) => `${field} must be at least ${TIMING_FAST[field]}`)
+  if (timing.electionMs < 2 * timing.heartbeatMs)
+    risks.push('electionMs must be at least 2 heartbeatMs')
+  if (timing.batchMs > timing.heartbeatMs) risks.push('batchMs must not exceed heartbeatMs')
+  const longest = Math.max(ORDERED_PROMISE_MAX, present.promiseMs)
+  const tooLong = CAPPED.filter((field) => timing[field] > Math.max(longest, present[field]))
+  return [...risks, ...tooLong.map((field) => `${field} must be at most ${longest}`)]
+}

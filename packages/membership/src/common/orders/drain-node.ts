@@ -1,0 +1,45 @@
+import { memberOf, type View, type ViewMember } from '../../model/view.ts'
+import type { OrderReader } from './order.ts'
+
+/**
+ * Keeps new work from a member before a planned restart. `resume` ends that. The member keeps its vote. The
+ * order holds for one start of the process, because the restart is its purpose.
+ */
+export const drainNode: OrderReader = ([node, ...rest]) => {
+  if (node === undefined || rest.length > 0) return undefined
+  return {
+    isDone: (view) => memberOf(view, node)?.drained === true,
+    faultOf: (view) => absenceOf(view, node) ?? lonelinessOf(view, node),
+    carryOut: (view) => withMember(view, node, (member) => ({ ...member, drained: true })),
+  }
+}
+
+export const resumeNode: OrderReader = ([node, ...rest]) => {
+  if (node === undefined || rest.length > 0) return undefined
+  return {
+    isDone: (view) => {
+      const member = memberOf(view, node)
+      return member !== undefined && member.drained !== true
+    },
+    faultOf: (view) => absenceOf(view, node),
+    carryOut: (view) => withMember(view, node, ({ drained: _, ...member }) => member),
+  }
+}
+
+function absenceOf(view: View, node: string): string | undefined {
+  return memberOf(view, node) === undefined ? `${node} is no member of the cluster` : undefined
+}
+
+function lonelinessOf(view: View, node: string): string | undefined {
+  const works = view.members.some(
+    (member) => member.node !== node && !member.leaving && member.drained !== true,
+  )
+  return works ? undefined : `no other member would take the work of ${node}: start one first`
+}
+
+function withMember(view: View, node: string, change: (member: ViewMember) => ViewMember): View {
+  return {
+    ...view,
+    members: view.members.map((member) => (member.node === node ? change(member) : member)),
+  }
+}

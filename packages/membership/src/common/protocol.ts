@@ -1,0 +1,60 @@
+import type { NodeName } from '@holdfast/primitives'
+import type { Protocols } from '../model/options.ts'
+import { halt, type State } from './state.ts'
+import type { View } from '../model/view.ts'
+
+/**
+ * The versions of the protocol that this release speaks: its own version and the one before.
+ *
+ * A version covers the messages between nodes and their meaning. The view names the version in use: the
+ * newest that every member speaks. The version rises by itself once all members are upgraded, and never
+ * falls. A witness does not count, so upgrade it before the last member.
+ *
+ * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
+ * is needed where an older release would do harm by ignoring them.
+ */
+const PROTOCOLS: Protocols = { oldest: 1, newest: 1 }
+
+export function protocolsOf(state: State): Protocols {
+  return state.options.protocols ?? PROTOCOLS
+}
+
+/**
+ * The view with the newest version that all its members speak. Adds a rise of the version to the reasons.
+ */
+export function inSharedProtocol(view: View, reasons: string[]): View {
+  const { members, voters, names, protocol } = view
+  const isMember = (node: NodeName): boolean => members.some((member) => member.node === node)
+  // An absent voter may come back with its earlier release.
+  const isAway = (node: NodeName): boolean =>
+    !isMember(node) && names.some((known) => known.node === node)
+  if (members.length === 0 || voters.some(({ node }) => isAway(node))) return view
+  const shared = Math.min(...members.map(({ speaks }) => speaks))
+  if (shared <= protocol) return view
+  reasons.push(`protocol ${shared}`)
+  return { ...view, protocol: shared }
+}
+
+/**
+ * Halts a process that does not speak the version of its cluster, because it would misunderstand the
+ * others.
+ */
+export function compareProtocol(state: State, view: View): void {
+  const { oldest, newest } = protocolsOf(state)
+  const inUse = view.protocol
+  if (newest < inUse) {
+    halt(
+      state,
+      `the cluster speaks version ${inUse} of the protocol, and this release only up to ${newest}: ` +
+        'install the release that the other nodes run',
+    )
+  }
+  // The view may be old. Only a process that hears a leader knows that the cluster has no newer view.
+  if (oldest > inUse && state.leader !== undefined) {
+    halt(
+      state,
+      `the cluster speaks version ${inUse} of the protocol, and this release only from ${oldest} on: ` +
+        'upgrade all nodes to the release before this one first',
+    )
+  }
+}

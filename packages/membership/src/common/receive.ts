@@ -1,0 +1,192 @@
+/** Checks each message of a peer, notes that its sender is alive, and gives the message to its handler. */
+import { unreachable } from '@holdfast/primitives'
+import { onInstalled } from './activation.ts'
+import { noteHeard, onJoin, onJoinAnswer } from './admission.ts'
+import { MESSAGE_KINDS, parseMessage } from '../model/check-message.ts'
+import { onLeaveRequest } from './departure.ts'
+import { onHeartbeat, onSupport } from './heartbeat.ts'
+import type { MembershipMessage, MessageOf } from '../model/messages.ts'
+import { onNamesake } from '../by-voters/namesakes.ts'
+import { onNotes } from './notes.ts'
+import { onOrders } from './orders/own-orders.ts'
+import { onCommit, onPrepare, onPropose } from '../by-voters/paxos/acceptor.ts'
+import {
+  onNominate,
+  onPreempted,
+  onPreVote,
+  onPreVoteGranted,
+  onPromise,
+} from '../by-voters/paxos/leadership.ts'
+import { onAccepted } from '../by-voters/paxos/proposer.ts'
+import { votesOf } from '../model/quorum.ts'
+import { noteDisk } from '../by-voters/roll-call.ts'
+import { judgePeers } from './self-watch.ts'
+import { catchUp, onActivate, onView, sendView } from './spread.ts'
+import { isVoterMessage, learnAddress, mayTell, type State } from './state.ts'
+import { isMember, type ProcessId } from '../model/view.ts'
+
+/** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
+export function onReceived(state: State, from: ProcessId, value: unknown): void {
+  const message = parseMessage(value)
+  if (message === undefined) {
+    if (isOfUnknownKind(value)) {
+      observeOnce(state, from, `messages of kind ${value.kind}, which this release does not know`)
+      return
+    }
+    reject(state, from, 'not a membership message')
+    return
+  }
+  const fault = faultOf(state, from, message)
+  if (fault !== undefined) {
+    reject(state, from, fault)
+    return
+  }
+  if (isOfNamesake(state, message)) {
+    reject(state, from, 'of another cluster with the same name')
+    if (message.kind === 'view' || message.kind === 'commit') onNamesake(state, from, message)
+    else sendView(state, from.node)
+    return
+  }
+  learnAddress(state, from.node, message.address)
+  noteAlive(state, from, message)
+  noteHeard(state, from)
+  noteDisk(state, message.storageId)
+  catchUp(state, from.node, message)
+  dispatch(state, from, message)
+}
+
+/** True for a message of a newer release that this one does not know. Such messages need no answer. */
+function isOfUnknownKind(value: unknown): value is { readonly kind: string } {
+  const kind = typeof value === 'object' && value !== null && 'kind' in value && value.kind
+  return typeof kind === 'string' && /^[a-z-]{1,32}$/.test(kind) && !MESSAGE_KINDS.has(kind)
+}
+
+function observeOnce(state: State, from: ProcessId, reason: string): void {
+  const what = `${from.node}/${from.incarnation} ${reason}`
+  if (state.peers.told.has(what) || !mayTell(state, what)) return
+  state.out.observe({ kind: 'rejected', from: from.node, reason })
+}
+
+function reject(state: State, from: ProcessId, reason: string): void {
+  if (mayTell(state, `rejected ${from.node}`)) {
+    state.out.observe({ kind: 'rejected', from: from.node, reason })
+  }
+}
+
+function faultOf(state: State, from: ProcessId, message: MembershipMessage): string | undefined {
+  if (message.cluster !== state.options.cluster) return 'of another cluster'
+  // Ignores earlier starts of this node, and other processes that use its name.
+  const isOwnName = from.node === state.self.node
+  if (isOwnName && from.incarnation !== state.self.incarnation) return 'has the name of this node'
+  const isFounded = message.clusterId !== undefined
+  if (isFounded !== message.epoch > 0) return 'has an epoch without a cluster id, or the reverse'
+  // The members of a cluster propose the first view of the cluster that replaces it.
+  const isOwnView = !('view' in message) || message.view.clusterId === message.clusterId
+  if (isFounded && !isOwnView && message.kind !== 'propose') {
+    return 'carries a view of another cluster'
+  }
+  return undefined
+}
+
+function isOfNamesake(state: State, { clusterId }: MembershipMessage): boolean {
+  const own = state.memory.view?.clusterId
+  return own !== undefined && clusterId !== undefined && clusterId !== own
+}
+
+function noteAlive(state: State, from: ProcessId, message: MembershipMessage): void {
+  const { view } = state.memory
+  if (view === undefined) return
+  const wasSuspect = state.members.isSuspect(from.node) || state.voters.isSuspect(from.node)
+  if (isMember(view, from)) state.members.heard(from.node, state.now)
+  state.peers.otherDisks.delete(from.node)
+  if (isVoterMessage(state, from.node, message)) state.voters.heard(from.node, state.now)
+  else if (votesOf(view, from.node) > 0) state.peers.otherDisks.add(from.node)
+  if (wasSuspect) judgePeers(state)
+}
+
+function dispatch(state: State, from: ProcessId, message: MembershipMessage): void {
+  switch (message.kind) {
+    case 'heartbeat':
+      onHeartbeat(state, from, message)
+      break
+    case 'support':
+      onSupport(state, from, message)
+      break
+    case 'installed':
+      onInstalled(state, from, message)
+      break
+    case 'activate':
+      onActivate(state, message)
+      break
+    case 'view':
+      onView(state, message)
+      break
+    case 'join':
+      onJoin(state, from, message)
+      break
+    case 'join-answer':
+      onJoinAnswer(state, from, message)
+      break
+    case 'leave':
+      onLeaveRequest(state, from, message)
+      break
+    case 'notes':
+      onNotes(state, from, message)
+      break
+    case 'orders':
+      onOrders(state, from, message)
+      break
+    case 'heard':
+    case 'behind':
+      // `noteAlive` and `catchUp` have done all that these two ask for.
+      return
+    default:
+      decideWith(state, from, message)
+  }
+}
+
+type DecidingKind =
+  | 'pre-vote'
+  | 'pre-vote-granted'
+  | 'prepare'
+  | 'promise'
+  | 'propose'
+  | 'accepted'
+  | 'preempted'
+  | 'commit'
+  | 'nominate'
+
+/** Handles the messages that elect a leader and decide the next view. */
+function decideWith(state: State, from: ProcessId, message: MessageOf<DecidingKind>): void {
+  switch (message.kind) {
+    case 'pre-vote':
+      onPreVote(state, from, message)
+      break
+    case 'pre-vote-granted':
+      onPreVoteGranted(state, from, message)
+      break
+    case 'prepare':
+      onPrepare(state, from, message)
+      break
+    case 'promise':
+      onPromise(state, from, message)
+      break
+    case 'propose':
+      onPropose(state, from, message)
+      break
+    case 'accepted':
+      onAccepted(state, from, message)
+      break
+    case 'preempted':
+      onPreempted(state, message)
+      break
+    case 'commit':
+      onCommit(state, from, message)
+      break
+    case 'nominate':
+      onNominate(state, message)
+      break
+    default:
+      unreachable(message)
+  }
+}

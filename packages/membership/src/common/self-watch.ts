@@ -1,0 +1,95 @@
+/**
+ * A process watches its own clock and its own lease. A process that ran late has not read its sockets, so it must not
+ * suspect its peers yet.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import { LATENESS_MAX } from '../model/limits.ts'
+import type { State } from './state.ts'
+import { isSelfMember } from './state.ts'
+import { leaseMs } from '../model/timing.ts'
+
+/**
+ * Notices when this process has not run for a while.
+ *
+ * The sign is a tick that comes more than a heartbeat interval late. The process then reports its absence,
+ * and does not count that time as silence of its peers. It suspects no peer during the next heartbeat
+ * interval. By the end of that interval it has read the messages that wait in its sockets.
+ */
+export function noteLateness(state: State, ranAt: Instant): void {
+  const due = state.timers.next()
+  if (due === undefined) return
+  // Several inputs may come before the late tick. The lost time must count only once.
+  const lateMs = state.now - Math.max(due, ranAt)
+  const { heartbeatMs } = state.timing
+  if (lateMs > heartbeatMs / 4)
+    state.condition.lateness = Math.min(LATENESS_MAX, state.condition.lateness + 1)
+  if (lateMs > heartbeatMs) onAway(state, lateMs)
+}
+
+function onAway(state: State, forMs: Millis): void {
+  state.out.observe({ kind: 'away', forMs })
+  state.members.forgive(forMs, state.now)
+  state.voters.forgive(forMs, state.now)
+  judgeNobodyYet(state)
+}
+
+function judgeNobodyYet(state: State): void {
+  state.evidence.judgeFrom = state.now + state.timing.heartbeatMs
+}
+
+/** The monotonic clock stood still while real time went on. So no length that spans the jump is right. */
+export function onClockJumped(state: State): void {
+  state.out.observe({ kind: 'clock-jumped' })
+  state.lease.void()
+  judgeNobodyYet(state)
+  state.timers.set('heartbeat', state.now)
+}
+
+/** Judges the peers and reports changes, unless it is too early for that. */
+export function judgePeers(state: State): void {
+  if (state.now < state.evidence.judgeFrom) {
+    state.timers.set('suspect', state.evidence.judgeFrom)
+    return
+  }
+  const members = state.members.judge(state.now, state.condition.lateness)
+  const voters = state.voters.judge(state.now, state.condition.lateness)
+  for (const { node, isSuspect } of members) {
+    const silentMs = state.members.silentMs(node, state.now)
+    state.out.observe(isSuspect ? { kind: 'suspect', node, silentMs } : { kind: 'reachable', node })
+  }
+  // The leader waits for the reports of the others, and a quorum may be gone. So the next heartbeat is due at once.
+  if (members.length + voters.length > 0) state.timers.set('heartbeat', state.now)
+  const next = [
+    state.members.next(state.condition.lateness),
+    state.voters.next(state.condition.lateness),
+  ]
+  const times = next.filter((at) => at !== undefined)
+  const earliest = Math.min(...times)
+  if (times.length === 0) state.timers.clear('suspect')
+  else state.timers.set('suspect', Math.max(earliest, state.now + 1))
+}
+
+/** Reports when the lease runs low, ends, or is long enough again. */
+export function tellLease(state: State): void {
+  const { until } = state.lease
+  const mayAct = isSelfMember(state) && !state.life.saidGoodbye
+  const leftMs = until === undefined || !mayAct ? 0 : Math.max(0, until - state.now)
+  const third = leaseMs(state.timing) / 3
+  const before = state.condition.leaseMood
+  state.condition.leaseMood = moodOf(leftMs, third)
+  if (until !== undefined && leftMs > 0) {
+    const next = leftMs > third ? until - third : until
+    // The timer must be in the future: a rounded instant could wake the machine again and again.
+    state.timers.set('lease', Math.max(next, state.now + 1))
+  }
+  if (before === state.condition.leaseMood) return
+  if (state.condition.leaseMood === 'safe') state.out.observe({ kind: 'safe' })
+  if (state.condition.leaseMood === 'none') state.out.observe({ kind: 'lease-lost' })
+  if (state.condition.leaseMood === 'jeopardy')
+    state.out.observe({ kind: 'jeopardy', remainingMs: leftMs })
+}
+
+function moodOf(leftMs: Millis, third: Millis): State['condition']['leaseMood'] {
+  if (leftMs <= 0) return 'none'
+  return leftMs > third ? 'safe' : 'jeopardy'
+}

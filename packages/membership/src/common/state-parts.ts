@@ -1,0 +1,165 @@
+/** The parts of `State`. Each part has the fields that begin and end together. */
+import type { Epoch, Incarnation, Instant, NodeName } from '@holdfast/primitives'
+import type { Ballot } from '../model/ballot.ts'
+import type { ProcessId } from '../model/view.ts'
+
+/** This start of the process, in the order of its stages. */
+export interface Life {
+  readonly startedAt: Instant
+  joining: Joining | undefined
+  /** The epoch that admitted this process. */
+  joined: Epoch | undefined
+  /** The number of the last heartbeat that this process sent. */
+  heartbeats: number
+  /** Orders that operators gave this node and no view has answered, by their numbers. */
+  readonly orders: Map<number, string>
+  leaving: { readonly permanent: boolean } | undefined
+  saidGoodbye: boolean
+  ended: boolean
+  /**
+   * Why this process gave up its cluster for another one. Present until the other cluster's view is on the
+   * disk.
+   */
+  moving: string | undefined
+}
+
+/** The state of this process while it asks for admission. */
+interface Joining {
+  readonly since: Instant
+  /** Members heard since the first request for admission. */
+  readonly heard: Set<NodeName>
+  /** The node that another one named as the leader. */
+  hint: NodeName | undefined
+}
+
+/** What this process has found out about itself: see `self-watch.ts` and `disk-watch.ts`. */
+export interface Condition {
+  lateness: number
+  /** The state of the lease, as last reported. */
+  leaseMood: 'none' | 'safe' | 'jeopardy'
+  isQuorate: boolean
+  /** True while a write takes so long that this process must not lead. */
+  isDiskHung: boolean
+}
+
+/** What this process remembers of other nodes, from view to view. */
+export interface Peers {
+  readonly addresses: Map<NodeName, string>
+  readonly evictions: Map<NodeName, Evictions>
+  /** The instant of the last message of each sort to each node: see `mayTell`. */
+  readonly told: Map<string, Instant>
+  /** Voters whose last message came with another disk than the one in the view. */
+  readonly otherDisks: Set<NodeName>
+  /** The last process that asked for admission under the name of the leader, and when it first asked. */
+  rival?: { readonly incarnation: Incarnation; readonly since: Instant }
+}
+
+/** How many recent evictions of one name this process has seen. */
+interface Evictions {
+  readonly count: number
+  readonly last: Instant
+}
+
+/** The grounds for an eviction: see `evidence.ts`. */
+export interface Evidence {
+  readonly reports: Map<NodeName, Report>
+  /** The instant from which each link between two members has been bad. */
+  readonly badLinks: Map<string, Instant>
+  /** Before this instant no peer is suspected. */
+  judgeFrom: Instant
+}
+
+export interface Report {
+  readonly suspects: readonly NodeName[]
+  readonly at: Instant
+}
+
+/** What this process has seen of leaders and their ballots. */
+export interface Election {
+  leaderHeardAt: Instant | undefined
+  /** True once this process has heard a leader of an agreed view. */
+  hasMetLeader: boolean
+  roundSeen: number
+}
+
+/** What other processes have asked for the next view. Only a leader acts on it. */
+export interface Pending {
+  readonly joins: Map<NodeName, PendingJoin>
+  readonly leaves: Map<NodeName, PendingLeave>
+  readonly notes: Map<NodeName, PendingNotes>
+  /** Orders of operators, in words. */
+  readonly orders: Map<NodeName, readonly string[]>
+}
+
+export interface PendingJoin {
+  readonly process: ProcessId
+  readonly role: 'member' | 'witness'
+  readonly votes: number
+  readonly weight: number
+  readonly speaks: number
+  readonly storageId: string | undefined
+  readonly address: string
+  readonly unheard: readonly NodeName[]
+  readonly formerEra: number
+  readonly askedAt: Instant
+  readonly since: Instant
+}
+
+export interface PendingLeave {
+  readonly incarnation: Incarnation
+  readonly stage: 'leaving' | 'goodbye'
+  readonly permanent: boolean
+}
+
+/** The notes that a member wants in the next view. */
+export interface PendingNotes {
+  readonly number: number
+  readonly texts: readonly string[]
+}
+
+/** See `notes.ts`. */
+export interface Notes {
+  /** Numbers the proposals of this process. */
+  number: number
+  own: OwnNotes | undefined
+  /** The instant at which this process last learned a view with notes. */
+  learnedAt: Instant | undefined
+}
+
+/** The notes that this process proposed and no view has brought yet. */
+export interface OwnNotes {
+  readonly number: number
+  /** The epoch at the proposal. Notes of earlier views with the same text do not count. */
+  readonly since: Epoch
+  readonly texts: readonly string[]
+}
+
+/** What a decided view has to wait for before it is active. */
+export interface Waits {
+  activation: Activation | undefined
+  readonly fencings: Map<string, Fencing>
+  /** Until this instant a ghost may have a lease that the present voters know nothing of. */
+  electorateChangedUntil: Instant
+  /** Until this instant a lease may rest on the timing before the last change. */
+  formerTimingUntil: Instant
+}
+
+/**
+ * The newest view on its way to activation. The process that decided the view has this state, and so has a
+ * later leader.
+ */
+export interface Activation {
+  readonly ballot: Ballot
+  readonly since: Instant
+  readonly installed: Set<string>
+  /** The instant, by this clock, from which each ghost can act no longer. */
+  readonly ghostsUntil: Map<string, Instant>
+}
+
+/** The state of the external fence's work on one ghost. */
+interface Fencing {
+  readonly ghost: ProcessId
+  state: 'asked' | 'failed' | 'fenced' | 'fenced-with-clients'
+  failures: number
+  askAgainAt: Instant
+}

@@ -1,0 +1,110 @@
+import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
+import { unheard } from './admission.ts'
+import type { DeprecatedStatus } from '../model/deprecated.ts'
+import type { State } from './state.ts'
+import { isSelfMember } from './state.ts'
+import { isSameProcess } from '../model/view.ts'
+
+/** Whether this node belongs to the view. `ended`: it never will again, and has to start anew. */
+export type Seat = 'outside' | 'joining' | 'member' | 'leaving' | 'ended'
+
+/** A member of the view, as this node sees it. */
+export interface MemberStatus {
+  readonly node: NodeName
+  readonly id: NodeId
+  readonly incarnation: Incarnation
+  readonly joined: Epoch
+  readonly address: string
+  readonly votes: number
+  readonly isLeaving: boolean
+  readonly isDrained: boolean
+  readonly isSelf: boolean
+  readonly isSuspect: boolean
+  /** The time since its last message; 0 for this node itself. */
+  readonly silentMs: Millis
+}
+
+/** The members as this process sees them, for command lines and status pages. */
+export interface MembershipStatus extends DeprecatedStatus {
+  readonly self: Place
+  readonly seat: Seat
+  readonly clusterId: string | undefined
+  readonly epoch: Epoch
+  readonly activeEpoch: Epoch
+  readonly reason: string
+  readonly leader: NodeName | undefined
+  readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader'
+  /** The lateness score: 0 when this process runs on time, up to 8 when it often runs late. */
+  readonly lateness: number
+  /** True while a write to the disk neither succeeds nor fails. */
+  readonly isDiskHung: boolean
+  readonly members: readonly MemberStatus[]
+  readonly ghosts: readonly { readonly node: NodeName; readonly incarnation: Incarnation }[]
+  /** Members that this process must hear before it is admitted. */
+  readonly unheard: readonly NodeName[]
+  /** The processes that have asked this one for admission. */
+  readonly asking: readonly Place[]
+}
+
+/** One start of a process, and the address at which others reach it. */
+export interface Place {
+  readonly node: NodeName
+  readonly incarnation: Incarnation
+  readonly address: string
+}
+
+export function statusOf(state: State, now: number): MembershipStatus {
+  const { view } = state.memory
+  return {
+    self: { ...state.self, address: state.options.self.address },
+    seat: seatOf(state),
+    clusterId: view?.clusterId,
+    epoch: view?.epoch ?? 0,
+    activeEpoch: state.activeEpoch,
+    reason: view?.reason ?? 'no view yet',
+    leader: state.leader?.node,
+    role: state.role.current.kind,
+    lateness: state.condition.lateness,
+    health: state.condition.lateness,
+    isDiskHung: state.condition.isDiskHung,
+    members: (view?.members ?? []).map((member) => ({
+      node: member.node,
+      id: member.id,
+      incarnation: member.incarnation,
+      joined: member.joined,
+      address: member.address,
+      votes: view?.voters.find(({ node }) => node === member.node)?.votes ?? 0,
+      isLeaving: member.leaving,
+      isDrained: member.drained === true,
+      isSelf: isSameProcess(member, state.self),
+      isSuspect: state.members.isSuspect(member.node),
+      silentMs: state.members.silentMs(member.node, now),
+    })),
+    ghosts: view?.ghosts ?? [],
+    unheard: unheard(state),
+    asking: [...state.pending.joins.values()].map(({ process, address }) => ({
+      ...process,
+      address,
+    })),
+  }
+}
+
+function seatOf(state: State): Seat {
+  if (state.life.ended) return 'ended'
+  if (isSelfMember(state)) return state.life.leaving === undefined ? 'member' : 'leaving'
+  return state.life.joining === undefined ? 'outside' : 'joining'
+}
+
+/** One line on this process, and one on each member. */
+export function describeStatus(status: MembershipStatus, leaseMs: Millis): string {
+  const { self, seat, role, epoch, activeEpoch, leader = '-' } = status
+  const head =
+    `${self.node}/${self.incarnation} ${seat} ${role} epoch ${epoch} ` +
+    `active ${activeEpoch} leader ${leader} lease ${Math.round(leaseMs)} ms`
+  const members = status.members.map(({ node, joined, votes, isSelf, isSuspect, isLeaving }) => {
+    const marks = [isSelf && 'self', isSuspect && 'suspect', isLeaving && 'leaving']
+    return [`  ${node}#${joined} votes ${votes}`, ...marks.filter(Boolean)].join(' ')
+  })
+  const ghosts = status.ghosts.map(({ node, incarnation }) => `  ghost ${node}/${incarnation}`)
+  return [head, ...members, ...ghosts].join('\n')
+}

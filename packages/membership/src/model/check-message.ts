@@ -1,0 +1,110 @@
+/** The checks of the messages of a peer. They let fields through that this release does not know. */
+import {
+  hasShape,
+  isFlag,
+  isIncarnation,
+  isListOf,
+  isNodeName,
+  isOneOf,
+  isOpenUnion,
+  isText,
+  isUint,
+  type Shapes,
+} from '@holdfast/primitives'
+import {
+  areNotes,
+  isAccepted,
+  isAddress,
+  isBallot,
+  isEpoch,
+  isFilled,
+  isId,
+  isProtocol,
+  isUpTo,
+  isView,
+  isVotes,
+  isWeight,
+} from './check-view.ts'
+import {
+  CLUSTER_LENGTH_MAX,
+  LATENESS_MAX,
+  MEMBERS_MAX,
+  ORDER_LENGTH_MAX,
+  ORDERS_MAX,
+  PROMISES_MAX,
+  VOTERS_MAX,
+} from './limits.ts'
+import type {
+  Envelope,
+  Introduction,
+  MembershipMessage,
+  MessageBody,
+  Outstanding,
+} from './messages.ts'
+import type { Destination } from '../common/outbox.ts'
+
+const isEnvelope = hasShape<Envelope>(
+  { cluster: isFilled(CLUSTER_LENGTH_MAX), epoch: isEpoch, address: isAddress },
+  { clusterId: isId, storageId: isId },
+)
+
+const arePeers = isListOf<string>(isNodeName, MEMBERS_MAX + VOTERS_MAX)
+const isLength = isUpTo(7_200_000)
+
+const isPromise = hasShape<Outstanding['members'][number]>(
+  { node: isNodeName, incarnation: isIncarnation, ms: isLength },
+  {},
+)
+const outstanding = hasShape<Outstanding>(
+  { everyoneMs: isLength, members: isListOf(isPromise, PROMISES_MAX) },
+  {},
+)
+
+const introduction = {
+  role: isOneOf(['member', 'witness']),
+  votes: isVotes,
+  weight: isWeight,
+  speaks: isProtocol,
+}
+
+const bodies: Shapes<MessageBody> = {
+  heartbeat: [
+    { sequence: isUint(), active: isEpoch, suspects: arePeers, lateness: isUint(LATENESS_MAX) },
+    { leading: isBallot },
+  ],
+  support: [{ supported: isIncarnation, echo: isUint(), active: isEpoch }, {}],
+  'pre-vote': [{ ballot: isBallot }, { isUrgent: isFlag }],
+  'pre-vote-granted': [{ ballot: isBallot }, {}],
+  prepare: [{ ballot: isBallot }, { founding: isText(64) }],
+  promise: [
+    { ballot: isBallot, outstanding, introduction: hasShape<Introduction>(introduction, {}) },
+    { accepted: isAccepted },
+  ],
+  propose: [{ ballot: isBallot, view: isView }, {}],
+  accepted: [{ ballot: isBallot, outstanding }, {}],
+  preempted: [{ promised: isBallot }, {}],
+  commit: [{ ballot: isBallot, view: isView }, {}],
+  installed: [{ installed: isEpoch }, {}],
+  activate: [{ active: isEpoch }, {}],
+  view: [{ view: isView, active: isEpoch }, {}],
+  behind: [{}, {}],
+  join: [{ ...introduction, unheard: arePeers }, { formerEra: isEpoch }],
+  'join-answer': [
+    { outcome: isOneOf(['ask-leader', 'wait', 'duplicate', 'refused']), reason: isText(256) },
+    { leader: hasShape<Destination>({ node: isNodeName, address: isAddress }, {}) },
+  ],
+  heard: [{}, {}],
+  leave: [{ stage: isOneOf(['leaving', 'goodbye']), permanent: isFlag }, {}],
+  notes: [{ number: isUint(), notes: areNotes }, {}],
+  orders: [{ orders: isListOf(isText(ORDER_LENGTH_MAX), ORDERS_MAX) }, {}],
+  nominate: [{}, {}],
+}
+
+const isBody = isOpenUnion(bodies)
+
+export const MESSAGE_KINDS: ReadonlySet<string> = new Set(Object.keys(bodies))
+
+/** A checked message, or `undefined` for anything else. Never throws. */
+export function parseMessage(value: unknown): MembershipMessage | undefined {
+  return isBody(value) && isEnvelope(value) ? (value as MembershipMessage) : undefined
+}

@@ -6,23 +6,24 @@
  * views come out. It knows no locks, sockets or clocks. Use it for any work that at most one node at a time
  * may do.
  */
+
+export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
+export { foundAnew } from './by-voters/found-anew.ts'
+export type { QuorumReport, VoterStatus } from './common/quorum-report.ts'
+export type { MemberStatus, MembershipStatus, Seat } from './common/status.ts'
+export type { Membership } from './membership.ts'
+export { createMembership } from './membership.ts'
 export type { Ballot } from './model/ballot.ts'
 export { parseMessage } from './model/check-message.ts'
 export type { DurableRecord } from './model/durable-record.ts'
 export type { MembershipFact } from './model/facts.ts'
-export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
-export { foundAnew } from './by-voters/found-anew.ts'
 export type { MembershipInput } from './model/inputs.ts'
-export type { Membership } from './membership.ts'
-export { createMembership } from './membership.ts'
 export type { MembershipMessage } from './model/messages.ts'
 export type { MembershipOptions } from './model/options.ts'
 export type { MembershipOutput } from './model/outputs.ts'
 export type { Electorate } from './model/quorum.ts'
 export { isQuorum } from './model/quorum.ts'
-export type { QuorumReport, VoterStatus } from './common/quorum-report.ts'
 export { formatRefusal } from './model/record-formats.ts'
-export type { MemberStatus, MembershipStatus, Seat } from './common/status.ts'
 export type { MembershipTiming } from './model/timing.ts'
 export {
   checkTiming,

@@ -1,12 +1,16 @@
 /**
- * The membership machine. This file gives each input and each timer to its handler. `heartbeat.ts` begins the way of
- * a heartbeat. A change of view goes through these files:
+ * The membership machine. This file gives each input and each timer to its handler.
  *
- *   `failure-detector.ts`, `evidence.ts`       the leader decides which members to evict
- *   `review.ts`, `next-view.ts`                the leader plans the next view
- *   `paxos/proposer.ts`, `paxos/acceptor.ts`   a quorum of the voters accepts that view
- *   `installation.ts`                          each process installs the view
- *   `activation.ts`                            the leader waits until the ghosts have stopped, and activates the view
+ *   `model/`       views, messages, options and their checks
+ *   `common/`      the rules of heartbeats, leases, admission and activation
+ *   `by-voters/`   agreement on views by voters with disks
+ *
+ * `common/agreement.ts` is the seam below the common rules. A change of view goes through these of them:
+ *
+ *   `failure-detector.ts`, `evidence.ts`   the leader decides which members to evict
+ *   `review.ts`, `next-view.ts`            the leader plans the next view, and proposes it
+ *   `installation.ts`                      each process installs the decided view
+ *   `activation.ts`                        the view becomes active when its ghosts have stopped
  */
 
 import {
@@ -17,30 +21,27 @@ import {
   type Machine,
   type Millis,
 } from '@holdfast/primitives'
+import { startByVoters } from './by-voters/start.ts'
 import { onFenced, tryActivate } from './common/activation.ts'
 import { askToJoin, dropStaleJoins, onReached } from './common/admission.ts'
 import { compareGivenTiming } from './common/agreed-timing.ts'
+import type { TimerName } from './common/agreement.ts'
 import { askToLeave, onHandedOver, onLeave } from './common/departure.ts'
-import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
-import { watchDisk } from './by-voters/disk-watch.ts'
 import { askFenceAgain, onFenceFailed } from './common/fencing.ts'
 import { sendHeartbeats } from './common/heartbeat.ts'
-import type { MembershipInput } from './model/inputs.ts'
-import { finishMove } from './by-voters/namesakes.ts'
 import { onProposeNotes, sendNotes } from './common/notes.ts'
-import type { MembershipOptions } from './model/options.ts'
 import { onOrder, sendOrders } from './common/orders/own-orders.ts'
-import type { MembershipOutput } from './model/outputs.ts'
-import { onElectionTimeout, onRetry } from './by-voters/paxos/leadership.ts'
 import { compareProtocol } from './common/protocol.ts'
 import { explainQuorum, type QuorumReport } from './common/quorum-report.ts'
 import { onReceived } from './common/receive.ts'
-import { checkQuorum, onBatch, review } from './common/review.ts'
+import { checkQuorum, onBatch } from './common/review.ts'
 import { judgePeers, noteLateness, onClockJumped, tellLease } from './common/self-watch.ts'
-import { startState } from './common/start.ts'
-import { epochOf, halt, isSelfMember, isWitness, type State, type TimerName } from './common/state.ts'
+import { epochOf, isSelfMember, isWitness, type State } from './common/state.ts'
 import { describeStatus, type MembershipStatus, statusOf } from './common/status.ts'
-import { handOnLead } from './by-voters/succession.ts'
+import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
+import type { MembershipInput } from './model/inputs.ts'
+import type { MembershipOptions } from './model/options.ts'
+import type { MembershipOutput } from './model/outputs.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from './model/timing.ts'
 import type { View } from './model/view.ts'
 
@@ -96,7 +97,7 @@ class MembershipMachine implements Membership {
 
   handle(input: MembershipInput, now: Instant): void {
     this.#state ??= startState(this.#options, now)
-    if (this.#state.life.ended) finishMove(this.#state, input)
+    if (this.#state.life.ended) this.#state.agreement.take(this.#state, input)
     else step(this.#state, input, now)
   }
 
@@ -156,6 +157,10 @@ class MembershipMachine implements Membership {
   }
 }
 
+function startState(options: MembershipOptions, now: Instant): State {
+  return startByVoters(options, now)
+}
+
 /** The state to report before the first input. It must not use the random numbers of the machine itself. */
 function unborn(options: MembershipOptions): State {
   return startState({ ...options, random: createRandom('unborn') }, 0)
@@ -170,9 +175,7 @@ function step(state: State, input: MembershipInput, now: Instant): void {
   takeOwnMessages(state)
   if (!state.life.ended) compareWithCluster(state)
   if (state.life.ended) return
-  watchDisk(state)
-  review(state)
-  handOnLead(state)
+  state.agreement.watch(state)
   takeOwnMessages(state)
   if (!state.life.ended) tellLease(state)
 }
@@ -206,13 +209,6 @@ function take(state: State, input: MembershipInput): void {
     case 'reached':
       onReached(state, input.node)
       break
-    case 'stored':
-      state.out.stored(input.write, state.now)
-      if (state.life.joining !== undefined) state.timers.set('join', state.now)
-      break
-    case 'store-failed':
-      onStoreFailed(state, input.reason)
-      break
     case 'leave':
       onLeave(state, input.permanent ?? false)
       break
@@ -235,15 +231,12 @@ function take(state: State, input: MembershipInput): void {
     case 'fence-failed':
       onFenceFailed(state, input)
       break
-    default:
+    case 'fenced':
       onFenced(state, input)
       break
+    default:
+      state.agreement.take(state, input)
   }
-}
-
-/** A voter that cannot write must not vote, because it could not remember its answers. */
-function onStoreFailed(state: State, reason: string): void {
-  halt(state, `the record could not be written: ${reason}`)
 }
 
 function onTick(state: State): void {
@@ -257,14 +250,8 @@ function onTimer(state: State, timer: TimerName): void {
     case 'heartbeat':
       onHeartbeatTimeout(state)
       break
-    case 'election':
-      onElectionTimeout(state)
-      break
     case 'batch':
       onBatch(state)
-      break
-    case 'retry':
-      onRetry(state)
       break
     case 'suspect':
       judgePeers(state)
@@ -282,7 +269,7 @@ function onTimer(state: State, timer: TimerName): void {
       askToLeave(state)
       break
     default:
-      return
+      state.agreement.onTimer(state, timer)
   }
 }
 
@@ -290,6 +277,7 @@ function onHeartbeatTimeout(state: State): void {
   state.condition.lateness = Math.max(0, state.condition.lateness - 1)
   dropStaleJoins(state)
   checkQuorum(state)
+  state.agreement.onTimer(state, 'heartbeat')
   sendHeartbeats(state)
   sendNotes(state)
   sendOrders(state)

@@ -1,6 +1,6 @@
 import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
-import { startState } from '../src/common/start.ts'
+import { startByVoters } from '../src/by-voters/start.ts'
 import { destination, learnAddress } from '../src/common/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { started, type World } from './world/world.ts'
@@ -52,7 +52,7 @@ it('finds a node that moved by the record, when its own list is the old one', ()
 
 it('tries the address in the view, too, while a node is silent at the one that it last named', () => {
   const addressesTried = (suspectedAs?: 'members' | 'voters'): readonly string[] => {
-    const state = startState({ ...options, random: createRandom('addresses') }, 0)
+    const state = startByVoters({ ...options, random: createRandom('addresses') }, 0)
     state.memory.view = viewOf(5)
     learnAddress(state, 'c', 'from a late message')
     if (suspectedAs !== undefined) state[suspectedAs].isSuspect = () => true

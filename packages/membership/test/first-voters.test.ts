@@ -1,7 +1,7 @@
 import { type MembershipOptions, TIMING_DEFAULT } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
-import { foundingOf } from '../src/common/state.ts'
+import { foundingOf } from '../src/by-voters/voter-state.ts'
 import { processOf } from './world/lone-voter.ts'
 
 const options: MembershipOptions = {

@@ -1,9 +1,9 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { compareBallots } from '../src/model/ballot.ts'
 import { electionWaitMs } from '../src/by-voters/leader-contact.ts'
 import { remember, toReply } from '../src/by-voters/paxos/proposer.ts'
-import type { Reply } from '../src/common/state.ts'
+import type { Reply } from '../src/by-voters/voter-state.ts'
+import { compareBallots } from '../src/model/ballot.ts'
 import {
   ballotIn,
   createLoneVoter,

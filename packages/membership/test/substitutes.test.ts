@@ -1,11 +1,11 @@
 import { foundAnew } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
-import { isView } from '../src/model/check-view.ts'
 import { firstView } from '../src/by-voters/founding.ts'
-import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/model/limits.ts'
-import type { Reply, State } from '../src/common/state.ts'
 import { powerOf, successorOf } from '../src/by-voters/substitutes.ts'
+import type { Reply, VoterState } from '../src/by-voters/voter-state.ts'
+import { isView } from '../src/model/check-view.ts'
+import { GHOSTS_MAX, MEMBERS_MAX, REPLACED_MAX } from '../src/model/limits.ts'
 import { processOf, startLoneVoter, viewOf } from './world/lone-voter.ts'
 import { World } from './world/world.ts'
 
@@ -106,7 +106,7 @@ describe('a cluster that an operator founds anew', () => {
     const accepted = { ballot: { round: 1, node: 'a' }, view: viewOf(1005, { clusterId: 'z' }) }
     const reply = { node: 'a', storageId: 'new', address: '', accepted } as unknown as Reply
     const substitute = { memory: { view: old }, options: {}, random: createRandom('substitute') }
-    const last = firstView(substitute as unknown as State, [reply])
+    const last = firstView(substitute as unknown as VoterState, [reply])
     expect(last.replaces.slice(0, 2)).toEqual(['z', 'x'])
     for (const any of [old, next, last]) expect(isView(any)).toBe(true)
   })

@@ -1,5 +1,6 @@
+import { epochOf } from '../common/state.ts'
 import { forgetLeader, stepDown } from './leader-contact.ts'
-import { epochOf, type State } from '../common/state.ts'
+import type { VoterState } from './voter-state.ts'
 
 /**
  * Watches for a disk that hangs: a write that neither succeeds nor fails.
@@ -9,7 +10,7 @@ import { epochOf, type State } from '../common/state.ts'
  * process gives up the lead, and does not ask for it, while a write takes longer than `installMs`. The
  * process stays a member while the voters support it, and may lead again when the disk answers.
  */
-export function watchDisk(state: State): void {
+export function watchDisk(state: VoterState): void {
   const { writingSince } = state.out
   const hangsFrom = writingSince === undefined ? undefined : writingSince + state.timing.installMs
   if (hangsFrom === undefined) state.timers.clear('disk')
@@ -24,7 +25,7 @@ export function watchDisk(state: State): void {
   if (isHung && isReplaceable && state.role.current.kind !== 'follower') resign(state)
 }
 
-function resign(state: State): void {
+function resign(state: VoterState): void {
   stepDown(state)
   // The next leader activates the view. A process that repeats the view would look like a leader.
   state.waits.activation = undefined

@@ -1,9 +1,10 @@
 import type { NodeName } from '@holdfast/primitives'
 import { probationMs } from '../common/back-off.ts'
+import { isSelfMember, isVoter } from '../common/state.ts'
 import { VOTERS_DEFAULT } from '../model/limits.ts'
 import { isQuorum, votesOf, votesTotal } from '../model/quorum.ts'
-import { isSelfMember, isVoter, type State } from '../common/state.ts'
 import { byNode, memberOf, type View, type ViewMember, type ViewVoter } from '../model/view.ts'
+import type { VoterState } from './voter-state.ts'
 
 /**
  * The voters of the next view, who decide the view after it. The cluster chooses its voters by itself:
@@ -28,7 +29,11 @@ import { byNode, memberOf, type View, type ViewMember, type ViewVoter } from '..
  * after a power cut. Consul's autopilot removes a dead server when the rest has a quorum without it. As
  * with a learner of etcd, a member votes here only after a view with that member was active.
  */
-export function electorate(state: State, base: View, mayChange: boolean): readonly ViewVoter[] {
+export function electorate(
+  state: VoterState,
+  base: View,
+  mayChange: boolean,
+): readonly ViewVoter[] {
   if (!mayChange) return base.voters
   const next = withoutIdleVote({ ...base, voters: bestVoters(state, base) })
   const live = next.voters.map(({ node }) => node).filter((node) => isLive(state, base, node))
@@ -49,7 +54,7 @@ interface Candidate {
 }
 
 /** The first of all candidates, as many as let the cluster bear the most crashes. */
-function bestVoters(state: State, base: View): readonly ViewVoter[] {
+function bestVoters(state: VoterState, base: View): readonly ViewVoter[] {
   const spare = (chosen: readonly ViewVoter[]): number =>
     spareVoters({ ...base, voters: chosen }, staying)
   const candidates = candidatesOf(state, base)
@@ -66,7 +71,7 @@ function bestVoters(state: State, base: View): readonly ViewVoter[] {
   return best
 }
 
-function candidatesOf(state: State, base: View): readonly Candidate[] {
+function candidatesOf(state: VoterState, base: View): readonly Candidate[] {
   const members = candidateMembers(state, base)
   const witnesses = askingWitnesses(state, base)
   const isListed = ({ node }: ViewVoter): boolean =>
@@ -83,7 +88,7 @@ function candidatesOf(state: State, base: View): readonly Candidate[] {
   return [...members, ...witnesses, ...others].sort((a, b) => comparePlaces(state, base, a, b))
 }
 
-function candidateMembers(state: State, base: View): readonly Candidate[] {
+function candidateMembers(state: VoterState, base: View): readonly Candidate[] {
   const isClosing = base.members.every((member) => isLeaving(state, member))
   return base.members.flatMap((member) => {
     const { node, storageId, address, joined: since } = member
@@ -96,7 +101,7 @@ function candidateMembers(state: State, base: View): readonly Candidate[] {
   })
 }
 
-function askingWitnesses(state: State, base: View): readonly Candidate[] {
+function askingWitnesses(state: VoterState, base: View): readonly Candidate[] {
   return [...state.pending.joins.values()].flatMap(
     ({ role, process, storageId, votes, address, since }) => {
       const { node } = process
@@ -117,7 +122,7 @@ function askingWitnesses(state: State, base: View): readonly Candidate[] {
  * comes first, because it has no effect without a vote. Then come the present voters, led by the leader.
  * Seniority decides the rest.
  */
-function comparePlaces(state: State, base: View, a: Candidate, b: Candidate): number {
+function comparePlaces(state: VoterState, base: View, a: Candidate, b: Candidate): number {
   const isLeader = ({ voter }: Candidate): boolean => voter.node === state.self.node
   const breaksTies = ({ voter }: Candidate): boolean => voter.node === base.tieBreaker
   return (
@@ -129,11 +134,11 @@ function comparePlaces(state: State, base: View, a: Candidate, b: Candidate): nu
   )
 }
 
-function isLeaving(state: State, { node, incarnation, leaving }: ViewMember): boolean {
+function isLeaving(state: VoterState, { node, incarnation, leaving }: ViewMember): boolean {
   return leaving || state.pending.leaves.get(node)?.incarnation === incarnation
 }
 
-function isLeavingForGood(state: State, { node, incarnation }: ViewMember): boolean {
+function isLeavingForGood(state: VoterState, { node, incarnation }: ViewMember): boolean {
   const wish = state.pending.leaves.get(node)
   return wish?.incarnation === incarnation && wish.permanent
 }
@@ -179,13 +184,13 @@ function withoutIdleVote(voting: VotingPart): VotingPart {
  * True when the node has been a member for long enough to get a vote. Time in which it was silent does not
  * count.
  */
-function isProven(state: State, node: NodeName): boolean {
+function isProven(state: VoterState, node: NodeName): boolean {
   const isSelf = node === state.self.node
   return isSelf || state.members.heardForMs(node) >= probationMs(state, node)
 }
 
 /** True when the voter would answer now. A new voter was heard as a member, or has asked for admission. */
-function isLive(state: State, base: View, node: NodeName): boolean {
+function isLive(state: VoterState, base: View, node: NodeName): boolean {
   if (node === state.self.node) return isVoter(state) || isSelfMember(state)
   if (memberOf(base, node) !== undefined) return !state.members.isSuspect(node)
   return !state.voters.isSuspect(node)

@@ -1,9 +1,6 @@
 import type { NodeName } from '@holdfast/primitives'
 import { eraNow } from '../common/era.ts'
 import { REPLACED_MAX } from '../model/limits.ts'
-import { newestAccepted } from './paxos/proposer.ts'
-import type { Reply, State } from '../common/state.ts'
-import { successorOf } from './substitutes.ts'
 import {
   byNode,
   isMember,
@@ -12,6 +9,9 @@ import {
   type ViewMember,
   type ViewVoter,
 } from '../model/view.ts'
+import { newestAccepted } from './paxos/proposer.ts'
+import { successorOf } from './substitutes.ts'
+import type { Reply, VoterState } from './voter-state.ts'
 
 /**
  * True for the node that proposes the first view: the one with the smallest name. All nodes of the explicit
@@ -19,7 +19,7 @@ import {
  * clusters, and no node starts alone because it heard no answer. As all nodes are needed, a second proposer
  * would bring nothing.
  */
-export function isFounder(state: State): boolean {
+export function isFounder(state: VoterState): boolean {
   const names = state.options.genesis.map(({ node }) => node).sort()
   return names[0] === state.self.node
 }
@@ -29,7 +29,7 @@ export function isFounder(state: State): boolean {
  * before may be decided already. So it is proposed again if every disk that it lists is still there. If one
  * of these disks is lost, no present node can have learned that view, and a new view replaces it.
  */
-export function firstView(state: State, promises: readonly Reply[]): View {
+export function firstView(state: VoterState, promises: readonly Reply[]): View {
   const latest = new Map<NodeName, Reply>()
   for (const reply of promises) latest.set(reply.node, reply)
   const { view } = state.memory
@@ -43,7 +43,11 @@ export function firstView(state: State, promises: readonly Reply[]): View {
   return before === undefined ? fresh : inPlaceOf(before, fresh)
 }
 
-function substitutesView(state: State, view: View, latest: ReadonlyMap<NodeName, Reply>): View {
+function substitutesView(
+  state: VoterState,
+  view: View,
+  latest: ReadonlyMap<NodeName, Reply>,
+): View {
   const voters = view.voters.map((voter) => {
     const { storageId, address } = latest.get(voter.node) ?? voter
     return { ...voter, storageId, address }
@@ -67,12 +71,12 @@ function inPlaceOf(lost: View, fresh: View): View {
   return { ...fresh, epoch, founded, members, ghosts, replaces }
 }
 
-function newClusterId({ random }: State): string {
+function newClusterId({ random }: VoterState): string {
   return random.hex16() + random.hex16()
 }
 
 /** The view of all first voters, with the properties that each of them sent last. */
-function foundingView(state: State, latest: ReadonlyMap<NodeName, Reply>): View {
+function foundingView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>): View {
   const listed = [...state.options.genesis].sort(byNode)
   const members: ViewMember[] = []
   const voters: ViewVoter[] = []

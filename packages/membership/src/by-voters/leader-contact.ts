@@ -1,17 +1,17 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { type Ballot, compareBallots } from '../model/ballot.ts'
-import { hasVotingName, type State } from '../common/state.ts'
+import { hasVotingName, type VoterState } from './voter-state.ts'
 
 /**
  * How long a voter waits for a leader: between one and two `electionMs`, and longer when this process runs
  * late.
  */
-export function electionWaitMs(state: State): Millis {
+export function electionWaitMs(state: VoterState): Millis {
   const spread = 1 + state.random.below(1000) / 1000
   return state.timing.electionMs * spread * (1 + state.condition.lateness / 4)
 }
 
-export function restartElectionTimer(state: State): void {
+export function restartElectionTimer(state: VoterState): void {
   if (!hasVotingName(state) || state.memory.view === undefined) return
   state.timers.set('election', state.now + electionWaitMs(state))
 }
@@ -20,22 +20,22 @@ export function restartElectionTimer(state: State): void {
  * True when this voter has accepted the next view, and has not heard of its decision. Such a voter supports no member
  * (`heartbeat.ts`). If the leader dies now, all leases could end during an ordinary wait for an election.
  */
-export function isElectionUrgent({ memory: { view, accepted } }: State): boolean {
+export function isElectionUrgent({ memory: { view, accepted } }: VoterState): boolean {
   return accepted !== undefined && accepted.view.clusterId === view?.clusterId
 }
 
 /** A leader that is silent for so long counts as gone. It repeats an open proposal each `retryMs`, so its death shows sooner then. */
-export function leaderSilenceMs({ timing }: State, isUrgent: boolean): Millis {
+export function leaderSilenceMs({ timing }: VoterState, isUrgent: boolean): Millis {
   return isUrgent ? Math.min(timing.electionMs, 2 * timing.retryMs) : timing.electionMs
 }
 
 /** Sets the timer that repeats unanswered messages. */
-export function retryLater(state: State): void {
+export function retryLater(state: VoterState): void {
   state.timers.set('retry', state.now + state.timing.retryMs)
 }
 
 /** Stops leading, or asking for votes, and waits for a leader. */
-export function stepDown(state: State): void {
+export function stepDown(state: VoterState): void {
   state.role.current = { kind: 'follower' }
   state.timers.clear('batch')
   restartElectionTimer(state)
@@ -45,11 +45,11 @@ export function stepDown(state: State): void {
  * Notes that another process leads this epoch. A process with a lower ballot than the promised one is no
  * leader.
  */
-export function noteLeader(state: State, node: NodeName, ballot: Ballot): void {
+export function noteLeader(state: VoterState, node: NodeName, ballot: Ballot): void {
   state.election.roundSeen = Math.max(state.election.roundSeen, ballot.round)
   if (compareBallots(ballot, state.memory.promised) < 0) return
   if (state.leader?.node !== node) state.out.observe({ kind: 'leader-changed', leader: node })
-  state.leader = { node, ballot }
+  state.leader = { node }
   state.election.leaderHeardAt = state.now
   if (node === state.self.node) return
   // A leader or candidate has promised its own ballot, so that of the other leader is higher.
@@ -60,7 +60,7 @@ export function noteLeader(state: State, node: NodeName, ballot: Ballot): void {
   state.timers.set('election', state.now + spread * leaderSilenceMs(state, true))
 }
 
-export function forgetLeader(state: State): void {
+export function forgetLeader(state: VoterState): void {
   if (state.leader === undefined) return
   state.leader = undefined
   state.out.observe({ kind: 'leader-changed', leader: undefined })

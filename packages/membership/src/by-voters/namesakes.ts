@@ -1,10 +1,11 @@
+import { sendView } from '../common/spread.ts'
+import { end, halt, isWitness } from '../common/state.ts'
 import { givesWay, isKin, isOutranked, isReplaced, namesOf } from '../model/cluster-order.ts'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MessageOf } from '../model/messages.ts'
-import { sendView } from '../common/spread.ts'
-import { end, halt, isWitness, type State, save } from '../common/state.ts'
-import { newStorageId } from './substitutes.ts'
 import { isMember, isPeer, type ProcessId, type View } from '../model/view.ts'
+import { newStorageId } from './substitutes.ts'
+import { save, type VoterState } from './voter-state.ts'
 
 /**
  * Handles a view of another cluster with the same name, a namesake. Nodes that lost their disks may found a
@@ -12,7 +13,7 @@ import { isMember, isPeer, type ProcessId, type View } from '../model/view.ts'
  * nodes of both clusters send each other their views, and one of the clusters gives way.
  */
 export function onNamesake(
-  state: State,
+  state: VoterState,
   from: ProcessId,
   message: MessageOf<'view'> | MessageOf<'commit'>,
 ): void {
@@ -41,7 +42,7 @@ export function onNamesake(
  * A process that starts must not bring its cluster to life beside one that runs. A witness leaves that to members.
  * And a record is not old when this node has just moved to its cluster.
  */
-function onOldRecord(state: State, own: View, other: View): void {
+function onOldRecord(state: VoterState, own: View, other: View): void {
   if (isWitness(state) || state.memory.formerEra !== undefined) return
   if (state.options.inMemory === true) moveTo(state, other)
   else halt(state, oldRecordText(own, other))
@@ -60,11 +61,11 @@ function oldRecordText(own: View, other: View): string {
  * True when the other cluster may stop this node although the two clusters have no name in common. That is
  * so when this node's operator named the peer, or when no other node has ever joined this one.
  */
-function isExpected(state: State, own: View, { node }: ProcessId): boolean {
+function isExpected(state: VoterState, own: View, { node }: ProcessId): boolean {
   return own.lastId === 1 || state.options.seeds.some((seed) => seed.node === node)
 }
 
-function strangersText(state: State, own: View, { node }: ProcessId): string {
+function strangersText(state: VoterState, own: View, { node }: ProcessId): string {
   const members = [...namesOf(own)].sort().join(', ')
   return (
     `${node} belongs to another cluster called ${state.options.cluster}; this node's cluster has ${members}. ` +
@@ -81,7 +82,7 @@ function strangersText(state: State, own: View, { node }: ProcessId): string {
  * The disk forgets what it has accepted, so it must never vote in its previous cluster again. It gets a new identity,
  * unless that cluster was replaced: no node returns to such a cluster.
  */
-export function moveTo(state: State, view: View): void {
+export function moveTo(state: VoterState, view: View): void {
   const { memory, options } = state
   const reason = `its cluster ${memory.view?.clusterId} gave way to ${view.clusterId}, also called ${options.cluster}`
   end(state)
@@ -96,7 +97,7 @@ export function moveTo(state: State, view: View): void {
 }
 
 /** Reports the end of this start once the view is on the disk, or the disk has failed. */
-export function finishMove(state: State, input?: MembershipInput): void {
+export function finishMove(state: VoterState, input?: MembershipInput): void {
   if (state.life.moving === undefined) return
   if (input?.kind === 'stored') state.out.stored(input.write, state.now)
   if (state.out.isWriting && input?.kind !== 'store-failed') return

@@ -1,10 +1,11 @@
 import type { NodeName } from '@holdfast/primitives'
+import { isSelfMember, mayTell, send } from '../common/state.ts'
 import { votesOf } from '../model/quorum.ts'
-import { isSelfMember, mayTell, type State, send } from '../common/state.ts'
 import { memberOf, type View } from '../model/view.ts'
+import type { VoterState } from './voter-state.ts'
 
 /** The voter that should lead after this node: one that this node hears and that is not leaving. */
-export function successor(state: State, view: View): NodeName | undefined {
+export function successor(state: VoterState, view: View): NodeName | undefined {
   const candidates = view.voters
     .filter(({ node }) => node !== state.self.node && !state.voters.isSuspect(node))
     .filter(({ node }) => memberOf(view, node)?.leaving !== true)
@@ -13,7 +14,7 @@ export function successor(state: State, view: View): NodeName | undefined {
 }
 
 /** Asks another voter to lead when this leader is leaving and its view is active. */
-export function handOnLead(state: State): void {
+export function handOnLead(state: VoterState): void {
   const { current } = state.role
   const { view } = state.memory
   if (current.kind !== 'leader' || current.proposal !== undefined || view === undefined) return
@@ -23,7 +24,7 @@ export function handOnLead(state: State): void {
 }
 
 /** Asks another voter to lead at once, without an election timeout. */
-export function nominate(state: State, view: View): void {
+export function nominate(state: VoterState, view: View): void {
   const next = successor(state, view)
   if (next !== undefined) send(state, next, { kind: 'nominate' })
 }

@@ -1,55 +1,23 @@
-import { noteActive } from './active-epoch.ts'
-import { waitOutMs } from './agreed-timing.ts'
-import type { Ballot } from '../model/ballot.ts'
-import { fenceGhosts, harmlessFrom, noteFenced } from './fencing.ts'
-import { outstandingFor } from './lease/supporter.ts'
-import type { MessageOf } from '../model/messages.ts'
-import { peersOf, type Reply, type State, send } from './state.ts'
-import type { Activation } from './state-parts.ts'
-import { isSameProcess, type ProcessId, processKey, type View } from '../model/view.ts'
-
 /**
- * Starts the leader's wait for the activation of a decided view. In an active view the members may take over the work
- * of departed members. The leader activates a view when two conditions hold:
+ * In an active view the members may take over the work of departed members. A view becomes active when two conditions
+ * hold:
  *
  * 1. Barrier: every member has installed the view, so no member acts in an older view.
- * 2. Ghosts: no ghost of the view has a lease left. A voter's promise to a ghost has run out on any clock.
+ * 2. Ghosts: no ghost of the view has a lease left, on any clock.
  *
- * An external fence adds a condition: see `fencing.ts`.
+ * The way to agree gathers the facts for both in `waits.activation`. An external fence adds a condition: see `fencing.ts`.
  */
-export function startActivation(
-  state: State,
-  view: View,
-  ballot: Ballot,
-  replies: readonly Reply[],
-): void {
-  if (state.activeEpoch >= view.epoch) return
-  const ghostsUntil = new Map<string, number>()
-  for (const ghost of view.ghosts) {
-    let until = state.waits.electorateChangedUntil
-    for (const reply of replies) {
-      const remaining = outstandingFor(reply.outstanding, ghost)
-      until = Math.max(until, reply.receivedAt + waitOutMs(view, remaining))
-    }
-    ghostsUntil.set(processKey(ghost), until)
-  }
-  state.waits.activation = { ballot, since: state.now, installed: new Set(), ghostsUntil }
-  fenceGhosts(state, view.ghosts)
-}
+
+import { isSameProcess, type ProcessId, processKey, type View } from '../model/view.ts'
+import { noteActive } from './active-epoch.ts'
+import { harmlessFrom, noteFenced } from './fencing.ts'
+import { peersOf, type State, send } from './state.ts'
+import type { Activation } from './state-parts.ts'
 
 /** Members that have not installed the view that is on its way to activation. */
-function missingMembers(state: State, activation: Activation): readonly ProcessId[] {
+export function missingMembers(state: State, activation: Activation): readonly ProcessId[] {
   const members = state.memory.view?.members ?? []
   return members.filter((member) => !activation.installed.has(processKey(member)))
-}
-
-export function onInstalled(state: State, from: ProcessId, message: MessageOf<'installed'>): void {
-  const { activation } = state.waits
-  const { view } = state.memory
-  if (view === undefined || message.installed !== view.epoch) return
-  if (activation === undefined) return
-  activation.installed.add(processKey(from))
-  tryActivate(state)
 }
 
 /**
@@ -91,25 +59,11 @@ export function onFenced(
   tryActivate(state)
 }
 
-/**
- * Sends the view again to each member that has not confirmed its installation. Returns false when no view
- * is on its way to activation.
- */
-export function repeatCommit(state: State): boolean {
-  const { activation } = state.waits
-  const { view } = state.memory
-  if (activation === undefined || view === undefined) return false
-  for (const { node } of missingMembers(state, activation)) {
-    send(state, node, { kind: 'commit', ballot: activation.ballot, view })
-  }
-  return true
-}
-
 /** Members that have not installed the decided view within `installMs`. */
 export function lateMembers(state: State): readonly ProcessId[] {
   const { activation } = state.waits
   if (activation === undefined) return []
   if (state.now - activation.since < state.timing.installMs) return []
-  // A leader whose own disk is slow gives up the lead: see `disk-watch.ts`.
+  // A leader whose own disk is slow gives up the lead: see `by-voters/disk-watch.ts`.
   return missingMembers(state, activation).filter((member) => !isSameProcess(member, state.self))
 }

@@ -1,14 +1,16 @@
 /** Admission: a process asks for a place in the view, and the members answer it. */
 import type { NodeName } from '@holdfast/primitives'
-import { pauseMs } from './back-off.ts'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
-import { protocolsOf } from './protocol.ts'
 import { votesOf } from '../model/quorum.ts'
+import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
+import { pauseMs } from './back-off.ts'
+import { protocolsOf } from './protocol.ts'
 import { sendView } from './spread.ts'
 import {
   destination,
   hasPlace,
+  isLeader,
   isWitness,
   learnAddress,
   mayTell,
@@ -18,7 +20,6 @@ import {
   weightOf,
 } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
-import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
 
 /** Notes that a member was heard while this process asks for admission. */
 export function noteHeard(state: State, from: ProcessId): void {
@@ -94,7 +95,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     sendView(state, from.node)
     return
   }
-  if (state.role.current.kind !== 'leader') {
+  if (!isLeader(state)) {
     answerAsFollower(state, from, message.address)
     return
   }

@@ -1,8 +1,8 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { halt, type State } from './state.ts'
 import { isSameTiming, waitMs } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-words.ts'
 import type { View } from '../model/view.ts'
+import { halt, type State } from './state.ts'
 
 /**
  * The timing is a part of the agreed view, because the lease inequality compares the clocks of two nodes. A
@@ -58,8 +58,8 @@ export function nextTiming(
  * of an operator, and the process follows them.
  */
 export function compareGivenTiming(state: State): void {
-  if (state.election.hasMetLeader || state.leader === undefined) return
-  state.election.hasMetLeader = true
+  if (state.life.hasMetLeader || state.leader === undefined) return
+  state.life.hasMetLeader = true
   const given = state.options.timing
   if (given === undefined || isSameTiming(given, state.timing)) return
   const [mine, agreed] = [nameTiming(given), nameTiming(state.timing)]

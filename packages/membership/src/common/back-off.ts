@@ -1,7 +1,7 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
-import type { State } from './state.ts'
 import { isMember, isSameProcess, type View } from '../model/view.ts'
+import type { State } from './state.ts'
 
 /** The number of recent evictions that cost a name no pause. */
 const FREE = 2

@@ -1,6 +1,6 @@
 import type { MessageOf } from '../model/messages.ts'
-import { end, isSelfMember, type State, send } from './state.ts'
-import { isMember, memberOf, type ProcessId, voterNames } from '../model/view.ts'
+import { isMember, memberOf, type ProcessId } from '../model/view.ts'
+import { electorateOf, end, isSelfMember, type State, send } from './state.ts'
 
 /**
  * Begins the departure of this process, which has two steps. First the next view marks this member as
@@ -50,7 +50,8 @@ export function askToLeave(state: State): void {
   state.timers.set('leave', state.now + state.timing.retryMs)
   const stage = state.life.saidGoodbye ? 'goodbye' : 'leaving'
   const permanent = state.life.leaving?.permanent ?? false
-  for (const node of voterNames(view)) send(state, node, { kind: 'leave', stage, permanent })
+  for (const { node } of electorateOf(state).voters)
+    send(state, node, { kind: 'leave', stage, permanent })
 }
 
 /** Every voter keeps the request, so a change of leader does not lose it. */

@@ -4,8 +4,8 @@
  * because a cluster makes fewer than eight views a second.
  */
 import { FOUNDED_MAX } from '../model/limits.ts'
-import type { State } from './state.ts'
 import type { View } from '../model/view.ts'
+import type { State } from './state.ts'
 
 export const ERA_MS = 125
 

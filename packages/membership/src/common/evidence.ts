@@ -1,9 +1,9 @@
 import type { NodeName } from '@holdfast/primitives'
+import { isQuorum } from '../model/quorum.ts'
+import { isSameProcess, type View, type ViewMember } from '../model/view.ts'
 import { lateMembers } from './activation.ts'
 import { type BadLink, smallestCut } from './cut.ts'
-import { isQuorum } from '../model/quorum.ts'
-import { electorateOf, isVoter, mayTell, type State } from './state.ts'
-import { isSameProcess, type View, type ViewMember } from '../model/view.ts'
+import { electorateOf, mayTell, type State } from './state.ts'
 
 /**
  * The members that the leader should evict, each with the reason. The leader judges by what it hears itself
@@ -106,7 +106,7 @@ export function liveVoters(state: State, removed: readonly NodeName[]): readonly
   return electorateOf(state)
     .voters.map(({ node }) => node)
     .filter((node) => !removed.includes(node))
-    .filter((node) => (node === state.self.node ? isVoter(state) : !state.voters.isSuspect(node)))
+    .filter((node) => state.agreement.hears(state, node))
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { State } from './state.ts'
 import { type Ghost, type ProcessId, processKey } from '../model/view.ts'
+import type { State } from './state.ts'
 
 const PAUSE_MAX_MS: Millis = 30_000
 

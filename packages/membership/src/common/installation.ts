@@ -1,40 +1,30 @@
 /** Installs a decided view in this process. The process ends when the view has evicted it. */
 
-import { noteActive, tellActivated } from './active-epoch.ts'
-import { formerTimingOverAt, longestPromiseMs, waitOutMs } from './agreed-timing.ts'
-import { countEvictions } from './back-off.ts'
-import { givesWay } from '../model/cluster-order.ts'
 import { withSettled } from '../model/deprecated.ts'
-import { forgetLeader, restartElectionTimer } from '../by-voters/leader-contact.ts'
+import { memberOf, processKey, type View } from '../model/view.ts'
+import { noteActive, tellActivated } from './active-epoch.ts'
+import { formerTimingOverAt } from './agreed-timing.ts'
+import { countEvictions } from './back-off.ts'
 import { reviewNotes } from './notes.ts'
 import { answerOrders } from './orders/own-orders.ts'
-import { end, epochOf, hasPlace, isSelfMember, isWitness, type State, save } from './state.ts'
-import { isMember, isPeer, isSameElectorate, memberOf, processKey, type View } from '../model/view.ts'
+import { end, epochOf, hasPlace, isSelfMember, isWitness, type State } from './state.ts'
 
 /**
  * Installs a decided view. Views come in rising epoch order, and a process may skip some. A decided view is
  * a fact, so voters and joining nodes learn views by this function, too. Views of another cluster do not
- * come here: see `receive.ts` and `namesakes.ts`.
+ * come here: see `receive.ts`.
  */
 export function learn(state: State, view: View): void {
   const before = state.memory.view
   if (before !== undefined && view.epoch <= before.epoch) return
-  if (isForeignFounding(state, view)) return
-  // A process that skipped a view cannot know whether the voters changed and changed back.
-  const isNext = before !== undefined && view.epoch === before.epoch + 1
-  const electorateChanged = !isNext || !isSameElectorate(before, view)
-  if (electorateChanged) startFullWait(state, view)
+  if (!state.agreement.mayInstall(state, view)) return
   state.waits.formerTimingUntil = formerTimingOverAt(state, before, view)
   if (before !== undefined) countEvictions(state, before, view)
   state.memory.view = view
-  state.memory.accepted = undefined
-  if (isMember(view, state.self)) state.memory.formerEra = undefined
-  state.lease.onInstall(electorateChanged, view.timing)
-  state.role.current = { kind: 'follower' }
   state.waits.activation = undefined
   state.evidence.reports.clear()
   state.timers.clear('batch')
-  save(state)
+  state.agreement.adopt(state, before, view)
   forgetServed(state, view)
   reviewNotes(state, view)
   state.pending.orders.clear()
@@ -42,30 +32,10 @@ export function learn(state: State, view: View): void {
   watchView(state)
   takeSeat(state, view)
   if (state.life.ended) return
-  if (state.leader !== undefined && !isPeer(view, state.leader.node)) forgetLeader(state)
-  restartElectionTimer(state)
+  state.agreement.settle(state, view)
   state.timers.set('heartbeat', state.now)
   // A member may have taken the vote of a witness, which then asks for admission again.
   if (!hasPlace(state)) state.timers.set('join', state.now)
-}
-
-/**
- * True for another cluster's first view, which this node must not follow. A node that has accepted a first
- * view follows another one only if its own cluster would have to give way.
- */
-function isForeignFounding(state: State, view: View): boolean {
-  const { accepted } = state.memory
-  if (state.memory.view !== undefined || accepted === undefined) return false
-  return accepted.view.clusterId !== view.clusterId && !givesWay(accepted.view, view)
-}
-
-/**
- * Starts the "full wait" after a change of the voters: the new voters do not know the promises of the old
- * ones. No quorum of the old voters has supported a process since the decision. So all leases that they
- * backed are over when the longest promise is over on any clock.
- */
-export function startFullWait(state: State, view: View): void {
-  state.waits.electorateChangedUntil = state.now + waitOutMs(view, longestPromiseMs(view))
 }
 
 /** Drops the requests that the view fulfils, so that a late copy is not served twice. */

@@ -1,22 +1,23 @@
 import type { NodeName } from '@holdfast/primitives'
-import { nextTiming } from './agreed-timing.ts'
-import { electorate } from '../by-voters/electorate.ts'
-import { foundedAfter } from './era.ts'
 import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from '../model/limits.ts'
+import {
+  byNode,
+  FOUNDER_ID,
+  type Ghost,
+  isNewcomer,
+  isSameElectorate,
+  isSameProcess,
+  memberOf,
+  type View,
+  type ViewMember,
+} from '../model/view.ts'
+import { nextTiming } from './agreed-timing.ts'
+import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { orderedView } from './orders/ordered-view.ts'
 import { inSharedProtocol } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
-import type { Ghost, View, ViewMember } from '../model/view.ts'
-import {
-  byNode,
-  FOUNDER_ID,
-  isNewcomer,
-  isSameElectorate,
-  isSameProcess,
-  memberOf,
-} from '../model/view.ts'
 
 /** The members that the next view loses, and why. */
 export interface Change {
@@ -50,7 +51,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
     ...withNewcomers(state, base, stay, reasons),
     ...(base.votersMax === undefined ? {} : { votersMax: base.votersMax }),
     ...(base.tieBreaker === undefined ? {} : { tieBreaker: base.tieBreaker }),
-    voters: electorate(state, base, mayChangeVoters),
+    voters: state.agreement.votersAfter(state, base, mayChangeVoters),
     protocol: base.protocol,
     ...nextTiming(state, base),
     ghosts: ghosts(base, change, isActive),

@@ -1,9 +1,9 @@
 import { areNotes } from '../model/check-view.ts'
-import { isHalfSure } from './evidence.ts'
 import { NOTES_LENGTH_MAX, NOTES_MAX } from '../model/limits.ts'
 import type { MessageOf } from '../model/messages.ts'
-import { epochOf, isSelfMember, type State, send } from './state.ts'
 import { isMember, type ProcessId, type View, type ViewNote } from '../model/view.ts'
+import { isHalfSure } from './evidence.ts'
+import { epochOf, isSelfMember, type State, send } from './state.ts'
 
 /**
  * Notes: short texts of the layer above that become a part of the agreed view.

@@ -1,7 +1,7 @@
 import type { NodeName } from '@holdfast/primitives'
 import type { Protocols } from '../model/options.ts'
-import { halt, type State } from './state.ts'
 import type { View } from '../model/view.ts'
+import { halt, type State } from './state.ts'
 
 /**
  * The versions of the protocol that this release speaks: its own version and the one before.

@@ -1,9 +1,9 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
-import { liveVoters } from './evidence.ts'
 import { VOTERS_DEFAULT } from '../model/limits.ts'
 import { isQuorum, votesTotal } from '../model/quorum.ts'
-import { destination, electorateOf, type State } from './state.ts'
 import { memberOf } from '../model/view.ts'
+import { liveVoters } from './evidence.ts'
+import { destination, electorateOf, type State } from './state.ts'
 
 /** The votes of the cluster: which voters this node hears, and how many votes are missing. */
 export interface QuorumReport {

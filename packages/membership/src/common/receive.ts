@@ -1,29 +1,17 @@
 /** Checks each message of a peer, notes that its sender is alive, and gives the message to its handler. */
-import { unreachable } from '@holdfast/primitives'
-import { onInstalled } from './activation.ts'
-import { noteHeard, onJoin, onJoinAnswer } from './admission.ts'
+
 import { MESSAGE_KINDS, parseMessage } from '../model/check-message.ts'
+import type { MembershipMessage } from '../model/messages.ts'
+import { votesOf } from '../model/quorum.ts'
+import { isMember, isVoterOf, type ProcessId } from '../model/view.ts'
+import { noteHeard, onJoin, onJoinAnswer } from './admission.ts'
 import { onLeaveRequest } from './departure.ts'
 import { onHeartbeat, onSupport } from './heartbeat.ts'
-import type { MembershipMessage, MessageOf } from '../model/messages.ts'
-import { onNamesake } from '../by-voters/namesakes.ts'
 import { onNotes } from './notes.ts'
 import { onOrders } from './orders/own-orders.ts'
-import { onCommit, onPrepare, onPropose } from '../by-voters/paxos/acceptor.ts'
-import {
-  onNominate,
-  onPreempted,
-  onPreVote,
-  onPreVoteGranted,
-  onPromise,
-} from '../by-voters/paxos/leadership.ts'
-import { onAccepted } from '../by-voters/paxos/proposer.ts'
-import { votesOf } from '../model/quorum.ts'
-import { noteDisk } from '../by-voters/roll-call.ts'
 import { judgePeers } from './self-watch.ts'
-import { catchUp, onActivate, onView, sendView } from './spread.ts'
-import { isVoterMessage, learnAddress, mayTell, type State } from './state.ts'
-import { isMember, type ProcessId } from '../model/view.ts'
+import { catchUp, onActivate, onView } from './spread.ts'
+import { learnAddress, mayTell, type State } from './state.ts'
 
 /** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
 export function onReceived(state: State, from: ProcessId, value: unknown): void {
@@ -43,16 +31,15 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
   }
   if (isOfNamesake(state, message)) {
     reject(state, from, 'of another cluster with the same name')
-    if (message.kind === 'view' || message.kind === 'commit') onNamesake(state, from, message)
-    else sendView(state, from.node)
+    state.agreement.onNamesake(state, from, message)
     return
   }
   learnAddress(state, from.node, message.address)
   noteAlive(state, from, message)
   noteHeard(state, from)
-  noteDisk(state, message.storageId)
   catchUp(state, from.node, message)
   dispatch(state, from, message)
+  if (!state.life.ended) state.agreement.receive(state, from, message)
 }
 
 /** True for a message of a newer release that this one does not know. Such messages need no answer. */
@@ -89,7 +76,7 @@ function faultOf(state: State, from: ProcessId, message: MembershipMessage): str
 }
 
 function isOfNamesake(state: State, { clusterId }: MembershipMessage): boolean {
-  const own = state.memory.view?.clusterId
+  const own = state.agreement.clusterId(state)
   return own !== undefined && clusterId !== undefined && clusterId !== own
 }
 
@@ -99,7 +86,7 @@ function noteAlive(state: State, from: ProcessId, message: MembershipMessage): v
   const wasSuspect = state.members.isSuspect(from.node) || state.voters.isSuspect(from.node)
   if (isMember(view, from)) state.members.heard(from.node, state.now)
   state.peers.otherDisks.delete(from.node)
-  if (isVoterMessage(state, from.node, message)) state.voters.heard(from.node, state.now)
+  if (isVoterOf(view, from.node, message.storageId)) state.voters.heard(from.node, state.now)
   else if (votesOf(view, from.node) > 0) state.peers.otherDisks.add(from.node)
   if (wasSuspect) judgePeers(state)
 }
@@ -111,9 +98,6 @@ function dispatch(state: State, from: ProcessId, message: MembershipMessage): vo
       break
     case 'support':
       onSupport(state, from, message)
-      break
-    case 'installed':
-      onInstalled(state, from, message)
       break
     case 'activate':
       onActivate(state, message)
@@ -136,57 +120,8 @@ function dispatch(state: State, from: ProcessId, message: MembershipMessage): vo
     case 'orders':
       onOrders(state, from, message)
       break
-    case 'heard':
-    case 'behind':
-      // `noteAlive` and `catchUp` have done all that these two ask for.
+    default:
+      // `noteAlive` and `catchUp` have done all that `heard` and `behind` ask for. The rest is for the way to agree.
       return
-    default:
-      decideWith(state, from, message)
-  }
-}
-
-type DecidingKind =
-  | 'pre-vote'
-  | 'pre-vote-granted'
-  | 'prepare'
-  | 'promise'
-  | 'propose'
-  | 'accepted'
-  | 'preempted'
-  | 'commit'
-  | 'nominate'
-
-/** Handles the messages that elect a leader and decide the next view. */
-function decideWith(state: State, from: ProcessId, message: MessageOf<DecidingKind>): void {
-  switch (message.kind) {
-    case 'pre-vote':
-      onPreVote(state, from, message)
-      break
-    case 'pre-vote-granted':
-      onPreVoteGranted(state, from, message)
-      break
-    case 'prepare':
-      onPrepare(state, from, message)
-      break
-    case 'promise':
-      onPromise(state, from, message)
-      break
-    case 'propose':
-      onPropose(state, from, message)
-      break
-    case 'accepted':
-      onAccepted(state, from, message)
-      break
-    case 'preempted':
-      onPreempted(state, message)
-      break
-    case 'commit':
-      onCommit(state, from, message)
-      break
-    case 'nominate':
-      onNominate(state, message)
-      break
-    default:
-      unreachable(message)
   }
 }

@@ -4,9 +4,9 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { LATENESS_MAX } from '../model/limits.ts'
+import { leaseMs } from '../model/timing.ts'
 import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
-import { leaseMs } from '../model/timing.ts'
 
 /**
  * Notices when this process has not run for a while.

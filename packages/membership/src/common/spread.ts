@@ -1,7 +1,7 @@
 import type { NodeName } from '@holdfast/primitives'
+import type { MembershipMessage, MessageOf } from '../model/messages.ts'
 import { noteActive } from './active-epoch.ts'
 import { learnWithActive } from './installation.ts'
-import type { MembershipMessage, MessageOf } from '../model/messages.ts'
 import { epochOf, mayTell, type State, send } from './state.ts'
 
 /** Brings two nodes with different views together: the node with the older view gets the newer one. */

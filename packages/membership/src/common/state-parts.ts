@@ -1,12 +1,13 @@
 /** The parts of `State`. Each part has the fields that begin and end together. */
 import type { Epoch, Incarnation, Instant, NodeName } from '@holdfast/primitives'
-import type { Ballot } from '../model/ballot.ts'
 import type { ProcessId } from '../model/view.ts'
 
 /** This start of the process, in the order of its stages. */
 export interface Life {
   readonly startedAt: Instant
   joining: Joining | undefined
+  /** True once this process has heard a leader of an agreed view. */
+  hasMetLeader: boolean
   /** The epoch that admitted this process. */
   joined: Epoch | undefined
   /** The number of the last heartbeat that this process sent. */
@@ -72,14 +73,6 @@ export interface Evidence {
 export interface Report {
   readonly suspects: readonly NodeName[]
   readonly at: Instant
-}
-
-/** What this process has seen of leaders and their ballots. */
-export interface Election {
-  leaderHeardAt: Instant | undefined
-  /** True once this process has heard a leader of an agreed view. */
-  hasMetLeader: boolean
-  roundSeen: number
 }
 
 /** What other processes have asked for the next view. Only a leader acts on it. */
@@ -149,7 +142,6 @@ export interface Waits {
  * later leader.
  */
 export interface Activation {
-  readonly ballot: Ballot
   readonly since: Instant
   readonly installed: Set<string>
   /** The instant, by this clock, from which each ghost can act no longer. */

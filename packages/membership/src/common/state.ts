@@ -1,89 +1,18 @@
 /** The state of one membership machine, which all handlers share, and small functions that read it or send messages. */
-import {
-  defined,
-  type Epoch,
-  fnv1a,
-  type Instant,
-  type NodeName,
-  type Random,
-  type TimerTable,
-} from '@holdfast/primitives'
+import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
 import type { Ballot } from '../model/ballot.ts'
-import type { DurableRecord } from '../model/durable-record.ts'
+import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
+import type { AcceptedView, Envelope, MembershipMessage, MessageBody } from '../model/messages.ts'
+import type { MembershipOptions } from '../model/options.ts'
+import type { Electorate } from '../model/quorum.ts'
+import { type MembershipTiming, TIMING_DEFAULT } from '../model/timing.ts'
+import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
+import type { Agreement, TimerName } from './agreement.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import type { LeaseHolder } from './lease/holder.ts'
 import type { Supporter } from './lease/supporter.ts'
-import { ADDRESS_BOOK_MAX, VOTERS_DEFAULT } from '../model/limits.ts'
-import type {
-  AcceptedView,
-  Envelope,
-  Introduction,
-  MembershipMessage,
-  MessageBody,
-  Outstanding,
-} from '../model/messages.ts'
-import type { MembershipOptions } from '../model/options.ts'
 import type { Destination, Outbox } from './outbox.ts'
-import type { Electorate } from '../model/quorum.ts'
-import { RECORD_FORMAT } from '../model/record-formats.ts'
-import type {
-  Condition,
-  Election,
-  Evidence,
-  Life,
-  Notes,
-  Peers,
-  Pending,
-  Waits,
-} from './state-parts.ts'
-import type { Voice } from '../by-voters/substitutes.ts'
-import { type MembershipTiming, TIMING_DEFAULT, timingText } from '../model/timing.ts'
-import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
-
-export type TimerName =
-  | 'heartbeat'
-  | 'election'
-  | 'batch'
-  | 'retry'
-  | 'suspect'
-  | 'ghosts'
-  | 'fence'
-  | 'join'
-  | 'leave'
-  | 'lease'
-  | 'disk'
-
-/** A voter's answer to `prepare` or `propose`. */
-export interface Reply {
-  readonly node: NodeName
-  readonly process: ProcessId
-  readonly receivedAt: Instant
-  readonly outstanding: Outstanding
-  readonly accepted: AcceptedView | undefined
-  readonly introduction: Introduction | undefined
-  readonly storageId: string
-  readonly address: string
-}
-
-export interface Proposal {
-  readonly view: View
-  readonly accepts: Reply[]
-}
-
-/** The roles of an election, as in Raft. The ballot is for the epoch after the present view. */
-export type Role =
-  | { readonly kind: 'follower' }
-  | { readonly kind: 'pre-candidate'; readonly ballot: Ballot; readonly granted: Voice[] }
-  | { readonly kind: 'candidate'; readonly ballot: Ballot; readonly promises: Reply[] }
-  | Leadership
-
-export interface Leadership {
-  readonly kind: 'leader'
-  readonly ballot: Ballot
-  proposal: Proposal | undefined
-  /** The disks that have answered, and until when their answers count: see `roll-call.ts`. */
-  rollCall?: { readonly disks: Set<string | undefined>; readonly until: Instant }
-}
+import type { Condition, Evidence, Life, Notes, Peers, Pending, Waits } from './state-parts.ts'
 
 /** The part of the state that a restarted voter must find again. A node without a disk has a view only. */
 export interface Memory {
@@ -97,10 +26,9 @@ export interface Memory {
 export interface State {
   readonly options: MembershipOptions
   readonly self: ProcessId
-  readonly role: { current: Role }
+  readonly agreement: Agreement<this>
   /** The timing of the newest view. */
   readonly timing: MembershipTiming
-  readonly founding: string
   readonly random: Random
   readonly out: Outbox
   readonly timers: TimerTable<TimerName>
@@ -115,13 +43,12 @@ export interface State {
   readonly condition: Condition
   readonly peers: Peers
   readonly evidence: Evidence
-  readonly election: Election
   readonly pending: Pending
   readonly notes: Notes
   readonly waits: Waits
   now: Instant
   activeEpoch: Epoch
-  leader: { readonly node: NodeName; readonly ballot: Ballot } | undefined
+  leader: { readonly node: NodeName } | undefined
 }
 
 export function epochOf(state: State): Epoch {
@@ -137,20 +64,13 @@ export function weightOf({ self }: MembershipOptions): number {
   return self.weight ?? 1
 }
 
-/** A fingerprint of the options that all first voters must have in common. */
-export function foundingOf(options: MembershipOptions): string {
-  const voters = options.genesis.map(({ node, votes }) => `${node}:${votes}`).sort()
-  const { cluster, tieBreaker, votersMax = VOTERS_DEFAULT } = options
-  const timing = timingText(options.timing ?? TIMING_DEFAULT)
-  const text = String([cluster, tieBreaker, votersMax, timing, ...voters])
-  return `${fnv1a(text).toString(16)}-${fnv1a(`2 ${text}`).toString(16)}`
+/** The nodes that support leases, with their votes. */
+export function electorateOf(state: State): Electorate {
+  return state.agreement.electorate(state)
 }
 
-/** The voters that decide the next view: those of the newest view, or the whole list of first voters. */
-export function electorateOf(state: State): Electorate {
-  const { view } = state.memory
-  if (view === undefined) return { voters: state.options.genesis, unanimous: true }
-  return view
+export function isLeader(state: State): boolean {
+  return state.agreement.role(state) === 'leader'
 }
 
 /** True when this process may vote on the next view. */
@@ -158,19 +78,6 @@ export function isVoter(state: State): boolean {
   const { view, storageId } = state.memory
   if (view !== undefined) return isVoterOf(view, state.self.node, storageId)
   return state.options.genesis.some(({ node }) => node === state.self.node)
-}
-
-/** True when this node's name has a vote, be it for its present disk or for a lost one. */
-export function hasVotingName(state: State): boolean {
-  const { view, storageId } = state.memory
-  if (view === undefined) return isVoter(state)
-  return storageId !== undefined && view.voters.some(({ node }) => node === state.self.node)
-}
-
-/** True when the sender is one of the voters that decide the next view. */
-export function isVoterMessage(state: State, from: NodeName, message: Envelope): boolean {
-  const { view } = state.memory
-  return view !== undefined && isVoterOf(view, from, message.storageId)
 }
 
 /** True while this start of the process is a member of the newest view. */
@@ -229,25 +136,12 @@ export function learnAddress(state: State, node: NodeName, address: string): voi
   state.peers.addresses.set(node, address)
 }
 
-function toMessage(state: State, body: MessageBody): MembershipMessage {
+export function toMessage(state: State, body: MessageBody): MembershipMessage {
   return { ...envelopeOf(state), ...body }
 }
 
 export function send(state: State, node: NodeName, body: MessageBody): void {
   state.out.send(destination(state, node), toMessage(state, body))
-}
-
-/** Sends the message once every record saved until now is on the disk. */
-export function sendWhenStored(state: State, node: NodeName, body: MessageBody): void {
-  state.out.sendWhenStored(destination(state, node), toMessage(state, body))
-}
-
-/** Saves what a voter must remember over a restart. */
-export function save(state: State): void {
-  const { storageId, ...rest } = state.memory
-  if (storageId === undefined) return
-  const owner = { cluster: state.options.cluster, node: state.self.node, storageId }
-  state.out.save(defined<DurableRecord>({ format: RECORD_FORMAT, ...owner, ...rest }), state.now)
 }
 
 /** Limits repeated messages: returns false when `what` was sent or reported less than `retryMs` ago. */
@@ -269,7 +163,6 @@ export function halt(state: State, reason: string): void {
 export function end(state: State): void {
   state.life.ended = true
   state.lease.void()
-  state.role.current = { kind: 'follower' }
   state.waits.activation = undefined
   for (const timer of TIMERS) state.timers.clear(timer)
   state.out.close()

@@ -1,9 +1,9 @@
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
-import { unheard } from './admission.ts'
 import type { DeprecatedStatus } from '../model/deprecated.ts'
+import { isSameProcess } from '../model/view.ts'
+import { unheard } from './admission.ts'
 import type { State } from './state.ts'
 import { isSelfMember } from './state.ts'
-import { isSameProcess } from '../model/view.ts'
 
 /** Whether this node belongs to the view. `ended`: it never will again, and has to start anew. */
 export type Seat = 'outside' | 'joining' | 'member' | 'leaving' | 'ended'
@@ -63,7 +63,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     activeEpoch: state.activeEpoch,
     reason: view?.reason ?? 'no view yet',
     leader: state.leader?.node,
-    role: state.role.current.kind,
+    role: state.life.ended ? 'follower' : state.agreement.role(state),
     lateness: state.condition.lateness,
     health: state.condition.lateness,
     isDiskHung: state.condition.isDiskHung,

@@ -11,6 +11,7 @@ import {
   isUint,
   type Shapes,
 } from '@holdfast/primitives'
+import type { Destination } from '../common/outbox.ts'
 import {
   areNotes,
   isAccepted,
@@ -41,7 +42,6 @@ import type {
   MessageBody,
   Outstanding,
 } from './messages.ts'
-import type { Destination } from '../common/outbox.ts'
 
 const isEnvelope = hasShape<Envelope>(
   { cluster: isFilled(CLUSTER_LENGTH_MAX), epoch: isEpoch, address: isAddress },

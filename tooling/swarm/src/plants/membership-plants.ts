@@ -79,15 +79,15 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'majority-of-visible-voters',
-    file: 'packages/membership/src/common/state.ts',
-    find: '  return view\n}',
+    file: 'packages/membership/src/by-voters/by-voters.ts',
+    find: '    return view\n',
     replace:
-      '  return { ...view, voters: view.voters.filter(({ node }) => !state.voters.isSuspect(node)) }\n}',
+      '  return { ...view, voters: view.voters.filter(({ node }) => !state.voters.isSuspect(node)) }\n',
     note: 'whoever is not seen does not count',
   },
   {
     name: 'no-full-wait-after-electorate-change',
-    file: 'packages/membership/src/common/activation.ts',
+    file: 'packages/membership/src/by-voters/commit.ts',
     find: 'let until = state.waits.electorateChangedUntil',
     replace: 'let until = state.now',
     note: 'new voters do not know what the old ones promised',
@@ -110,7 +110,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'restart-forgets-promise',
-    file: 'packages/membership/src/common/start.ts',
+    file: 'packages/membership/src/by-voters/start.ts',
     find: '    const { storageId, promised, accepted, view, formerEra } = loaded.record',
     replace:
       '    const { storageId, promised, accepted, view, formerEra } = { ...loaded.record, promised: undefined, accepted: undefined }',
@@ -134,7 +134,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'founds-without-listening',
-    file: 'packages/membership/src/common/start.ts',
+    file: 'packages/membership/src/by-voters/start.ts',
     find: 'now + listenMs',
     replace: 'now',
     also: [
@@ -173,7 +173,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'folder-of-a-trial-serves',
-    file: 'packages/membership/src/common/start.ts',
+    file: 'packages/membership/src/by-voters/start.ts',
     find: 'if (peers.some((node) => known.has(node))) return []',
     replace: 'if (peers.length > 0) return []',
     note: 'a node that was tried alone goes on as a cluster of one beside its peers',
@@ -238,7 +238,7 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'support-after-accepting',
     seed: 222,
-    file: 'packages/membership/src/common/heartbeat.ts',
+    file: 'packages/membership/src/by-voters/support.ts',
     find: 'const mayBeReplaced = accepted !== undefined',
     replace: 'const mayBeReplaced = false',
     note: 'a voter supports the old view after it accepted the next',

@@ -3,30 +3,26 @@
  * view, by the voters of the view before it. `promised` rises over all instances. `accepted` belongs to the running
  * instance.
  */
+
+import { learn } from '../../common/installation.ts'
+import { protocolsOf } from '../../common/protocol.ts'
+import { epochOf, isSelfMember, isVoter, isWitness, send, weightOf } from '../../common/state.ts'
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import { isReplaced } from '../../model/cluster-order.ts'
-import { learn } from '../../common/installation.ts'
-import { noteLeader, stepDown } from '../leader-contact.ts'
 import type { MessageOf } from '../../model/messages.ts'
-import { protocolsOf } from '../../common/protocol.ts'
-import {
-  epochOf,
-  hasVotingName,
-  isSelfMember,
-  isVoter,
-  isVoterMessage,
-  isWitness,
-  type State,
-  save,
-  send,
-  sendWhenStored,
-  weightOf,
-} from '../../common/state.ts'
-import { isSubstitute } from '../substitutes.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+import { noteLeader, stepDown } from '../leader-contact.ts'
+import { isSubstitute } from '../substitutes.ts'
+import {
+  hasVotingName,
+  isVoterMessage,
+  save,
+  sendWhenStored,
+  type VoterState,
+} from '../voter-state.ts'
 
 /** Answers `prepare`, the first step of a process that wants to lead. */
-export function onPrepare(state: State, from: ProcessId, message: MessageOf<'prepare'>): void {
+export function onPrepare(state: VoterState, from: ProcessId, message: MessageOf<'prepare'>): void {
   if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
   if (!hasVotingName(state)) return
   if (message.epoch === 0 && message.founding !== state.founding) {
@@ -38,7 +34,7 @@ export function onPrepare(state: State, from: ProcessId, message: MessageOf<'pre
 }
 
 /** Promises the ballot, or answers with the higher one that this voter has promised already. */
-function promise(state: State, to: ProcessId, ballot: Ballot): void {
+function promise(state: VoterState, to: ProcessId, ballot: Ballot): void {
   const { memory } = state
   const order = compareBallots(ballot, memory.promised)
   if (order < 0 && memory.promised !== undefined) {
@@ -66,7 +62,7 @@ function promise(state: State, to: ProcessId, ballot: Ballot): void {
   })
 }
 
-export function onPropose(state: State, from: ProcessId, message: MessageOf<'propose'>): void {
+export function onPropose(state: VoterState, from: ProcessId, message: MessageOf<'propose'>): void {
   const { memory } = state
   if (message.epoch !== epochOf(state) || message.ballot.node !== from.node) return
   if (!mayFollow(state, message.view)) return
@@ -94,7 +90,7 @@ export function onPropose(state: State, from: ProcessId, message: MessageOf<'pro
  * this cluster, or a first view. The voters of a first view must be those of the operator's list, or the
  * substitutes of this cluster.
  */
-function mayFollow(state: State, view: View): boolean {
+function mayFollow(state: VoterState, view: View): boolean {
   const { view: present, storageId } = state.memory
   if (present?.clusterId === view.clusterId) {
     return view.epoch === present.epoch + 1 && isVoter(state)
@@ -112,7 +108,7 @@ function mayFollow(state: State, view: View): boolean {
  * The present view may be an old one: see `substitutes.ts`. So a node with a disk founds anew only as a first voter,
  * and an operator can rule that out. A node without a disk could never serve again by that rule.
  */
-function canSubstitute(present: View, { self, memory, options }: State): boolean {
+function canSubstitute(present: View, { self, memory, options }: VoterState): boolean {
   const isFirst = options.genesis.some(({ node }) => node === self.node)
   if (options.inMemory !== true && !isFirst) return false
   return present.voters.some(
@@ -124,7 +120,7 @@ function canSubstitute(present: View, { self, memory, options }: State): boolean
  * Installs a decided view. For a voter the message is also a `prepare` of the same leader for the next
  * instance.
  */
-export function onCommit(state: State, from: ProcessId, message: MessageOf<'commit'>): void {
+export function onCommit(state: VoterState, from: ProcessId, message: MessageOf<'commit'>): void {
   learn(state, message.view)
   if (state.life.ended || message.view.epoch !== epochOf(state)) return
   if (message.ballot.node !== from.node) return

@@ -1,5 +1,9 @@
-import { repeatCommit, startActivation, tryActivate } from '../../common/activation.ts'
+import { tryActivate } from '../../common/activation.ts'
+import { epochOf, isVoter, send } from '../../common/state.ts'
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
+import type { MessageOf } from '../../model/messages.ts'
+import { memberOf, type ProcessId } from '../../model/view.ts'
+import { repeatCommit, startActivation } from '../commit.ts'
 import { firstView } from '../founding.ts'
 import {
   electionWaitMs,
@@ -10,19 +14,8 @@ import {
   retryLater,
   stepDown,
 } from '../leader-contact.ts'
-import type { MessageOf } from '../../model/messages.ts'
-import {
-  epochOf,
-  hasVotingName,
-  isVoter,
-  type Reply,
-  type State,
-  save,
-  send,
-  sendWhenStored,
-} from '../../common/state.ts'
 import { type Power, powerOf, type Voice, votersAmong } from '../substitutes.ts'
-import { memberOf, type ProcessId } from '../../model/view.ts'
+import { hasVotingName, type Reply, save, sendWhenStored, type VoterState } from '../voter-state.ts'
 import {
   askVoters,
   newestAccepted,
@@ -37,7 +30,7 @@ import {
  * views. A leader has no lease, so an election does not wait for the old one to end: a higher ballot
  * replaces it.
  */
-export function onElectionTimeout(state: State): void {
+export function onElectionTimeout(state: VoterState): void {
   if (!hasVotingName(state)) return
   if (epochOf(state) === 0) {
     // The founder has listened long enough and heard no cluster.
@@ -57,12 +50,16 @@ export function onElectionTimeout(state: State): void {
   askVoters(state, { kind: 'pre-vote', ballot, ...(isElectionUrgent(state) && { isUrgent: true }) })
 }
 
-function nextBallot(state: State): Ballot {
+function nextBallot(state: VoterState): Ballot {
   const round = Math.max(state.memory.promised?.round ?? 0, state.election.roundSeen) + 1
   return { round, ...state.self }
 }
 
-export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre-vote'>): void {
+export function onPreVote(
+  state: VoterState,
+  from: ProcessId,
+  message: MessageOf<'pre-vote'>,
+): void {
   if (message.epoch !== epochOf(state) || !hasVotingName(state)) return
   const { current } = state.role
   if (current.kind === 'leader' || hasNameOfLiveMember(state, from)) return
@@ -83,19 +80,19 @@ export function onPreVote(state: State, from: ProcessId, message: MessageOf<'pre
 }
 
 /** True for a second process with the name of a live member. As a leader, that process would evict the member. */
-function hasNameOfLiveMember({ memory, members }: State, from: ProcessId): boolean {
+function hasNameOfLiveMember({ memory, members }: VoterState, from: ProcessId): boolean {
   const isHeard = members.heardForMs(from.node) > 0 && !members.isSuspect(from.node)
   return isHeard && memberOf(memory.view, from.node)?.incarnation !== from.incarnation
 }
 
 /** True for another disk with the name of a live witness. As a leader, its process would take the witness's vote. */
-function hasNameOfLiveWitness({ memory, voters, peers }: State, { node }: ProcessId): boolean {
+function hasNameOfLiveWitness({ memory, voters, peers }: VoterState, { node }: ProcessId): boolean {
   const isHeard = voters.heardForMs(node) > 0 && !voters.isSuspect(node)
   return isHeard && peers.otherDisks.has(node) && memberOf(memory.view, node) === undefined
 }
 
 export function onPreVoteGranted(
-  state: State,
+  state: VoterState,
   from: ProcessId,
   message: MessageOf<'pre-vote-granted'>,
 ): void {
@@ -112,7 +109,7 @@ export function onPreVoteGranted(
  * Asks for promises with a new ballot. The ballot is on this node's disk before any voter hears of it. So a
  * restarted candidate never uses one ballot for two different views.
  */
-function standForElection(state: State): void {
+function standForElection(state: VoterState): void {
   const ballot = nextBallot(state)
   state.memory.promised = ballot
   save(state)
@@ -121,7 +118,7 @@ function standForElection(state: State): void {
   retryLater(state)
 }
 
-function askForPromises(state: State): boolean {
+function askForPromises(state: VoterState): boolean {
   const { current } = state.role
   if (current.kind !== 'candidate') return false
   const { view } = state.memory
@@ -131,7 +128,7 @@ function askForPromises(state: State): boolean {
   return true
 }
 
-export function onPromise(state: State, from: ProcessId, message: MessageOf<'promise'>): void {
+export function onPromise(state: VoterState, from: ProcessId, message: MessageOf<'promise'>): void {
   const { current } = state.role
   if (current.kind !== 'candidate' || message.epoch !== epochOf(state)) return
   if (compareBallots(message.ballot, current.ballot) !== 0) return
@@ -142,12 +139,12 @@ export function onPromise(state: State, from: ProcessId, message: MessageOf<'pro
   if (power === 'found') found(state, current.ballot, current.promises)
 }
 
-function powerTogether(state: State, voices: readonly Voice[]): Power | undefined {
+function powerTogether(state: VoterState, voices: readonly Voice[]): Power | undefined {
   return powerOf(state.memory.view, state.options.genesis, voices)
 }
 
 /** Proposes the first view of a cluster. Every disk that the view lists must accept it. */
-function found(state: State, ballot: Ballot, promises: readonly Reply[]): void {
+function found(state: VoterState, ballot: Ballot, promises: readonly Reply[]): void {
   state.role.current = { kind: 'leader', ballot, proposal: undefined }
   state.timers.set('election', state.now + electionWaitMs(state))
   propose(state, firstView(state, promises))
@@ -157,7 +154,7 @@ function found(state: State, ballot: Ballot, promises: readonly Reply[]): void {
  * Leads, after a quorum has promised the ballot. The leader first finishes a view that may be decided
  * already.
  */
-function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
+function lead(state: VoterState, ballot: Ballot, answers: readonly Reply[]): void {
   const { view } = state.memory
   if (view === undefined) return
   const promises = votersAmong(view, answers)
@@ -176,7 +173,7 @@ function lead(state: State, ballot: Ballot, answers: readonly Reply[]): void {
   if (accepted !== undefined) propose(state, accepted)
 }
 
-export function onPreempted(state: State, message: MessageOf<'preempted'>): void {
+export function onPreempted(state: VoterState, message: MessageOf<'preempted'>): void {
   state.election.roundSeen = Math.max(state.election.roundSeen, message.promised.round)
   const { current } = state.role
   if (current.kind === 'follower' || message.epoch !== epochOf(state)) return
@@ -187,13 +184,13 @@ export function onPreempted(state: State, message: MessageOf<'preempted'>): void
 }
 
 /** Stands for election at once, because a leader that leaves has asked for it. */
-export function onNominate(state: State, message: MessageOf<'nominate'>): void {
+export function onNominate(state: VoterState, message: MessageOf<'nominate'>): void {
   if (message.epoch !== epochOf(state) || !isVoter(state) || state.condition.isDiskHung) return
   if (state.role.current.kind === 'follower') standForElection(state)
 }
 
 /** Repeats the questions that have no answer yet. */
-export function onRetry(state: State): void {
+export function onRetry(state: VoterState): void {
   const isAsking = askForPromises(state)
   const isProposing = repeatProposal(state)
   const isSpreading = repeatCommit(state)

@@ -3,31 +3,24 @@
  * Then the leader sends `commit` to all, and starts the activation (`../../common/activation.ts`).
  */
 import type { NodeName } from '@holdfast/primitives'
-import { startActivation, tryActivate } from '../../common/activation.ts'
-import { compareBallots } from '../../model/ballot.ts'
+import { tryActivate } from '../../common/activation.ts'
 import { learn } from '../../common/installation.ts'
-import { retryLater } from '../leader-contact.ts'
+import { electorateOf, epochOf, isVoter, peersOf, send } from '../../common/state.ts'
+import { compareBallots } from '../../model/ballot.ts'
 import type { MessageBody, MessageOf } from '../../model/messages.ts'
-import { moveTo } from '../namesakes.ts'
 import { isQuorum } from '../../model/quorum.ts'
-import {
-  electorateOf,
-  epochOf,
-  isVoter,
-  type Proposal,
-  peersOf,
-  type Reply,
-  type State,
-  send,
-} from '../../common/state.ts'
-import { nominate } from '../succession.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+import { startActivation } from '../commit.ts'
+import { retryLater } from '../leader-contact.ts'
+import { moveTo } from '../namesakes.ts'
+import { nominate } from '../succession.ts'
+import type { Proposal, Reply, VoterState } from '../voter-state.ts'
 
 /** How many answers the leader remembers for each question. Further ones replace the oldest. */
 const REPLIES_MAX = 256
 
 export function toReply(
-  state: State,
+  state: VoterState,
   from: ProcessId,
   message: MessageOf<'promise'> | MessageOf<'accepted'>,
 ): Reply {
@@ -60,7 +53,7 @@ export function newestAccepted(
 }
 
 /** True while this node proposes the first view of a cluster. */
-export function isFounding(state: State): boolean {
+export function isFounding(state: VoterState): boolean {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal === undefined) return false
   return current.proposal.view.clusterId !== state.memory.view?.clusterId
@@ -68,15 +61,15 @@ export function isFounding(state: State): boolean {
 
 /** Asks all voters, also those that have answered before: a voter may have got another disk since then. */
 export function askVoters(
-  state: State,
+  state: VoterState,
   body: MessageBody,
-  ask: (state: State, node: NodeName, body: MessageBody) => void = send,
+  ask: (state: VoterState, node: NodeName, body: MessageBody) => void = send,
 ): void {
   for (const { node } of electorateOf(state).voters) ask(state, node, body)
 }
 
 /** Proposes the next view. A quorum must have promised the leader's ballot before. */
-export function propose(state: State, view: View): void {
+export function propose(state: VoterState, view: View): void {
   const { current } = state.role
   if (current.kind !== 'leader') return
   current.proposal = { view, accepts: [] }
@@ -86,7 +79,7 @@ export function propose(state: State, view: View): void {
 }
 
 /** Sends the proposal again. Returns false when there is none. */
-export function repeatProposal(state: State): boolean {
+export function repeatProposal(state: VoterState): boolean {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal === undefined) return false
   askVoters(state, { kind: 'propose', ballot: current.ballot, view: current.proposal.view })
@@ -94,7 +87,11 @@ export function repeatProposal(state: State): boolean {
 }
 
 /** Counts an acceptance. The voters of the present view count, and not those of the proposed view. */
-export function onAccepted(state: State, from: ProcessId, message: MessageOf<'accepted'>): void {
+export function onAccepted(
+  state: VoterState,
+  from: ProcessId,
+  message: MessageOf<'accepted'>,
+): void {
   const { current } = state.role
   if (current.kind !== 'leader' || current.proposal === undefined) return
   if (message.epoch !== epochOf(state)) return
@@ -110,7 +107,7 @@ export function onAccepted(state: State, from: ProcessId, message: MessageOf<'ac
   if (isQuorum(electorate, accepting)) decide(state, proposal)
 }
 
-function decide(state: State, proposal: Proposal): void {
+function decide(state: VoterState, proposal: Proposal): void {
   const { current } = state.role
   const before = state.memory.view
   if (current.kind !== 'leader') return

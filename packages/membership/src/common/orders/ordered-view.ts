@@ -1,7 +1,6 @@
-import { electorate } from '../../by-voters/electorate.ts'
 import { isQuorum } from '../../model/quorum.ts'
-import type { State } from '../state.ts'
 import type { View } from '../../model/view.ts'
+import type { State } from '../state.ts'
 import { readOrder } from './read-order.ts'
 
 /**
@@ -20,7 +19,8 @@ export function orderedView(state: State, base: View, planned: View, reasons: st
     view = next
   }
   if (view.voters === planned.voters) return view
-  return { ...view, voters: electorate(state, { ...base, voters: view.voters }, true) }
+  const voters = state.agreement.votersAfter(state, { ...base, voters: view.voters }, true)
+  return { ...view, voters }
 }
 
 /**

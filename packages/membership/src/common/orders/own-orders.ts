@@ -6,8 +6,8 @@
  */
 import { ORDERS_MAX } from '../../model/limits.ts'
 import type { MessageOf } from '../../model/messages.ts'
-import { epochOf, isSelfMember, type State, send } from '../state.ts'
 import { isMember, type ProcessId, type View } from '../../model/view.ts'
+import { epochOf, isSelfMember, type State, send } from '../state.ts'
 import { readOrder } from './read-order.ts'
 
 export function onOrder(state: State, number: number, text: string): void {

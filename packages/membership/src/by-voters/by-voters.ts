@@ -1,0 +1,127 @@
+/**
+ * Agreement by voters with disks. One instance of Paxos decides each view, among the voters of the view before it:
+ *
+ *   `paxos/leadership.ts`                      the voters elect a leader
+ *   `plan.ts`, `electorate.ts`                 the leader plans the next view and its voters
+ *   `paxos/proposer.ts`, `paxos/acceptor.ts`   a quorum of the voters accepts that view
+ *   `commit.ts`                                the leader spreads the view, and waits for the promises to its ghosts
+ */
+
+import type { Agreement } from '../common/agreement.ts'
+import { review } from '../common/review.ts'
+import { sendView } from '../common/spread.ts'
+import { halt, isVoter } from '../common/state.ts'
+import type { MembershipInput } from '../model/inputs.ts'
+import type { MembershipMessage } from '../model/messages.ts'
+import type { ProcessId } from '../model/view.ts'
+import { adopt, isForeignFounding, settle } from './adoption.ts'
+import { onInstalled } from './commit.ts'
+import { watchDisk } from './disk-watch.ts'
+import { electorate } from './electorate.ts'
+import { finishMove, onNamesake } from './namesakes.ts'
+import { onCommit, onPrepare, onPropose } from './paxos/acceptor.ts'
+import {
+  onElectionTimeout,
+  onNominate,
+  onPreempted,
+  onPreVote,
+  onPreVoteGranted,
+  onPromise,
+  onRetry,
+} from './paxos/leadership.ts'
+import { onAccepted } from './paxos/proposer.ts'
+import { plan, proposeAfterRollCall, resignWithoutQuorum } from './plan.ts'
+import { noteDisk } from './roll-call.ts'
+import { handOnLead } from './succession.ts'
+import { answerHeartbeat, heartbeatPart } from './support.ts'
+import { isVoterMessage, type VoterState } from './voter-state.ts'
+export const byVoters: Agreement<VoterState> = {
+  electorate(state) {
+    const { view } = state.memory
+    if (view === undefined) return { voters: state.options.genesis, unanimous: true }
+    return view
+  },
+  hears: (state, node) =>
+    node === state.self.node ? isVoter(state) : !state.voters.isSuspect(node),
+  role: (state) => state.role.current.kind,
+  plan,
+  votersAfter: electorate,
+  propose: proposeAfterRollCall,
+  mayInstall: (state, view) => !isForeignFounding(state, view),
+  adopt,
+  settle,
+  heartbeatPart,
+  // The voter checked that both were in one view when it promised. A newer view since then does not end the
+  // promise, which the voter remembers across epochs.
+  isSupporter: (state, from, message) => isVoterMessage(state, from.node, message),
+  clusterId: (state) => state.memory.view?.clusterId,
+  onNamesake(state, from, message) {
+    if (message.kind === 'view' || message.kind === 'commit') onNamesake(state, from, message)
+    else sendView(state, from.node)
+  },
+  receive,
+  take,
+  onTimer(state, timer) {
+    if (timer === 'heartbeat') resignWithoutQuorum(state)
+    if (timer === 'election') onElectionTimeout(state)
+    if (timer === 'retry') onRetry(state)
+  },
+  watch(state) {
+    watchDisk(state)
+    review(state)
+    handOnLead(state)
+  },
+}
+
+function take(state: VoterState, input: MembershipInput): void {
+  if (state.life.ended) finishMove(state, input)
+  else if (input.kind === 'stored') {
+    state.out.stored(input.write, state.now)
+    if (state.life.joining !== undefined) state.timers.set('join', state.now)
+  } else if (input.kind === 'store-failed') {
+    // A voter that cannot write must not vote, because it could not remember its answers.
+    halt(state, `the record could not be written: ${input.reason}`)
+  }
+}
+
+/** Handles the messages that elect a leader and decide the next view. */
+function receive(state: VoterState, from: ProcessId, message: MembershipMessage): void {
+  noteDisk(state, message.storageId)
+  switch (message.kind) {
+    case 'heartbeat':
+      answerHeartbeat(state, from, message)
+      break
+    case 'installed':
+      onInstalled(state, from, message)
+      break
+    case 'pre-vote':
+      onPreVote(state, from, message)
+      break
+    case 'pre-vote-granted':
+      onPreVoteGranted(state, from, message)
+      break
+    case 'prepare':
+      onPrepare(state, from, message)
+      break
+    case 'promise':
+      onPromise(state, from, message)
+      break
+    case 'propose':
+      onPropose(state, from, message)
+      break
+    case 'accepted':
+      onAccepted(state, from, message)
+      break
+    case 'preempted':
+      onPreempted(state, message)
+      break
+    case 'commit':
+      onCommit(state, from, message)
+      break
+    case 'nominate':
+      onNominate(state, message)
+      break
+    default:
+      return
+  }
+}

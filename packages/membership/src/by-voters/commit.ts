@@ -1,0 +1,58 @@
+import { missingMembers, tryActivate } from '../common/activation.ts'
+import { waitOutMs } from '../common/agreed-timing.ts'
+import { fenceGhosts } from '../common/fencing.ts'
+import { outstandingFor } from '../common/lease/supporter.ts'
+import { send } from '../common/state.ts'
+import type { Ballot } from '../model/ballot.ts'
+import type { MessageOf } from '../model/messages.ts'
+import { type ProcessId, processKey, type View } from '../model/view.ts'
+import type { Reply, VoterState } from './voter-state.ts'
+/** Starts the leader's wait for the activation of a decided view. A ghost's lease ends with the voters' promises to it. */
+export function startActivation(
+  state: VoterState,
+  view: View,
+  ballot: Ballot,
+  replies: readonly Reply[],
+): void {
+  if (state.activeEpoch >= view.epoch) return
+  const ghostsUntil = new Map<string, number>()
+  for (const ghost of view.ghosts) {
+    let until = state.waits.electorateChangedUntil
+    for (const reply of replies) {
+      const remaining = outstandingFor(reply.outstanding, ghost)
+      until = Math.max(until, reply.receivedAt + waitOutMs(view, remaining))
+    }
+    ghostsUntil.set(processKey(ghost), until)
+  }
+  state.election.committed = ballot
+  state.waits.activation = { since: state.now, installed: new Set(), ghostsUntil }
+  fenceGhosts(state, view.ghosts)
+}
+
+export function onInstalled(
+  state: VoterState,
+  from: ProcessId,
+  message: MessageOf<'installed'>,
+): void {
+  const { activation } = state.waits
+  const { view } = state.memory
+  if (view === undefined || message.installed !== view.epoch) return
+  if (activation === undefined) return
+  activation.installed.add(processKey(from))
+  tryActivate(state)
+}
+
+/**
+ * Sends the view again to each member that has not confirmed its installation. Returns false when no view
+ * is on its way to activation.
+ */
+export function repeatCommit(state: VoterState): boolean {
+  const { activation } = state.waits
+  const { view } = state.memory
+  const ballot = state.election.committed
+  if (activation === undefined || view === undefined || ballot === undefined) return false
+  for (const { node } of missingMembers(state, activation)) {
+    send(state, node, { kind: 'commit', ballot, view })
+  }
+  return true
+}

@@ -1,0 +1,117 @@
+/** The start of a process among voters: loads the record, and sets the timer of the first election. */
+
+import type { Instant } from '@holdfast/primitives'
+import { formerTimingOverAt } from '../common/agreed-timing.ts'
+import { ERA_MS } from '../common/era.ts'
+import { watchView } from '../common/installation.ts'
+import { beginUnless, commonState } from '../common/start.ts'
+import { isVoter, type Memory } from '../common/state.ts'
+import { namesOf } from '../model/cluster-order.ts'
+import { type LoadedRecord, loadRecord } from '../model/durable-record.ts'
+import type { MembershipOptions } from '../model/options.ts'
+import type { View } from '../model/view.ts'
+import { startFullWait } from './adoption.ts'
+import { byVoters } from './by-voters.ts'
+import { isFounder } from './founding.ts'
+import { restartElectionTimer } from './leader-contact.ts'
+import { newStorageId } from './substitutes.ts'
+import { foundingOf, save, type VoterState } from './voter-state.ts'
+
+/**
+ * How long an only voter waits before it leads. Its restart makes three views, whose eras must not pass the time of day
+ * (`era.ts`).
+ */
+const RESTART_MS = 4 * ERA_MS
+
+const FIRST_ROUNDS = 2 ** 30
+
+export function startByVoters(options: MembershipOptions, now: Instant): VoterState {
+  const loaded = loadRecord(options.record, options.cluster, options.self.node, options.timing)
+  const found = loaded.kind === 'record' ? loaded.record : undefined
+  const state: VoterState = Object.assign(
+    commonState(options, memoryFrom(options, loaded), found, now),
+    {
+      agreement: byVoters,
+      role: { current: { kind: 'follower' } as const },
+      election: { leaderHeardAt: undefined, roundSeen: 0 },
+      founding: foundingOf(options),
+    },
+  )
+  const ofRecord =
+    loaded.kind === 'refused' ? [loaded.reason] : checkPeers(options, state.memory.view)
+  if (beginUnless(state, [...checkOptions(options), ...ofRecord])) begin(state, loaded)
+  return state
+}
+
+function begin(state: VoterState, loaded: LoadedRecord): void {
+  const { timers, now } = state
+  if (loaded.kind === 'none') {
+    save(state)
+    // A founder that lost its disk must not use a ballot of its earlier start again, so it begins with a
+    // random round.
+    state.election.roundSeen = state.random.below(FIRST_ROUNDS)
+  }
+  const { view } = state.memory
+  if (view !== undefined) {
+    // The voters may have changed many times since this record was written.
+    startFullWait(state, view)
+    state.waits.formerTimingUntil = formerTimingOverAt(state, undefined, view)
+    watchView(state)
+    // No other voter could lead, so the only one waits for none.
+    const isOnlyVoter = view.voters.every(({ node }) => node === state.self.node)
+    if (isOnlyVoter) timers.set('election', now + RESTART_MS)
+    else restartElectionTimer(state)
+    return
+  }
+  if (!isVoter(state) || !isFounder(state)) return
+  const { listenMs = 0 } = state.options
+  timers.set('election', now + listenMs)
+}
+
+/**
+ * A fault when the view in the record knows none of the peers in the options. That happens when nodes run
+ * alone first and get peers later. Each node would go on with its own cluster and grant the same locks as
+ * the others.
+ */
+function checkPeers(options: MembershipOptions, view: View | undefined): string[] {
+  const listed = [...options.seeds, ...options.genesis].map(({ node }) => node)
+  const peers = [...new Set(listed)].filter((node) => node !== options.self.node)
+  if (view === undefined || peers.length === 0) return []
+  const known = namesOf(view)
+  if (peers.some((node) => known.has(node))) return []
+  return [
+    `its data folder belongs to a cluster of ${[...known].sort().join(', ')}, which knows none of its ` +
+      `peers ${peers.join(', ')}. To make it part of their cluster, or to found one with them, start it ` +
+      'with an empty data folder. To go on with the cluster of this folder, start it without peers',
+  ]
+}
+
+function checkOptions(options: MembershipOptions): string[] {
+  const faults: string[] = []
+  const names = options.genesis.map(({ node }) => node)
+  if (new Set(names).size !== names.length) faults.push('a name is twice among the first voters')
+  const listed = options.genesis.find(({ node }) => node === options.self.node)
+  if (listed !== undefined && options.self.votes === 0) {
+    faults.push('a first voter needs a vote; to run this node without one, start it with `join`')
+  }
+  if (options.genesis.some(({ votes }) => !(votes >= 1))) {
+    faults.push('every first voter needs at least one vote')
+  }
+  if (options.tieBreaker !== undefined && options.genesis.length > 0) {
+    if (!names.includes(options.tieBreaker))
+      faults.push('the tie breaker is none of the first voters')
+  }
+  if (options.joinAs === 'witness' && options.self.votes === 0) {
+    faults.push('a witness without votes has no purpose')
+  }
+  return faults
+}
+
+function memoryFrom(options: MembershipOptions, loaded: LoadedRecord): Memory {
+  if (loaded.kind === 'record') {
+    const { storageId, promised, accepted, view, formerEra } = loaded.record
+    return { storageId, promised, accepted, view, formerEra }
+  }
+  const storageId = newStorageId(options)
+  return { storageId, promised: undefined, accepted: undefined, view: undefined }
+}

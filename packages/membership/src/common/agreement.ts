@@ -1,0 +1,65 @@
+import type { NodeName } from '@holdfast/primitives'
+import type { MembershipInput } from '../model/inputs.ts'
+import type { MembershipMessage, MessageOf } from '../model/messages.ts'
+import type { Electorate } from '../model/quorum.ts'
+import type { ProcessId, View, ViewVoter } from '../model/view.ts'
+export type TimerName =
+  | 'heartbeat'
+  | 'election'
+  | 'batch'
+  | 'retry'
+  | 'suspect'
+  | 'ghosts'
+  | 'fence'
+  | 'join'
+  | 'leave'
+  | 'lease'
+  | 'disk'
+
+/** What one way to agree adds to a heartbeat. */
+export interface HeartbeatPart {
+  readonly fields: Pick<MessageOf<'heartbeat'>, 'leading'>
+  /** Nodes outside the view that get the heartbeat, too. */
+  readonly alsoTo: readonly NodeName[]
+}
+
+/**
+ * The seam between the common rules and a way to agree on views. The common rules call these functions. The way to
+ * agree calls `learn` for each decided view, and starts its activation.
+ */
+export interface Agreement<Own> {
+  /** The nodes that support leases in the newest view, with their votes. */
+  electorate(state: Own): Electorate
+  /** True when this process hears that node of the electorate. */
+  hears(state: Own, node: NodeName): boolean
+  /** Only a `leader` plans views, and admits other processes. */
+  role(state: Own): 'follower' | 'pre-candidate' | 'candidate' | 'leader'
+
+  /** The view that this process would propose now; `undefined` when there is nothing to change, or another process leads. */
+  plan(state: Own, base: View): View | undefined
+  /** The voters of the view after `base`. */
+  votersAfter(state: Own, base: View, mayChange: boolean): readonly ViewVoter[]
+  propose(state: Own, base: View, next: View): void
+
+  mayInstall(state: Own, view: View): boolean
+  /** Called when `view` has replaced `before` as the newest view. */
+  adopt(state: Own, before: View | undefined, view: View): void
+  /** Called after `adopt`, unless the view has ended this process. */
+  settle(state: Own, view: View): void
+
+  heartbeatPart(state: Own, view: View): HeartbeatPart
+  /** True when this support counts for the lease. */
+  isSupporter(state: Own, from: ProcessId, message: MessageOf<'support'>): boolean
+
+  /** The cluster that this process belongs to, or wants to join. */
+  clusterId(state: Own): string | undefined
+  /** Handles a message of another cluster with the same name. */
+  onNamesake(state: Own, from: ProcessId, message: MembershipMessage): void
+  /** Gets each message of the own cluster, after the common rules. */
+  receive(state: Own, from: ProcessId, message: MembershipMessage): void
+  /** Gets the inputs that the common rules do not know, and all inputs after the end of the process. */
+  take(state: Own, input: MembershipInput): void
+  onTimer(state: Own, timer: TimerName): void
+  /** Called after each input. */
+  watch(state: Own): void
+}

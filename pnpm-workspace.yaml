@@ -25,6 +25,7 @@ catalog:
   pg: 8.23.1
   picocolors: 1.1.1
   prom-client: 15.1.3
+  string-width: 8.3.0
   typedoc: 0.28.20
   vitest: 5.1.1
   ws: ^8.23.3

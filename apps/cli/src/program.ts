@@ -5,7 +5,7 @@ import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
 import { ignoredVariables } from './access/ignored-variables.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
-import { addClusterCommands, addOperatorCommands } from './commands/operator-commands.ts'
+import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
 import { addRun } from './commands/run/command.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
@@ -98,17 +98,18 @@ type OnExitCode = ProgramOptions['onExitCode']
 
 function addLocks(program: Command, onExitCode: OnExitCode): void {
   withAccess(program.command('locks'))
-    .description('show all locks: their masters, holders and waiting requests')
+    .description('show the locks and their programs, with the longest waits first')
     .option('--space <name>', 'only this lockspace; with --resource: the lockspace of that name')
     .option(
       '--resource <names...>',
-      'only locks on this name; for a name below others, all names from the root',
+      'only this lock: as a table prints it, or its names from the root',
     )
     .option('--session <id>', 'only locks of this session, named as n1/3')
     .option('--lock <number>', 'with --session: only the lock with this number')
     .option('--node <name>', 'only locks of sessions of this node')
     .option('--all', 'all locks, which is the default')
     .option('--blockers', 'for each lock, the locks that block it and those that it blocks')
+    .option(...wideFlag)
     .action(async (flags: GlobalOptions & LocksFlags) => {
       const access = await readAccess(flags, process.env)
       const { locks } = await import('./commands/locks.ts')

@@ -24,7 +24,7 @@ await one.openLockspace('größe', { attributes: { valueBytes: 8 } })
 
 /** The rows that it prints, without headings, blanks and what changes from run to run. */
 async function rows(...args: readonly string[]): Promise<readonly string[]> {
-  const { code, stdout, stderr } = await holdfast('locks', ...args)
+  const { code, stdout, stderr } = await holdfast('locks', '--wide', ...args)
   expect([code, stderr]).toEqual([0, ''])
   const [, ...lines] = stdout.trimEnd().split('\n')
   return lines.map((line) =>
@@ -44,16 +44,18 @@ test('locks finds those of a name, also one below others, and tells who blocks w
       ),
     ),
   ])
-  const [holder, waiter] = await rows('--resource', 'busy', '--blockers')
+  const [waiter, holder] = await rows('--resource', 'busy', '--blockers')
   const id = String.raw`${mine}/\d+#\d+`
   const waiting = String.raw`${theirs}/\d+#\d+`
   expect(holder).toMatch(
     new RegExp(
-      String.raw`^default/busy \[0-9\] ${mine} granted PR ${id} T ${waiting} PROGRAM EX T$`,
+      String.raw`^default/busy 0-9 ${mine} granted PR ${id} T PROGRAM 128 n\d ${waiting} PROGRAM EX T$`,
     ),
   )
   expect(waiter).toMatch(
-    new RegExp(`^default/busy ${mine} waiting 0 EX ${waiting} T ${id} PROGRAM PR T$`),
+    new RegExp(
+      `^default/busy ${mine} waiting 0 EX ${waiting} T PROGRAM 128 n. ${id} PROGRAM PR T$`,
+    ),
   )
 })
 
@@ -74,13 +76,13 @@ test('locks shows all when nothing is asked for, or a whole lockspace', async ()
 test('locks shows names as they are given to it, whatever their bytes', async () => {
   const all = await rows('--space', 'größe')
   expect(all).toEqual([
-    expect.stringMatching(/^größe\/hex:00ff .*\(persistent\) T PROGRAM$/),
+    expect.stringMatching(/^größe\/hex:00ff .*\(persistent\) EX /),
     expect.stringMatching(/^größe\/hex:1b5b33316d726564 /),
   ])
   const [found, ...others] = await rows('--space', 'größe', '--resource', 'hex:00ff')
   expect([others, found]).toEqual([
     [],
-    expect.stringMatching(/^größe\/hex:00ff .* \(persistent\) T PROGRAM \d+ order 42 7 n\d$/),
+    expect.stringMatching(/^größe\/hex:00ff .* \(persistent\) .* T PROGRAM \d+ order 42 7 n\d$/),
   ])
 })
 
@@ -105,7 +107,7 @@ test('locks marks what is kept, and tells programs of it', async () => {
   const lock = await one.lockspace('shop').acquire('catalogue', { keep: true })
   await lock.unlock()
   expect(await rows('--space', 'shop')).toEqual([
-    expect.stringMatching(/^shop\/catalogue .* granted EX .* \(kept\) T PROGRAM$/),
+    expect.stringMatching(/^shop\/catalogue .* granted \(kept\) EX /),
   ])
   const { stdout } = await holdfast('locks', '--space', 'shop', '--json')
   expect(JSON.parse(stdout).locks).toMatchObject([{ granted: 'EX', kept: true }])

@@ -48,7 +48,7 @@ describe('a lock', () => {
     const ledger = await other.lockspace('default').acquire('ledger')
     const waiting = other.lockspace('default').enqueue({ name: 'payroll', mode: 'EX' })
     const words = new RegExp(String.raw`sh on \S+ \(pid ${pid}\)`)
-    expect((await holdfast('locks', '--resource', 'payroll')).stdout).toMatch(words)
+    expect((await holdfast('locks', '--wide', '--resource', 'payroll')).stdout).toMatch(words)
     expect((await holdfast('sessions')).stdout).toMatch(
       new RegExp(`sh +\\S+ +${pid} .* 1 +0$`, 'm'),
     )
@@ -127,32 +127,6 @@ onDemand('the chain goes on through runs inside of a run', async () => {
     .toMatch(new RegExp(`${wait}\ndefault/inner is held by .*pid ${process.pid}`))
   await inner.unlock()
   expect((await outer).code).toBe(0)
-})
-
-test('a semaphore is not taken for a free lock', async () => {
-  await using _slot = await other.lockspace('default').acquire('exports/2')
-  expect((await holdfast('why', 'exports')).stderr).toContain('Name it as: exports/2\n')
-})
-
-test('a lock in another lockspace is not taken for a free one', async () => {
-  await using lock = await other.lockspace('pay roll').acquire('nightly')
-  expect(lock.held).toBe(true)
-  const hint = "There is a lock on pay roll/nightly. Name it as: --space 'pay roll' nightly\n"
-  // The name of the tables is a wrong call. The short name may be a free lock of the default lockspace.
-  for (const [name, exitCode] of Object.entries({ nightly: 0, 'pay roll/nightly': 64 })) {
-    for (const command of ['why', 'show', 'release', 'locks --resource']) {
-      const { code, stdout, stderr } = await holdfast(...command.split(' '), name)
-      if (exitCode !== 0) expect(stdout).toBe('')
-      expect([command, name, code, stderr]).toEqual([
-        command,
-        name,
-        exitCode,
-        expect.stringContaining(hint),
-      ])
-    }
-  }
-  expect((await holdfast('why', '--space', 'pay roll', 'nightly')).stdout).toContain('is held by')
-  expect((await holdfast('why', 'nobody-has-it')).stderr).toBe('')
 })
 
 test('a circle of waits is shown with the way out of it', async () => {

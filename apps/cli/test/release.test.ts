@@ -110,7 +110,8 @@ test.each([
     [],
   ],
 ])('%s', async (_, later, code, revoked) => {
-  const lists = [payroll, ...later]
+  // The first list shows that the name is meant as it is typed.
+  const lists = [payroll, payroll, ...later]
   const targets: string[] = []
   const cluster = {
     status: async () => ({}),

@@ -4,7 +4,10 @@ import type { Command, Option } from 'commander'
 import { createTerminal, type Terminal } from '../io/terminal.ts'
 import type { AccessOptions } from './access.ts'
 
-export type GlobalOptions = AccessOptions
+export interface GlobalOptions extends AccessOptions {
+  /** Only commands with tables have this flag. */
+  readonly wide?: boolean
+}
 
 export function withAccess(command: Command): Command {
   return command
@@ -23,7 +26,7 @@ export function inAnyCase(option: Option): Option {
   return option.argParser((text, before) => parseArg?.(readWord(text), before))
 }
 
-export function terminalFor({ json = false }: GlobalOptions): Terminal {
+export function terminalFor({ json = false, wide = false }: GlobalOptions): Terminal {
   const { stdout, stderr, env } = process
-  return createTerminal({ json, stdout, stderr, environment: env })
+  return createTerminal({ json, wide, stdout, stderr, environment: env })
 }

@@ -1,4 +1,4 @@
-import { type LockQueryFilter, nameOfBytes } from '@holdfast/client'
+import { type LockQueryFilter, nameOfBytes, type ResourceAddress } from '@holdfast/client'
 import { defined } from '@holdfast/primitives'
 import { usageError } from '../io/exit-code.ts'
 import { readGivenName, readGivenSpace } from '../io/given-name.ts'
@@ -19,22 +19,24 @@ export interface LocksQuery {
   readonly space: string | undefined
 }
 
-/** Reads the flags. Throws `ExitError` for a wrong one, before any node is asked. */
+/** Reads the flags but `--resource`. Throws `ExitError` for a wrong one, before any node is asked. */
 export function readLocksFlags(flags: LocksFlags): LocksQuery {
   const { session, node, blockers = false } = flags
   if (session !== undefined) assertSession(session)
-  const asked = { resource: resourceIn(flags), session, lock: lockIn(flags), node }
+  const asked = { session, lock: lockIn(flags), node }
   const filter = defined<LockQueryFilter>({ ...asked, details: blockers })
   const space = flags.space === undefined ? undefined : nameOfBytes(readGivenSpace(flags.space))
   return { filter, space }
 }
 
-function resourceIn({ resource, space = 'default' }: LocksFlags): LockQueryFilter['resource'] {
-  const names = resource?.map((name) => readGivenName('--resource', name)) ?? []
-  const name = names.at(-1)
-  if (name === undefined) return undefined
-  const path = names.slice(0, -1)
-  return { space: readGivenSpace(space), name, ...(path.length === 0 ? {} : { path }) }
+/** Reads each word as one name. Throws `ExitError` for a wrong one. */
+export function readResource(typed: {
+  readonly names: readonly string[]
+  readonly space?: string | undefined
+}): ResourceAddress {
+  const path = typed.names.map((name) => readGivenName('--resource', name))
+  const name = path.pop() ?? ''
+  return { space: readGivenSpace(typed.space ?? 'default'), name, ...(path.length > 0 && { path }) }
 }
 
 function assertSession(session: string): void {

@@ -1,45 +1,38 @@
 import type { LockName, LockReport } from '@holdfast/client'
-import { writeBytes } from '@holdfast/lock-engine/script'
-import {
-  writeModes,
-  writeProgram,
-  writeQueue,
-  writeRanges,
-  writeResource,
-} from '../io/lock-words.ts'
-import { formatMillis, formatTable } from '../io/table.ts'
-import type { Paint } from '../io/terminal.ts'
-import type { LocksFlags } from './locks-flags.ts'
+import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
+import type { Column } from '../io/fit-table.ts'
+import { writeModes, writeProgram, writeQueue, writeRanges } from '../io/lock-words.ts'
+import { formatMillis } from '../io/table.ts'
 
 /** How many locks one cell names. */
 const namesMax = 3
 
-/** The locks as a table. When all are on one resource, the table has room for more columns. */
-export function formatLocks(
-  shown: readonly LockReport[],
-  { resource, blockers = false }: LocksFlags,
-  paint: Paint,
-): string {
-  const hasMore = resource !== undefined && !blockers
-  const rows = shown.map((lock) => [
-    nameOf(lock),
-    lock.master,
-    writeQueue(lock),
-    writeModes(lock),
-    idOf(lock) + marksOf(lock),
-    formatMillis(lock.forMs),
-    ...(blockers ? [] : [writeProgram(lock)]),
-    ...(hasMore ? moreOf(lock) : []),
-    ...(blockers ? [namesIn(lock.blockedBy), namesIn(lock.blocks)] : []),
-  ])
-  const headings = [
-    ...['RESOURCE', 'MASTER', 'QUEUE', 'MODE', 'LOCK', 'SINCE'],
-    ...(blockers ? [] : ['PROGRAM']),
-    ...(hasMore ? ['TOKEN', 'OWNER', 'PRIORITY', 'DIRECTORY'] : []),
-    ...(blockers ? ['BLOCKED BY', 'BLOCKS'] : []),
-  ]
-  return formatTable(headings, rows, paint.bold)
+/** The name of the lock gives way last, because operators copy it. */
+const RESOURCE: Column<LockReport> = {
+  heading: 'RESOURCE',
+  cell: ({ resource }) => writeResource(resource),
+  turn: 9,
+  widthMin: 16,
+  keepsEnd: true,
 }
+
+/** The columns of `holdfast locks`. Those of the blockers are empty without `--blockers`. */
+export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
+  RESOURCE,
+  { heading: 'RANGE', cell: writeRanges, turn: 6, widthMin: 9 },
+  { heading: 'MASTER', cell: ({ master }) => master, turn: 1 },
+  { heading: 'QUEUE', cell: (lock) => writeQueue(lock) + markOf(lock) },
+  { heading: 'MODE', cell: writeModes },
+  { heading: 'LOCK', cell: idOf, turn: 4 },
+  { heading: 'SINCE', cell: ({ forMs }) => formatMillis(forMs) },
+  { heading: 'PROGRAM', cell: writeProgram, turn: 3, widthMin: 12 },
+  { heading: 'TOKEN', cell: ({ token }) => String(token ?? ''), isExtra: true },
+  { heading: 'OWNER', cell: ({ owner = '' }) => writeBytes(Buffer.from(owner)), isExtra: true },
+  { heading: 'PRIORITY', cell: ({ priority }) => String(priority ?? ''), isExtra: true },
+  { heading: 'DIRECTORY', cell: ({ directory = '' }) => directory, isExtra: true },
+  { heading: 'BLOCKED BY', cell: ({ blockedBy }) => namesIn(blockedBy), turn: 5, widthMin: 16 },
+  { heading: 'BLOCKS', cell: ({ blocks }) => namesIn(blocks), turn: 2 },
+]
 
 const queues = ['granted', 'converting', 'waiting']
 
@@ -51,30 +44,15 @@ export function byResourceAndQueue(a: LockReport, b: LockReport): number {
   return order || (a.position ?? 0) - (b.position ?? 0) || b.forMs - a.forMs
 }
 
-function nameOf(lock: LockReport): string {
-  const ranges = writeRanges(lock)
-  const resource = writeResource(lock.resource)
-  return ranges === '' ? resource : `${resource} [${ranges}]`
-}
-
 /** The name of a lock: `n1/3#5` is lock 5 of session n1/3. */
 export function idOf({ node, session, lock }: Pick<LockName, 'node' | 'session' | 'lock'>): string {
   return `${node}/${session}#${lock}`
 }
 
-function marksOf({ orphan, persistent, kept }: LockReport): string {
+function markOf({ orphan, persistent, kept }: LockReport): string {
   if (orphan === true) return ' (orphan)'
   if (kept === true) return ' (kept)'
   return persistent === true ? ' (persistent)' : ''
-}
-
-function moreOf({ token, owner, priority, directory }: LockReport): readonly string[] {
-  return [
-    token === undefined ? '' : String(token),
-    owner === undefined ? '' : writeBytes(Buffer.from(owner)),
-    priority === undefined ? '' : String(priority),
-    directory ?? '',
-  ]
 }
 
 function namesIn(names: readonly LockName[] = []): string {

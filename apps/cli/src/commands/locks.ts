@@ -1,12 +1,19 @@
-import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
+import {
+  CallRefusedError,
+  type Cluster,
+  type LockQueryFilter,
+  type LockReport,
+} from '@holdfast/client'
 import type { Access } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
+import { cutTable, fitTable } from '../io/fit-table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
-import { suggestOtherName, whileGranting } from './find-locks.ts'
+import { whileGranting } from './find-locks.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
-import { byResourceAndQueue, formatLocks } from './locks-table.ts'
+import { byResourceAndQueue, LOCK_COLUMNS } from './locks-table.ts'
+import { findMeant, type MeantLock } from './named-lock.ts'
 
 export interface LocksRequest {
   readonly access: Access
@@ -21,49 +28,84 @@ const pageSize = 1_000
  * locks may be missing, so that a script never takes a part for the whole.
  */
 export async function locks({ access, terminal, flags }: LocksRequest): Promise<number> {
-  const query = readLocksFlags(flags)
+  const { filter, space } = readLocksFlags(flags)
   await using cluster = await openCluster(access)
   if (nodeOf(flags) !== undefined) await awaitMembers(cluster)
+  const named = flags.resource && { names: flags.resource, space: flags.space }
+  const meant = named && (await findMeant(cluster, named, terminal))
+  const query = { filter: { ...filter, ...(meant && { resource: meant.resource }) }, space }
   let isPartial = false
-  const onPartial = (): void => {
-    isPartial = true
-  }
-  const show = (page: readonly LockReport[]): void =>
-    terminal.print(
-      terminal.json ? toJson({ locks: page }) : formatLocks(page, flags, terminal.paint),
-    )
-  let shown = 0
-  try {
-    await whileGranting(cluster, async () => {
-      for await (const page of pagesOf(cluster, query, onPartial)) {
-        show(page.toSorted(byResourceAndQueue))
-        shown += page.length
-      }
+  const list: List = (more = {}) =>
+    listOf(cluster, { ...query, filter: { ...query.filter, ...more } }, () => {
+      isPartial = true
     })
+  try {
+    const print = terminal.json ? printJson : printTables
+    if (!(await whileGranting(cluster, () => print(list, terminal)))) {
+      terminal.print(terminal.json ? toJson({ locks: [] }) : noLocks(flags, meant))
+    }
   } catch (error) {
     throw await explain(error, cluster, flags)
-  }
-  if (shown === 0) {
-    const { resource: names, space = 'default' } = flags
-    if (names !== undefined) await suggestOtherName(cluster, { names, space }, terminal)
-    terminal.print(terminal.json ? toJson({ locks: [] }) : noLocks(flags))
   }
   if (!isPartial) return EXIT.ok
   terminal.tell('the cluster has just changed: some locks may be missing', { event: 'partial' })
   return EXIT.unavailable
 }
 
-/** The pages that are not empty. */
-async function* pagesOf(
+/** Lists the locks that the flags choose, and that match these fields, too. */
+type List = (more?: LockQueryFilter) => AsyncIterable<LockReport>
+
+async function* listOf(
   cluster: Cluster,
   { filter, space }: LocksQuery,
   onPartial: () => void,
-): AsyncGenerator<readonly LockReport[], void, undefined> {
-  let page: LockReport[] = []
+): ReturnType<List> {
   for await (const lock of cluster.locks({ filter, pageSize, onPartial })) {
-    if (!isMeant(lock, space)) continue
-    page.push(lock)
-    if (page.length < pageSize) continue
+    if (isMeant(lock, space)) yield lock
+  }
+}
+
+/** Resolves with false when there was nothing to print. */
+async function printJson(list: List, terminal: Terminal): Promise<boolean> {
+  let hasPrinted = false
+  for await (const page of pagesOf(list(), pageSize)) {
+    terminal.print(toJson({ locks: page.toSorted(byResourceAndQueue) }))
+    hasPrinted = true
+  }
+  return hasPrinted
+}
+
+/** Prints one screen, or for a pipe a table for each page. Resolves with false when there was nothing to print. */
+async function printTables(list: List, terminal: Terminal): Promise<boolean> {
+  // The last line of the screen is for the prompt.
+  const lines = terminal.screen.lines - 1
+  const isScreen = Number.isFinite(lines)
+  let hasPrinted = false
+  for await (const page of pagesOf(waitsFirst(list), isScreen ? Math.max(3, lines) : pageSize)) {
+    const table = fitTable(LOCK_COLUMNS, page, terminal)
+    terminal.print(cutTable(table, lines, () => 'There are more locks: add --wide').join('\n'))
+    hasPrinted = true
+    if (isScreen) break
+  }
+  return hasPrinted
+}
+
+/** The longest waits, and then the other locks. */
+async function* waitsFirst(list: List): ReturnType<List> {
+  const all: LockReport[] = []
+  for await (const lock of list()) all.push(lock)
+  yield* all.filter(({ queue }) => queue !== 'granted').sort((a, b) => b.forMs - a.forMs)
+  yield* all.filter(({ queue }) => queue === 'granted').sort(byResourceAndQueue)
+}
+
+/** The pages that are not empty. */
+async function* pagesOf(
+  locks: AsyncIterable<LockReport>,
+  size: number,
+): AsyncIterable<readonly LockReport[]> {
+  let page: LockReport[] = []
+  for await (const lock of locks) {
+    if (page.push(lock) < size) continue
     yield page
     page = []
   }
@@ -75,8 +117,8 @@ function isMeant({ resource }: LockReport, space: string | undefined): boolean {
   return space === undefined ? resource.space !== '' : resource.space === space
 }
 
-function noLocks({ resource, space }: LocksFlags): string {
-  if (resource !== undefined) return `no locks on ${space ?? 'default'}/${resource.join(' > ')}`
+function noLocks({ space }: LocksFlags, meant: MeantLock | undefined): string {
+  if (meant !== undefined) return `no locks on ${meant.shown}`
   return space === undefined ? 'no locks' : `no locks in ${space}`
 }
 

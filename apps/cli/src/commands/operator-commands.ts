@@ -17,14 +17,18 @@ type Run = (cluster: Cluster, terminal: Terminal) => Promise<number>
 type On = (flags: GlobalOptions, run: Run) => Promise<void>
 
 interface SpaceFlags extends GlobalOptions {
-  readonly space: string
+  readonly space?: string
 }
 
-const spaceFlag = ['--space <name>', 'the lockspace', 'default'] as const
+const spaceFlag = [
+  '--space <name>',
+  'the lockspace, if the name has none (default: default)',
+] as const
 const nameWords = [
   '<names...>',
-  'the name of the lock; for a name below others, all names from the root',
+  'the lock as a table prints it, or its names from the root',
 ] as const
+export const wideFlag = ['--wide', 'all columns and rows, however large the screen'] as const
 const yesFlag = ['--yes', 'do not ask for a confirmation'] as const
 const whyFlag = ['--why <text>', 'the reason, for the program and for the log'] as const
 
@@ -66,6 +70,7 @@ function addViews(program: Command, on: On): void {
 
   withAccess(program.command('sessions'))
     .description('show the connected programs, their hosts and the number of their locks')
+    .option(...wideFlag)
     .action(async (flags: GlobalOptions) => {
       const { sessions } = await import('./sessions.ts')
       await on(flags, sessions)
@@ -93,6 +98,7 @@ function addViews(program: Command, on: On): void {
     .description('show members, sessions and the longest waits, again and again')
     .option('--every <time>', 'the pause between two looks, at least 100ms: 2 or 2s, 3m', '2s')
     .option('--once', 'show it once')
+    .option(...wideFlag)
     .action(async (flags: GlobalOptions & WatchFlags) => {
       const { watch } = await import('./watch.ts')
       await on(flags, (cluster, terminal) => watch(cluster, flags, terminal))

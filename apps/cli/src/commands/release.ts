@@ -1,13 +1,13 @@
 /** `holdfast release`: takes one lock from all programs that have it, and frees its orphans. */
 import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
-import { writeResource } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
-import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
+import { findLocks } from './find-locks.ts'
 import { sessionId } from './find-sessions.ts'
-import { readLocksFlags } from './locks-flags.ts'
 import { idOf } from './locks-table.ts'
+import { findMeant, type NamedLock } from './named-lock.ts'
 import { whoHas, whose } from './show.ts'
 import {
   ANSWER_MS,
@@ -33,9 +33,11 @@ export async function release(
   terminal: Terminal,
 ): Promise<number> {
   assertReason(why)
-  const taken = await listTaken(() => locksOn(cluster, named, terminal))
+  const { resource, shown } = await findMeant(cluster, named, terminal, { mayGuess: false })
+  const find = (): Promise<readonly LockReport[]> => findLocks(cluster, { resource })
+  const taken = await listTaken(find)
   if (taken.locks.length === 0) {
-    terminal.tell(`no program holds ${named.space}/${named.names.join(' > ')}`, { event: 'free' })
+    terminal.tell(`no program holds ${shown}`, { event: 'free' })
     return EXIT.ok
   }
   const who = taken.locks.map((lock) => `  ${whoHas(lock)}`).join('\n')
@@ -46,8 +48,6 @@ export async function release(
   const name = namesOf(taken.locks.slice(0, 1))
   terminal.tell(`This takes ${name} from\n${who}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
-  const { filter } = readLocksFlags({ resource: named.names, space: named.space })
-  const find = (): Promise<readonly LockReport[]> => findLocks(cluster, filter)
   const revoker = new Revoker(cluster, why, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     if (waitedMs >= PATIENCE_MS) return tellHeld(terminal, `${name} is still held.`, left)
@@ -61,11 +61,11 @@ export async function release(
     return EXIT.busy
   }
   // After an adoption, the orphans below this lock no longer depend on it, so they may remain.
-  const orphans = (await findLocks(cluster, { ...filter, below: true })).filter(
+  const orphans = (await findLocks(cluster, { resource, below: true })).filter(
     ({ orphan }) => orphan,
   )
   const rest = orphans.length === 0 ? '' : `, but some locks stay as ${orphanWords(orphans)}`
-  const fields = { event: 'free', orphans: orphans.map(({ resource }) => resource) }
+  const fields = { event: 'free', orphans: orphans.map((one) => one.resource) }
   terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
   return EXIT.ok
 }

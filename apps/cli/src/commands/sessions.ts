@@ -1,18 +1,23 @@
+import { hostname } from 'node:os'
 import type { Cluster, SessionReport } from '@holdfast/client'
 import { visible } from '@holdfast/session'
 import { EXIT } from '../io/exit-code.ts'
-import { formatMillis, formatTable } from '../io/table.ts'
-import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
+import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
+import { formatMillis } from '../io/table.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
 import { wordsOfTrouble } from '../io/trouble.ts'
-import { findSessions } from './find-sessions.ts'
+import { findSessions, sessionId } from './find-sessions.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {
   const { trouble } = await cluster.status()
   const found = await findSessions(cluster)
-  terminal.print(
-    terminal.json ? toJson({ sessions: found }) : formatSessions(found, terminal.paint),
-  )
+  if (terminal.json) terminal.print(toJson({ sessions: found }))
+  else {
+    // The last line of the screen is for the prompt.
+    const lines = terminal.screen.lines - 1
+    terminal.print(cutTable(sessionTable(found, terminal), lines, moreSessions).join('\n'))
+  }
   if (trouble === undefined) return EXIT.ok
   terminal.tell(`only the sessions of ${cluster.node} are known now: ${wordsOfTrouble(trouble)}`, {
     event: 'partial',
@@ -20,18 +25,38 @@ export async function sessions(cluster: Cluster, terminal: Terminal): Promise<nu
   return EXIT.unavailable
 }
 
-export function formatSessions(found: readonly SessionReport[], paint: Paint): string {
-  const headings = ['SESSION', 'PROGRAM', 'HOST', 'PID', 'FROM', 'OPEN', 'SILENT', 'HOLDS', 'WAITS']
-  const rows = found.map(({ node, session, program, forMs, silentMs, held, waiting }) => [
-    `${node}/${session}`,
-    visible(program.name),
-    visible(program.host ?? ''),
-    String(program.pid ?? ''),
-    visible(program.from ?? ''),
-    formatMillis(forMs),
-    formatMillis(silentMs),
-    String(held),
-    String(waiting),
-  ])
-  return formatTable(headings, rows, paint.bold)
+/** The sessions as a table. Those that wait come first, and then those with the most locks. */
+export function sessionTable(
+  found: readonly SessionReport[],
+  terminal: Terminal,
+): readonly string[] {
+  const sorted = found.toSorted((a, b) => b.waiting - a.waiting || b.held - a.held)
+  return fitTable(COLUMNS, sorted, terminal)
+}
+
+export function moreSessions(count: number): string {
+  return `${count} more sessions: holdfast sessions --wide`
+}
+
+const COLUMNS: readonly Column<SessionReport>[] = [
+  { heading: 'SESSION', cell: sessionId },
+  { heading: 'PROGRAM', cell: programOf, turn: 4, widthMin: 10, keepsEnd: true },
+  {
+    heading: 'HOST',
+    cell: ({ program }) => visible(program.host ?? ''),
+    turn: 3,
+    widthMin: 14,
+    keepsEnd: true,
+  },
+  { heading: 'PID', cell: ({ program }) => String(program.pid ?? ''), turn: 6 },
+  { heading: 'FROM', cell: ({ program }) => visible(program.from ?? ''), turn: 1 },
+  { heading: 'OPEN', cell: ({ forMs }) => formatMillis(forMs), turn: 2 },
+  { heading: 'SILENT', cell: ({ silentMs }) => formatMillis(silentMs), turn: 5 },
+  { heading: 'HOLDS', cell: ({ held }) => String(held) },
+  { heading: 'WAITS', cell: ({ waiting }) => String(waiting) },
+]
+
+function programOf({ program: { name, host, pid }, held, waiting }: SessionReport): string {
+  const isOwn = pid === process.pid && host === hostname() && held + waiting === 0
+  return isOwn ? '(this command)' : visible(name)
 }

@@ -1,11 +1,12 @@
 import type { Cluster, LockReport } from '@holdfast/client'
-import { writeBytes } from '@holdfast/lock-engine/script'
+import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
-import { writeProgram, writeRanges, writeResource } from '../io/lock-words.ts'
+import { writeProgram, writeRanges } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { locksOn, type NamedLock } from './find-locks.ts'
+import { findLocks } from './find-locks.ts'
 import { byResourceAndQueue, idOf } from './locks-table.ts'
+import { findMeant, type NamedLock } from './named-lock.ts'
 
 /** Shows one lock in words. */
 export async function show(
@@ -13,15 +14,16 @@ export async function show(
   named: NamedLock,
   terminal: Terminal,
 ): Promise<number> {
-  const locks = (await locksOn(cluster, named, terminal)).toSorted(byResourceAndQueue)
+  const { resource, shown } = await findMeant(cluster, named, terminal)
+  const locks = (await findLocks(cluster, { resource, details: true })).toSorted(byResourceAndQueue)
   if (terminal.json) terminal.print(toJson({ locks }))
-  else terminal.print(inWords(locks, named).join('\n'))
+  else terminal.print(inWords(locks, shown).join('\n'))
   return EXIT.ok
 }
 
-function inWords(locks: readonly LockReport[], { names, space }: NamedLock): readonly string[] {
+function inWords(locks: readonly LockReport[], shown: string): readonly string[] {
   const [first] = locks
-  if (first === undefined) return [`No program has or wants ${space}/${names.join(' > ')}.`]
+  if (first === undefined) return [`No program has or wants ${shown}.`]
   const { resource, master, directory, value } = first
   const holders = locks.filter(({ granted }) => granted !== undefined)
   const waiters = locks.filter(({ queue }) => queue !== 'granted')

@@ -1,8 +1,9 @@
 /** Follows the locks that an operator takes, until they are free. Meanwhile a lock may move to another session of its program. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT, usageError } from '../io/exit-code.ts'
-import { releaseCommand, writeResource } from '../io/lock-words.ts'
+import { releaseCommand } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'

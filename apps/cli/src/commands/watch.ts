@@ -7,16 +7,16 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { parseDuration } from '../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { formatStatus } from '../io/format-status.ts'
-import { writeResource } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
-import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions } from './find-sessions.ts'
-import { formatSessions } from './sessions.ts'
+import { sessionTable } from './sessions.ts'
 import { whose } from './show.ts'
 
 export interface WatchFlags {
@@ -50,7 +50,7 @@ export async function watch(
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
     const seen = await look(cluster)
-    terminal.print(terminal.json ? toJson(seen) : clear + inTables(seen, terminal.paint))
+    terminal.print(terminal.json ? toJson(seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
   }
   if (once) return await show()
@@ -87,7 +87,8 @@ async function look(cluster: Cluster): Promise<Look> {
   }
 }
 
-function inTables({ status, waits, sessions }: Look, paint: Paint): string {
+function inTables({ status, waits, sessions }: Look, terminal: Terminal): string {
+  const { paint } = terminal
   const headings = ['LONGEST WAITS', 'FOR', 'MODE', 'PROGRAM', 'HELD BY']
   const rows = waits.map((lock) => [
     writeResource(lock.resource),
@@ -100,6 +101,6 @@ function inTables({ status, waits, sessions }: Look, paint: Paint): string {
   return [
     formatStatus(status, paint),
     rows.length === 0 ? none : formatTable(headings, rows, paint.bold),
-    formatSessions(sessions, paint),
+    sessionTable(sessions, terminal).join('\n'),
   ].join('\n\n')
 }

@@ -1,11 +1,13 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
-import { releaseCommand, writeResource } from '../io/lock-words.ts'
+import { releaseCommand } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
-import { findLocks, locksOn, type NamedLock } from './find-locks.ts'
+import { findLocks } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
+import { findMeant, type NamedLock } from './named-lock.ts'
 import { runsInside } from './run/name.ts'
 import { whoHas, whose, whoWants } from './show.ts'
 
@@ -29,9 +31,11 @@ const STEPS_MAX = 32
  * end.
  */
 export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal): Promise<number> {
-  const { steps, isCircle } = await followFrom(cluster, await locksOn(cluster, named, terminal))
+  const { resource, shown } = await findMeant(cluster, named, terminal)
+  const locks = await findLocks(cluster, { resource, details: true })
+  const { steps, isCircle } = await followFrom(cluster, locks)
   if (terminal.json) terminal.print(toJson({ steps, isCircle }))
-  else terminal.print(inWords(steps, isCircle, named).join('\n'))
+  else terminal.print(inWords(steps, isCircle, shown).join('\n'))
   return EXIT.ok
 }
 
@@ -108,15 +112,11 @@ function longest(locks: readonly LockReport[]): LockReport | undefined {
   return locks.toSorted((a, b) => b.forMs - a.forMs)[0]
 }
 
-function inWords(
-  steps: readonly Step[],
-  isCircle: boolean,
-  { names, space }: NamedLock,
-): readonly string[] {
+function inWords(steps: readonly Step[], isCircle: boolean, shown: string): readonly string[] {
   const [first] = steps
   const last = steps.at(-1)
   if (first === undefined || last === undefined) {
-    return [`Nothing blocks ${space}/${names.join(' > ')}: it can be had.`]
+    return [`Nothing blocks ${shown}: it can be had.`]
   }
   const lines = steps.flatMap(stepWords)
   if (isCircle) {

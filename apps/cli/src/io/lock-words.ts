@@ -2,16 +2,7 @@ import type { LockReport } from '@holdfast/client'
 import { writeName } from '@holdfast/lock-engine/script'
 import { wordsOfProgram } from '@holdfast/session'
 
-/**
- * The resource as text that can be typed again and is safe for a terminal: `orders/a`. `orders/a > b` is the
- * resource b below a.
- */
-export function writeResource({ space, path = [], name }: LockReport['resource']): string {
-  const [root = '', ...below] = [...path, name].map(writeName)
-  return [`${writeName(space)}/${root}`, ...below].join(' > ')
-}
-
-/** The same resource as the words of a command: `a`, or `--space orders a b` for the resource b below a. */
+/** A resource as the words of a command: `a`, or `--space orders a b` for the resource b below a. */
 export function typedName({ space, path = [], name }: LockReport['resource']): string {
   const flag = space === 'default' ? [] : ['--space', writeName(space)]
   return [...flag, ...[...path, name].map(writeName)].map(shellWord).join(' ')

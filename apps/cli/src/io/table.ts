@@ -1,4 +1,4 @@
-import { stripVTControlCharacters } from 'node:util'
+import stringWidth from 'string-width'
 
 /** A table with headings. Each column is as wide as its widest cell. */
 export function formatTable(
@@ -7,18 +7,16 @@ export function formatTable(
   paintHeading: (text: string) => string,
 ): string {
   const widths = headings.map((heading, column) =>
-    Math.max(heading.length, ...rows.map((row) => widthOf(row[column] ?? ''))),
+    rows.reduce((most, row) => Math.max(most, stringWidth(row[column] ?? '')), heading.length),
   )
   const line = (cells: readonly string[]): string =>
     cells
-      .map((cell, column) => cell + ' '.repeat(Math.max(0, (widths[column] ?? 0) - widthOf(cell))))
+      .map(
+        (cell, column) => cell + ' '.repeat(Math.max(0, (widths[column] ?? 0) - stringWidth(cell))),
+      )
       .join('  ')
       .trimEnd()
   return [paintHeading(line(headings)), ...rows.map(line)].join('\n')
-}
-
-function widthOf(text: string): number {
-  return [...stripVTControlCharacters(text)].length
 }
 
 /** A length of time for people: `12 ms`, `3.4 s`, `5 min`, `2 h`. */

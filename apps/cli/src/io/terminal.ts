@@ -1,5 +1,5 @@
-import type { Writable } from 'node:stream'
 import pc from 'picocolors'
+import { ENDLESS, type Screen, screenOf } from './screen.ts'
 
 /** The output of a command: data on standard output, messages on standard error. */
 export interface Terminal {
@@ -11,6 +11,8 @@ export interface Terminal {
   /** True when messages go to a terminal, which may have colours and be redrawn. */
   readonly isLive: boolean
   readonly paint: Paint
+  /** The room for data at this moment. */
+  readonly screen: Screen
   /** Writes text to the stream of the messages as it is. */
   write(text: string): void
 }
@@ -22,17 +24,22 @@ export type Paint = Pick<
 
 export interface TerminalOptions {
   readonly json: boolean
-  readonly stdout: Writable
+  readonly wide: boolean
+  readonly stdout: NodeJS.WriteStream
   readonly stderr: NodeJS.WriteStream
   readonly environment: Readonly<Record<string, string | undefined>>
 }
 
-export function createTerminal({ json, stdout, stderr, environment }: TerminalOptions): Terminal {
+export function createTerminal(options: TerminalOptions): Terminal {
+  const { json, wide, stdout, stderr, environment } = options
   const { isLive, paint } = paintFor(stderr, environment)
   return {
     json,
     isLive: isLive && !json,
     paint: json ? pc.createColors(false) : paint,
+    get screen() {
+      return wide ? ENDLESS : screenOf(stdout, environment)
+    },
     print: (text) => void stdout.write(`${text}\n`),
     tell(sentence, fields = {}) {
       stderr.write(json ? `${toJson({ message: sentence, ...fields })}\n` : `${sentence}\n`)

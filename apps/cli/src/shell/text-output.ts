@@ -5,10 +5,11 @@ import {
   valueKind,
   writeHeard,
   writeName,
+  writeResource,
 } from '@holdfast/lock-engine/script'
 import type { LockReport } from '@holdfast/session'
 import { formatStatus } from '../io/format-status.ts'
-import { writeModes, writeQueue, writeRanges, writeResource } from '../io/lock-words.ts'
+import { writeModes, writeQueue, writeRanges } from '../io/lock-words.ts'
 import { formatMillis, formatTable } from '../io/table.ts'
 import type { Paint } from '../io/terminal.ts'
 import { formatComparison } from './comparison.ts'

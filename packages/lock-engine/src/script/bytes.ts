@@ -5,6 +5,7 @@
  *     hex:00ff              these bytes
  *     count:42              a whole number of 64 bits, in 8 bytes, highest first
  */
+import type { ResourceName } from '../model/messages.ts'
 import { textOfUtf8, utf8Of } from '../model/names.ts'
 import { Fault } from './fault.ts'
 
@@ -39,8 +40,15 @@ export function readName(text: string): string {
 
 /** The name as text, or with `hex:`. A name is never shown as a number. */
 export function writeName(name: string): string {
+  if (/^[ -~]*$/.test(name) && !prefixes.test(name)) return name
   const bytes = Uint8Array.from(name, (byte) => byte.charCodeAt(0))
   return asText(name) === undefined ? writeHex(bytes) : writeBytes(bytes)
+}
+
+/** A resource as commands print and read it: `orders/a`. `orders/a > b` is the resource b below a. */
+export function writeResource({ space, path = [], name }: ResourceName): string {
+  const [root = '', ...below] = [...path, name].map(writeName)
+  return [`${writeName(space)}/${root}`, ...below].join(' > ')
 }
 
 function nameOf(bytes: Uint8Array): string {

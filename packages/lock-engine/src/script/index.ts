@@ -2,7 +2,7 @@
  * The language of the lock shell and of the scenarios in the tests: calls on locks and their events, as lines
  * that people can write and read.
  */
-export { readBytes, writeBytes, writeHex, writeName } from './bytes.ts'
+export { readBytes, readName, writeBytes, writeHex, writeName, writeResource } from './bytes.ts'
 export { type CallKind, flag, spaceWord } from './call-words.ts'
 export {
   type Command,

@@ -94,7 +94,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     ],
     subpathsOnly: { 'lock-engine': ['script'] },
     // Completion for four shells is a craft of its own, and so are the quotes of cmd.exe.
-    registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors'],
+    registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors', 'string-width'],
   },
 }
 

@@ -1,0 +1,37 @@
+/** Makes a text fit a width. */
+import stringWidth from 'string-width'
+import type { Screen } from './screen.ts'
+
+/** The mark in the place of what was left out of a text. */
+export const GAP = '…'
+
+/** Shortens a text to that width. `tail` is the share of the room that its end keeps, 0 to 1. */
+export function shorten(text: string, width: number, tail: number): string {
+  if (stringWidth(text) <= width) return text
+  const letters = Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment)
+  const end = within(letters.toReversed(), Math.floor((width - 1) * tail))
+    .toReversed()
+    .join('')
+  return `${within(letters, width - 1 - stringWidth(end)).join('')}${GAP}${end}`
+}
+
+function within(letters: readonly string[], width: number): readonly string[] {
+  let used = 0
+  const over = letters.findIndex((letter) => {
+    used += stringWidth(letter)
+    return used > width
+  })
+  return over < 0 ? letters : letters.slice(0, over)
+}
+
+/** Breaks a line between its words. Further lines are indented. */
+export function wrap(line: string, { columns }: Screen): readonly string[] {
+  const lines: string[] = []
+  for (const word of line.split(/(?<=\S) /)) {
+    const longer = `${lines.at(-1)} ${word}`
+    if (lines.length === 0) lines.push(word)
+    else if (stringWidth(longer) <= columns) lines[lines.length - 1] = longer
+    else lines.push(`  ${word}`)
+  }
+  return lines
+}

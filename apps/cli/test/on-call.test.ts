@@ -1,0 +1,125 @@
+import stringWidth from 'string-width'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { holdfast } from './in-process.ts'
+import { startOneNode } from './one-node.ts'
+
+const open = await startOneNode()
+afterEach(() => vi.unstubAllEnvs())
+
+const POD = 'billing-worker-7d9f8b6c5d-x2x4z-in-a-namespace-with-a-long-name'
+const uuid = (at: number) => `invoice/550e8400-e29b-41d4-a716-${String(at).padStart(12, '0')}`
+
+async function onScreen(...words: readonly string[]) {
+  vi.stubEnv('COLUMNS', '80')
+  vi.stubEnv('LINES', '24')
+  const { code, stdout } = await holdfast(...words)
+  expect(code).toBe(0)
+  return stdout.trimEnd().split('\n')
+}
+
+function expectToFit(lines: readonly string[]) {
+  expect(lines.filter((line) => stringWidth(line) > 80)).toEqual([])
+  expect(lines.length).toBeLessThan(24)
+}
+
+/** Thirty programs with a lock each. The last one also waits for the lock of the first. */
+async function crowd() {
+  const programs = await Promise.all(Array.from({ length: 30 }, () => open(POD)))
+  for (const [at, one] of programs.entries()) await one.lockspace('billing').acquire(uuid(at))
+  const last = programs[29].lockspace('billing')
+  await last.acquire('請求書'.repeat(20), { range: { start: 2n ** 62n, end: 2n ** 63n } })
+  last.enqueue({ name: uuid(0), mode: 'EX' })
+  await last.whoHas(uuid(0))
+  return { [Symbol.asyncDispose]: () => Promise.all(programs.map((one) => one.close())) }
+}
+
+describe('tables', () => {
+  test('fit 80 by 24 with the waits first, and `--wide` has everything', async () => {
+    await using _ = await crowd()
+    for (const flags of [[], ['--blockers']]) {
+      const locks = await onScreen('locks', ...flags)
+      expectToFit(locks)
+      expect(locks[1]).toMatch(/^billing\/.*00000 +waiting 0 +EX /)
+      expect(locks.at(-1)).toBe('There are more locks: add --wide')
+    }
+    const sessions = await onScreen('sessions')
+    expectToFit(sessions)
+    expect(sessions[1]).toMatch(/ 2 +1$/)
+    expect(sessions.at(-1)).toBe('10 more sessions: holdfast sessions --wide')
+    const wide = await onScreen('locks', '--wide')
+    expect(wide.filter((line) => line.includes(POD))).toHaveLength(32)
+    expect((await onScreen('sessions', '--wide')).at(-1)).toContain('(this command)')
+  })
+
+  test('give a pipe every row and every name', async () => {
+    await using _ = await crowd()
+    const { stdout } = await holdfast('locks')
+    for (let at = 0; at < 30; at += 1) expect(stdout).toContain(`billing/${uuid(at)}`)
+    const long = stdout.split('\n').filter((line) => stringWidth(line) > 80)
+    expect(long).toEqual([`billing/${'請求書'.repeat(20)}`])
+  })
+})
+
+describe('a name', () => {
+  const COMMANDS = ['why', 'show', 'locks --wide --resource']
+
+  test('is accepted as the table prints it', async () => {
+    await using program = await open('holder')
+    const shop = program.lockspace('shop/eu')
+    await shop.acquire('42', { parent: await shop.acquire('or/ders', { mode: 'CR' }) })
+    await shop.acquire('a > b')
+    await shop.acquire('hex:00')
+    await shop.acquire('x'.repeat(255))
+    await program.lockspace('default').acquire(uuid(1))
+    await program.lockspace(Uint8Array.of(0, 255)).acquire('größe')
+    const namesIn = (lines) => lines.slice(1).map((line) => line.split(/ {2,}/)[0])
+    const whole = namesIn(await onScreen('locks', '--wide'))
+    const short = namesIn(await onScreen('locks'))
+    expect([whole.length, short.join()]).toEqual([7, expect.stringContaining('…')])
+    for (const [at, name] of [...whole, ...short].entries()) {
+      for (const command of COMMANDS) {
+        const { code, stdout, stderr } = await holdfast(...command.split(' '), name)
+        expect([name, code, stderr]).toEqual([name, 0, ''])
+        expect(stdout).toContain(`${whole[at % 7]} `)
+        expect(stdout).toContain('holder on')
+      }
+    }
+    for (const words of [['shop/eu/or/ders', '42'], [String.raw`\x00\xff/gr\xc3\xb6\xc3\x9fe`]]) {
+      expect((await holdfast('why', ...words)).stdout).toContain('is held by')
+    }
+    const taken = await holdfast('release', 'shop/eu/a > b', '--force', '--yes')
+    expect(taken.stderr).toContain('have lost shop/eu/a > b')
+  })
+
+  test('of another lockspace is guessed for people who look, and only offered otherwise', async () => {
+    await using program = await open('holder')
+    const lock = await program.lockspace('pay roll').acquire('nightly')
+    for (const command of COMMANDS) {
+      const { stdout } = await holdfast(...command.split(' '), 'nightly')
+      expect(stdout).toContain('pay roll/nightly')
+    }
+    const hint = "There is a lock on pay roll/nightly. Name it as: --space 'pay roll' nightly"
+    for (const words of ['release --force --yes', 'show --json', 'why --space default']) {
+      const { code, stdout, stderr } = await holdfast(...words.split(' '), 'nightly')
+      expect([code, stderr]).toEqual([0, expect.stringContaining(hint)])
+      expect(stdout).not.toContain('holder')
+    }
+    expect(lock.held).toBe(true)
+    expect((await holdfast('why', 'nobody-has-it')).stderr).toBe('')
+    await program.lockspace('default').acquire('exports/2')
+    expect((await holdfast('why', 'exports')).stderr).toContain('Name it as: exports/2\n')
+  })
+
+  test('that fits several locks takes none of them, and the plain reading comes first', async () => {
+    await using program = await open('holder')
+    for (const space of ['a', 'b']) await program.lockspace(space).acquire('x')
+    for (const name of ['x', '…/x']) {
+      const { code, stderr } = await holdfast('why', name)
+      expect([code, stderr]).toEqual([64, expect.stringContaining('fits 2 locks')])
+    }
+    await program.lockspace('default').acquire('a/x')
+    const { stdout, stderr } = await holdfast('why', 'a/x')
+    expect(stdout).toContain('default/a/x is held')
+    expect(stderr).toBe('There is another lock on a/x. Name it as: --space a x\n')
+  })
+})

@@ -9,8 +9,6 @@
 
 export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
 export { foundAnew } from './by-voters/found-anew.ts'
-export type { QuorumReport, VoterStatus } from './common/quorum-report.ts'
-export type { MemberStatus, MembershipStatus, Seat } from './common/status.ts'
 export type { Membership } from './membership.ts'
 export { createMembership } from './membership.ts'
 export type { Ballot } from './model/ballot.ts'
@@ -37,3 +35,5 @@ export {
 export { TIMINGS } from './model/timing-words.ts'
 export type { Ghost, ProcessId, View, ViewMember, ViewNote, ViewVoter } from './model/view.ts'
 export { isNewcomer } from './model/view.ts'
+export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
+export type { MemberStatus, MembershipStatus, Seat } from './rules/status.ts'

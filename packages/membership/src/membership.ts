@@ -2,10 +2,10 @@
  * The membership machine. This file gives each input and each timer to its handler.
  *
  *   `model/`       views, messages, options and their checks
- *   `common/`      the rules of heartbeats, leases, admission and activation
+ *   `rules/`       the rules of heartbeats, leases, admission and activation
  *   `by-voters/`   agreement on views by voters with disks
  *
- * `common/agreement.ts` is the seam below the common rules. A change of view goes through these of them:
+ * `rules/agreement.ts` is the seam below the common rules. A change of view goes through these of them:
  *
  *   `failure-detector.ts`, `evidence.ts`   the leader decides which members to evict
  *   `review.ts`, `next-view.ts`            the leader plans the next view, and proposes it
@@ -22,28 +22,28 @@ import {
   type Millis,
 } from '@holdfast/primitives'
 import { startByVoters } from './by-voters/start.ts'
-import { onFenced, tryActivate } from './common/activation.ts'
-import { askToJoin, dropStaleJoins, onReached } from './common/admission.ts'
-import { compareGivenTiming } from './common/agreed-timing.ts'
-import type { TimerName } from './common/agreement.ts'
-import { askToLeave, onHandedOver, onLeave } from './common/departure.ts'
-import { askFenceAgain, onFenceFailed } from './common/fencing.ts'
-import { sendHeartbeats } from './common/heartbeat.ts'
-import { onProposeNotes, sendNotes } from './common/notes.ts'
-import { onOrder, sendOrders } from './common/orders/own-orders.ts'
-import { compareProtocol } from './common/protocol.ts'
-import { explainQuorum, type QuorumReport } from './common/quorum-report.ts'
-import { onReceived } from './common/receive.ts'
-import { checkQuorum, onBatch } from './common/review.ts'
-import { judgePeers, noteLateness, onClockJumped, tellLease } from './common/self-watch.ts'
-import { epochOf, isSelfMember, isWitness, type State } from './common/state.ts'
-import { describeStatus, type MembershipStatus, statusOf } from './common/status.ts'
 import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
 import type { MembershipInput } from './model/inputs.ts'
 import type { MembershipOptions } from './model/options.ts'
 import type { MembershipOutput } from './model/outputs.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from './model/timing.ts'
 import type { View } from './model/view.ts'
+import { onFenced, tryActivate } from './rules/activation.ts'
+import { askToJoin, dropStaleJoins, onReached } from './rules/admission.ts'
+import { compareGivenTiming } from './rules/agreed-timing.ts'
+import type { TimerName } from './rules/agreement.ts'
+import { askToLeave, onHandedOver, onLeave } from './rules/departure.ts'
+import { askFenceAgain, onFenceFailed } from './rules/fencing.ts'
+import { sendHeartbeats } from './rules/heartbeat.ts'
+import { onProposeNotes, sendNotes } from './rules/notes.ts'
+import { onOrder, sendOrders } from './rules/orders/own-orders.ts'
+import { compareProtocol } from './rules/protocol.ts'
+import { explainQuorum, type QuorumReport } from './rules/quorum-report.ts'
+import { onReceived } from './rules/receive.ts'
+import { checkQuorum, onBatch } from './rules/review.ts'
+import { judgePeers, noteLateness, onClockJumped, tellLease } from './rules/self-watch.ts'
+import { epochOf, isSelfMember, isWitness, type State } from './rules/state.ts'
+import { describeStatus, type MembershipStatus, statusOf } from './rules/status.ts'
 
 /**
  * The membership machine of one process: tells which nodes are in the cluster, and whether this one may

@@ -1,7 +1,7 @@
 import { createRandom } from '@holdfast/primitives'
 import { expect, it } from 'vitest'
 import { startByVoters } from '../src/by-voters/start.ts'
-import { destination, learnAddress } from '../src/common/state.ts'
+import { destination, learnAddress } from '../src/rules/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 import { started, type World } from './world/world.ts'
 

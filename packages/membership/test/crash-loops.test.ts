@@ -1,7 +1,7 @@
 import { type DurableRecord, TIMING_DEFAULT } from '@holdfast/membership'
 import { expect, it } from 'vitest'
-import { pauseMs, probationMs } from '../src/common/back-off.ts'
-import type { State } from '../src/common/state.ts'
+import { pauseMs, probationMs } from '../src/rules/back-off.ts'
+import type { State } from '../src/rules/state.ts'
 import { started, type World } from './world/world.ts'
 
 function running(looping = { votes: 0 }): World {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type BadLink, smallestCut } from '../src/common/cut.ts'
+import { type BadLink, smallestCut } from '../src/rules/cut.ts'
 
 /** Whom to remove so that all who stay can talk to each other. The later a name, the less it is worth. */
 const all = 'abcdefghijklmnop'

@@ -1,7 +1,7 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
 import { electorate } from '../src/by-voters/electorate.ts'
-import type { State } from '../src/common/state.ts'
+import type { State } from '../src/rules/state.ts'
 import { viewOf } from './world/lone-voter.ts'
 
 /** A cluster at the moment when its leader `a` proposes the next view. Each letter is the name of a node. */

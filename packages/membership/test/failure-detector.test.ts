@@ -1,6 +1,6 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { createFailureDetector, type FailureDetector } from '../src/common/failure-detector.ts'
+import { createFailureDetector, type FailureDetector } from '../src/rules/failure-detector.ts'
 
 /** Who is suspected, and when: heartbeats come every 500 ms, and 1500 ms are silence. */
 function watching(...nodes: readonly string[]): FailureDetector {

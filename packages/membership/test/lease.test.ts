@@ -1,8 +1,8 @@
 import { leaseMs, TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { createLeaseHolder } from '../src/common/lease/holder.ts'
-import { createSupporter, outstandingFor } from '../src/common/lease/supporter.ts'
 import { PROMISES_MAX, SENDS_MAX } from '../src/model/limits.ts'
+import { createLeaseHolder } from '../src/rules/lease/holder.ts'
+import { createSupporter, outstandingFor } from '../src/rules/lease/supporter.ts'
 import { processOf } from './world/lone-voter.ts'
 
 const timing = TIMING_DEFAULT

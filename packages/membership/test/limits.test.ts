@@ -1,14 +1,14 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { countEvictions } from '../src/common/back-off.ts'
-import { createOutbox } from '../src/common/outbox.ts'
-import { learnAddress, mayTell, type State } from '../src/common/state.ts'
 import {
   ADDRESS_BOOK_MAX,
   HELD_BACK_MAX,
   PENDING_JOINS_MAX,
   REASON_LENGTH_MAX,
 } from '../src/model/limits.ts'
+import { countEvictions } from '../src/rules/back-off.ts'
+import { createOutbox } from '../src/rules/outbox.ts'
+import { learnAddress, mayTell, type State } from '../src/rules/state.ts'
 import { type Body, processOf, said, viewOf } from './world/lone-voter.ts'
 import { joining, roles } from './world/roles.ts'
 

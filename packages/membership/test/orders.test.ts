@@ -1,8 +1,8 @@
 import type { View } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { readOrder } from '../src/common/orders/read-order.ts'
-import { removeNode } from '../src/common/orders/remove-node.ts'
 import { ORDERS_MAX } from '../src/model/limits.ts'
+import { readOrder } from '../src/rules/orders/read-order.ts'
+import { removeNode } from '../src/rules/orders/remove-node.ts'
 import {
   createLoneVoter,
   type LoneVoter,

@@ -6,7 +6,7 @@ import {
 } from '@holdfast/membership'
 import { createRandom } from '@holdfast/primitives'
 import { describe, expect, it } from 'vitest'
-import { inSharedProtocol } from '../src/common/protocol.ts'
+import { inSharedProtocol } from '../src/rules/protocol.ts'
 import type { Process } from './world/host.ts'
 import { createLoneVoter, viewOf } from './world/lone-voter.ts'
 import { World } from './world/world.ts'

@@ -1,8 +1,8 @@
 /** What a decided view means for a voter. */
 
-import { longestPromiseMs, waitOutMs } from '../common/agreed-timing.ts'
 import { givesWay } from '../model/cluster-order.ts'
 import { isMember, isPeer, isSameElectorate, type View } from '../model/view.ts'
+import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { forgetLeader, restartElectionTimer } from './leader-contact.ts'
 import { save, type VoterState } from './voter-state.ts'
 /**

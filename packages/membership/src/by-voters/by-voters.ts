@@ -7,13 +7,13 @@
  *   `commit.ts`                                the leader spreads the view, and waits for the promises to its ghosts
  */
 
-import type { Agreement } from '../common/agreement.ts'
-import { review } from '../common/review.ts'
-import { sendView } from '../common/spread.ts'
-import { halt, isVoter } from '../common/state.ts'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MembershipMessage } from '../model/messages.ts'
 import type { ProcessId } from '../model/view.ts'
+import type { Agreement } from '../rules/agreement.ts'
+import { review } from '../rules/review.ts'
+import { sendView } from '../rules/spread.ts'
+import { halt, isVoter } from '../rules/state.ts'
 import { adopt, isForeignFounding, settle } from './adoption.ts'
 import { onInstalled } from './commit.ts'
 import { watchDisk } from './disk-watch.ts'

@@ -1,11 +1,11 @@
-import { missingMembers, tryActivate } from '../common/activation.ts'
-import { waitOutMs } from '../common/agreed-timing.ts'
-import { fenceGhosts } from '../common/fencing.ts'
-import { outstandingFor } from '../common/lease/supporter.ts'
-import { send } from '../common/state.ts'
 import type { Ballot } from '../model/ballot.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { type ProcessId, processKey, type View } from '../model/view.ts'
+import { missingMembers, tryActivate } from '../rules/activation.ts'
+import { waitOutMs } from '../rules/agreed-timing.ts'
+import { fenceGhosts } from '../rules/fencing.ts'
+import { outstandingFor } from '../rules/lease/supporter.ts'
+import { send } from '../rules/state.ts'
 import type { Reply, VoterState } from './voter-state.ts'
 /** Starts the leader's wait for the activation of a decided view. A ghost's lease ends with the voters' promises to it. */
 export function startActivation(

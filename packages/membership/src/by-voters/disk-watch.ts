@@ -1,4 +1,4 @@
-import { epochOf } from '../common/state.ts'
+import { epochOf } from '../rules/state.ts'
 import { forgetLeader, stepDown } from './leader-contact.ts'
 import type { VoterState } from './voter-state.ts'
 

@@ -1,9 +1,9 @@
 import type { NodeName } from '@holdfast/primitives'
-import { probationMs } from '../common/back-off.ts'
-import { isSelfMember, isVoter } from '../common/state.ts'
 import { VOTERS_DEFAULT } from '../model/limits.ts'
 import { isQuorum, votesOf, votesTotal } from '../model/quorum.ts'
 import { byNode, memberOf, type View, type ViewMember, type ViewVoter } from '../model/view.ts'
+import { probationMs } from '../rules/back-off.ts'
+import { isSelfMember, isVoter } from '../rules/state.ts'
 import type { VoterState } from './voter-state.ts'
 
 /**

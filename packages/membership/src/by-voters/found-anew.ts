@@ -1,8 +1,8 @@
 import type { Millis, NodeName } from '@holdfast/primitives'
-import { longestPromiseMs, worstRho } from '../common/agreed-timing.ts'
 import { type DurableRecord, loadRecord } from '../model/durable-record.ts'
 import { ORDERED_PROMISE_MAX } from '../model/timing.ts'
 import type { View } from '../model/view.ts'
+import { longestPromiseMs, worstRho } from '../rules/agreed-timing.ts'
 import { successorOf } from './substitutes.ts'
 
 /** The stopped node that founds the cluster anew, and the new identity. */

@@ -1,5 +1,4 @@
 import type { NodeName } from '@holdfast/primitives'
-import { eraNow } from '../common/era.ts'
 import { REPLACED_MAX } from '../model/limits.ts'
 import {
   byNode,
@@ -9,6 +8,7 @@ import {
   type ViewMember,
   type ViewVoter,
 } from '../model/view.ts'
+import { eraNow } from '../rules/era.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import { successorOf } from './substitutes.ts'
 import type { Reply, VoterState } from './voter-state.ts'

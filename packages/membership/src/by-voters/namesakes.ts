@@ -1,9 +1,9 @@
-import { sendView } from '../common/spread.ts'
-import { end, halt, isWitness } from '../common/state.ts'
 import { givesWay, isKin, isOutranked, isReplaced, namesOf } from '../model/cluster-order.ts'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { isMember, isPeer, type ProcessId, type View } from '../model/view.ts'
+import { sendView } from '../rules/spread.ts'
+import { end, halt, isWitness } from '../rules/state.ts'
 import { newStorageId } from './substitutes.ts'
 import { save, type VoterState } from './voter-state.ts'
 

@@ -1,7 +1,7 @@
 import type { NodeName } from '@holdfast/primitives'
-import { isSelfMember, mayTell, send } from '../common/state.ts'
 import { votesOf } from '../model/quorum.ts'
 import { memberOf, type View } from '../model/view.ts'
+import { isSelfMember, mayTell, send } from '../rules/state.ts'
 import type { VoterState } from './voter-state.ts'
 
 /** The voter that should lead after this node: one that this node hears and that is not leaving. */

@@ -1,11 +1,11 @@
 /** The voters' part in heartbeats: the leader shows its ballot, and voters answer with their support. */
 import type { NodeName } from '@holdfast/primitives'
-import { longestPromiseMs } from '../common/agreed-timing.ts'
-import type { HeartbeatPart } from '../common/agreement.ts'
-import { promiseSupport } from '../common/heartbeat.ts'
-import { isVoter, send } from '../common/state.ts'
 import type { MessageOf } from '../model/messages.ts'
 import { FOUNDER_ID, type ProcessId, type View } from '../model/view.ts'
+import { longestPromiseMs } from '../rules/agreed-timing.ts'
+import type { HeartbeatPart } from '../rules/agreement.ts'
+import { promiseSupport } from '../rules/heartbeat.ts'
+import { isVoter, send } from '../rules/state.ts'
 import { noteLeader } from './leader-contact.ts'
 import { sendWhenStored, type VoterState } from './voter-state.ts'
 export function heartbeatPart(state: VoterState, view: View): HeartbeatPart {

@@ -1,6 +1,5 @@
 /** The state that only the voters' protocol has. */
 import { defined, fnv1a, type Instant, type NodeName } from '@holdfast/primitives'
-import { destination, isVoter, type State, toMessage } from '../common/state.ts'
 import type { Ballot } from '../model/ballot.ts'
 import type { DurableRecord } from '../model/durable-record.ts'
 import { VOTERS_DEFAULT } from '../model/limits.ts'
@@ -15,6 +14,7 @@ import type { MembershipOptions } from '../model/options.ts'
 import { RECORD_FORMAT } from '../model/record-formats.ts'
 import { TIMING_DEFAULT, timingText } from '../model/timing.ts'
 import { isVoterOf, type ProcessId, type View } from '../model/view.ts'
+import { destination, isVoter, type State, toMessage } from '../rules/state.ts'
 import type { Voice } from './substitutes.ts'
 /** A voter's answer to `prepare` or `propose`. */
 export interface Reply {

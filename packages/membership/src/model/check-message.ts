@@ -11,7 +11,6 @@ import {
   isUint,
   type Shapes,
 } from '@holdfast/primitives'
-import type { Destination } from '../common/outbox.ts'
 import {
   areNotes,
   isAccepted,
@@ -36,6 +35,7 @@ import {
   VOTERS_MAX,
 } from './limits.ts'
 import type {
+  Destination,
   Envelope,
   Introduction,
   MembershipMessage,

@@ -17,6 +17,11 @@ export interface Envelope {
   readonly storageId?: string
 }
 
+export interface Destination {
+  readonly node: NodeName
+  readonly address: string
+}
+
 /** A view that a voter has accepted for the epoch after its own, with the ballot of its proposal. */
 export interface AcceptedView {
   readonly ballot: Ballot

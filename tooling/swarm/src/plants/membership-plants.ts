@@ -4,14 +4,14 @@ import type { Bug } from './plant.ts'
 export const membershipPlants: readonly Bug[] = [
   {
     name: 'activate-without-ghost-wait',
-    file: 'packages/membership/src/common/activation.ts',
+    file: 'packages/membership/src/rules/activation.ts',
     find: 'if (ghostsOverAt > state.now) {',
     replace: 'if (ghostsOverAt > Number.MAX_VALUE) {',
     note: 'a view acts before the leases of those it is without are over',
   },
   {
     name: 'fence-frees-locks-of-clients',
-    file: 'packages/membership/src/common/fencing.ts',
+    file: 'packages/membership/src/rules/fencing.ts',
     find: "return answer === 'fenced' ? promisedUntil : Infinity",
     replace: "return answer === 'fenced' ? state.now : Infinity",
     note: 'a fence that stopped a node frees the locks that its remote clients trust',
@@ -19,14 +19,14 @@ export const membershipPlants: readonly Bug[] = [
   {
     name: 'clock-stops-in-suspend',
     seed: 219,
-    file: 'packages/membership/src/common/self-watch.ts',
+    file: 'packages/membership/src/rules/self-watch.ts',
     find: '  state.lease.void()\n',
     replace: '',
     note: 'a suspended machine believes its lease when it wakes',
   },
   {
     name: 'activate-without-barrier',
-    file: 'packages/membership/src/common/activation.ts',
+    file: 'packages/membership/src/rules/activation.ts',
     find: 'const isBarrierComplete = missingMembers(state, activation).length === 0',
     replace: 'const isBarrierComplete = true',
     note: 'a view acts before all its members have given up the one before',
@@ -47,7 +47,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'former-timing-forgotten',
-    file: 'packages/membership/src/common/agreed-timing.ts',
+    file: 'packages/membership/src/rules/agreed-timing.ts',
     find: 'return Math.max(timing.promiseMs, former?.promiseMs ?? 0)',
     replace: 'return timing.promiseMs',
     note: 'after a change of the timing, a restarted voter answers for the new promises only',
@@ -63,7 +63,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'support-regardless-of-epoch',
-    file: 'packages/membership/src/common/heartbeat.ts',
+    file: 'packages/membership/src/rules/heartbeat.ts',
     find: 'const isInSameView = message.epoch === view.epoch && isMember(view, from)',
     replace: 'const isInSameView = true',
     note: 'voters support members of other views',
@@ -102,7 +102,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'lease-from-echo-time',
-    file: 'packages/membership/src/common/lease/holder.ts',
+    file: 'packages/membership/src/rules/lease/holder.ts',
     find: 'const since = sends.get(sequence)',
     replace: 'const since = sends.has(sequence) ? now : undefined',
     note: 'a lease runs from the answer, not from the question',
@@ -195,7 +195,7 @@ export const membershipPlants: readonly Bug[] = [
     // After `found-anew` a second rule waits for the same promises.
     also: [
       {
-        file: 'packages/membership/src/common/activation.ts',
+        file: 'packages/membership/src/rules/activation.ts',
         find: 'state.now, unknownUntil,',
         replace: 'state.now,',
       },
@@ -205,7 +205,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'backup-repeats-tokens',
-    file: 'packages/membership/src/common/era.ts',
+    file: 'packages/membership/src/rules/era.ts',
     find: 'staying === 0 ? eraNow(state) : 0',
     replace: '0',
     note: 'a cluster that was restored from backups gives out its fencing tokens a second time',
@@ -221,7 +221,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'own-timing-wins',
-    file: 'packages/membership/src/common/state.ts',
+    file: 'packages/membership/src/rules/state.ts',
     find: 'view?.timing ?? timing ?? TIMING_DEFAULT',
     replace: 'timing ?? view?.timing ?? TIMING_DEFAULT',
     note: 'a node keeps to the timing in its options, and not to the agreed one',
@@ -229,7 +229,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-restart-quarantine',
-    file: 'packages/membership/src/common/start.ts',
+    file: 'packages/membership/src/rules/start.ts',
     find: 'promisedMs === undefined ? undefined : now + promisedMs',
     replace: 'undefined',
     note: 'a restarted voter forgets whom it supported',
@@ -246,7 +246,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'promises-forgotten-at-install',
-    file: 'packages/membership/src/common/lease/supporter.ts',
+    file: 'packages/membership/src/rules/lease/supporter.ts',
     find: 'if (until <= now) promises.delete(key)',
     replace: 'promises.delete(key)',
     note: 'a voter forgets its promises when it is asked for them',
@@ -254,13 +254,13 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'no-joined-epoch',
-    file: 'packages/membership/src/common/installation.ts',
+    file: 'packages/membership/src/rules/installation.ts',
     find: 'const isSameSeat = isListed && seat.joined === state.life.joined',
     replace: 'const isSameSeat = isListed',
     note: 'a late request admits a removed process again, and it goes on with what it had',
     also: [
       {
-        file: 'packages/membership/src/common/admission.ts',
+        file: 'packages/membership/src/rules/admission.ts',
         find: 'unheard: message.epoch === view.epoch ? message.unheard : view.members.map(({ node }) => node),',
         replace: 'unheard: message.unheard,',
       },
@@ -269,7 +269,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'support-for-others-counts',
-    file: 'packages/membership/src/common/heartbeat.ts',
+    file: 'packages/membership/src/rules/heartbeat.ts',
     find: 'if (message.supported !== state.self.incarnation) return',
     replace: '',
     note: 'a node renews its lease with the support that voters gave to another',
@@ -277,7 +277,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'votes-for-whoever-comes',
-    file: 'packages/membership/src/common/back-off.ts',
+    file: 'packages/membership/src/rules/back-off.ts',
     find: '  return promises * state.timing.promiseMs\n',
     replace: '  return 0 * promises\n',
     note: 'nodes that die soon after each start get votes, and the others come to need them',
@@ -309,7 +309,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'removal-takes-no-vote',
-    file: 'packages/membership/src/common/orders/remove-node.ts',
+    file: 'packages/membership/src/rules/orders/remove-node.ts',
     find: 'voters: view.voters.filter((voter) => voter.node !== node)',
     replace: 'voters: view.voters',
     note: 'a node that an operator removed is still needed',
@@ -325,7 +325,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'addresses-of-the-disk-only',
-    file: 'packages/membership/src/common/state.ts',
+    file: 'packages/membership/src/rules/state.ts',
     find: '[heard, listed?.address, agreed?.address]',
     replace: '[heard, agreed?.address ?? listed?.address]',
     note: 'nodes that have all moved never find each other',

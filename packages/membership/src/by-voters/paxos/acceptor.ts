@@ -4,13 +4,13 @@
  * instance.
  */
 
-import { learn } from '../../common/installation.ts'
-import { protocolsOf } from '../../common/protocol.ts'
-import { epochOf, isSelfMember, isVoter, isWitness, send, weightOf } from '../../common/state.ts'
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import { isReplaced } from '../../model/cluster-order.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+import { learn } from '../../rules/installation.ts'
+import { protocolsOf } from '../../rules/protocol.ts'
+import { epochOf, isSelfMember, isVoter, isWitness, send, weightOf } from '../../rules/state.ts'
 import { noteLeader, stepDown } from '../leader-contact.ts'
 import { isSubstitute } from '../substitutes.ts'
 import {

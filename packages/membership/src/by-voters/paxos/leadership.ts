@@ -1,8 +1,8 @@
-import { tryActivate } from '../../common/activation.ts'
-import { epochOf, isVoter, send } from '../../common/state.ts'
 import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { memberOf, type ProcessId } from '../../model/view.ts'
+import { tryActivate } from '../../rules/activation.ts'
+import { epochOf, isVoter, send } from '../../rules/state.ts'
 import { repeatCommit, startActivation } from '../commit.ts'
 import { firstView } from '../founding.ts'
 import {

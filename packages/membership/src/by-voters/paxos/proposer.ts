@@ -1,15 +1,15 @@
 /**
  * The proposer of Paxos. The leader proposes the next view, and decides it when a quorum of the voters has accepted.
- * Then the leader sends `commit` to all, and starts the activation (`../../common/activation.ts`).
+ * Then the leader sends `commit` to all, and starts the activation (`../../rules/activation.ts`).
  */
 import type { NodeName } from '@holdfast/primitives'
-import { tryActivate } from '../../common/activation.ts'
-import { learn } from '../../common/installation.ts'
-import { electorateOf, epochOf, isVoter, peersOf, send } from '../../common/state.ts'
 import { compareBallots } from '../../model/ballot.ts'
 import type { MessageBody, MessageOf } from '../../model/messages.ts'
 import { isQuorum } from '../../model/quorum.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+import { tryActivate } from '../../rules/activation.ts'
+import { learn } from '../../rules/installation.ts'
+import { electorateOf, epochOf, isVoter, peersOf, send } from '../../rules/state.ts'
 import { startActivation } from '../commit.ts'
 import { retryLater } from '../leader-contact.ts'
 import { moveTo } from '../namesakes.ts'

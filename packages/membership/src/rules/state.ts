@@ -2,7 +2,13 @@
 import type { Epoch, Instant, NodeName, Random, TimerTable } from '@holdfast/primitives'
 import type { Ballot } from '../model/ballot.ts'
 import { ADDRESS_BOOK_MAX } from '../model/limits.ts'
-import type { AcceptedView, Envelope, MembershipMessage, MessageBody } from '../model/messages.ts'
+import type {
+  AcceptedView,
+  Destination,
+  Envelope,
+  MembershipMessage,
+  MessageBody,
+} from '../model/messages.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import type { Electorate } from '../model/quorum.ts'
 import { type MembershipTiming, TIMING_DEFAULT } from '../model/timing.ts'
@@ -11,7 +17,7 @@ import type { Agreement, TimerName } from './agreement.ts'
 import type { FailureDetector } from './failure-detector.ts'
 import type { LeaseHolder } from './lease/holder.ts'
 import type { Supporter } from './lease/supporter.ts'
-import type { Destination, Outbox } from './outbox.ts'
+import type { Outbox } from './outbox.ts'
 import type { Condition, Evidence, Life, Notes, Peers, Pending, Waits } from './state-parts.ts'
 
 /** The part of the state that a restarted voter must find again. A node without a disk has a view only. */

@@ -2,14 +2,9 @@ import type { Instant, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from '../model/durable-record.ts'
 import type { MembershipFact } from '../model/facts.ts'
 import { HELD_BACK_MAX } from '../model/limits.ts'
-import type { MembershipMessage } from '../model/messages.ts'
+import type { Destination, MembershipMessage } from '../model/messages.ts'
 import type { MembershipOutput } from '../model/outputs.ts'
 import { createRecordWriter } from './record-writer.ts'
-
-export interface Destination {
-  readonly node: NodeName
-  readonly address: string
-}
 
 /**
  * Collects the outputs of the machine. A message that reveals a record waits until that record is on the

@@ -7,6 +7,7 @@ import { ignoredVariables } from './access/ignored-variables.ts'
 import type { LocksFlags } from './commands/locks-flags.ts'
 import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
 import { addRun } from './commands/run/command.ts'
+import { addUserCommands } from './commands/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
 import { tellError, warnOn } from './io/warning.ts'
@@ -78,6 +79,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   addShell(program, onExitCode)
   addUp(program, command, onExitCode)
   const node = addNode(program, onExitCode)
+  addUserCommands(program)
   addFoundAnew(program, onExitCode)
   addStory(program, command, onExitCode)
   addCompletion(program)
@@ -264,6 +266,7 @@ function asExitError(error: unknown): ExitError {
   if (ExitError.is(error)) return error
   if (!(error instanceof Error)) return new ExitError(String(error), { exitCode: EXIT.internal })
   const code = 'code' in error ? error.code : undefined
+  if (code === 'forbidden') return new ExitError(error.message, { exitCode: EXIT.forbidden })
   if (code === 'connect-failed' || code === 'session-closed' || code === 'call-refused') {
     return new ExitError(error.message, { exitCode: EXIT.unavailable })
   }

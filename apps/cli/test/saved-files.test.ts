@@ -43,6 +43,7 @@ describe.each([
       addresses: ['wss://n1:7400'],
       cluster: 'holdfast',
       token: 'Secret',
+      tokenFile: token,
       ca: PEM,
       warnings: [],
     })

@@ -37,6 +37,7 @@ export type { ConnectAttempt, LockSubject } from './base/errors.ts'
 export {
   CallRefusedError,
   ConnectError,
+  ForbiddenError,
   LockCancelledError,
   LockDeadlockError,
   LockDeniedError,

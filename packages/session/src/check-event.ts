@@ -92,6 +92,8 @@ const isStatus = isShape<NodeStatus>(
     votes: isVoteCount,
     missing: isListOf(isMissing, 1_024),
     unfenced: isListOf(isName, 1_024),
+    accessDiffers: isListOf(isName, 1_024),
+    limitedUser: isName,
     trouble: isShape<Trouble>({ why: isReason, help: isReason }, {}),
   },
 )
@@ -105,7 +107,7 @@ const isQueue = isWord<LockReport['queue']>({ granted: true, converting: true, w
 
 const isProgram: Check<Program> = isShape<Program>(
   { name: isProgramName },
-  { host: isHost, pid: isUint(), from: isName },
+  { host: isHost, pid: isUint(), from: isName, user: isName, tokenId: isName },
 )
 
 const isSession = isShape<SessionReport>(
@@ -193,7 +195,13 @@ const isOutcome = isWord<Outcome>({
   refused: true,
 })
 
-const isCode = isWord<RefusalCode>({ quota: true, children: true, leaving: true, changed: true })
+const isCode = isWord<RefusalCode>({
+  quota: true,
+  children: true,
+  leaving: true,
+  changed: true,
+  forbidden: true,
+})
 
 const isEnding = isWord<Ending>({
   'session-expired': true,

@@ -64,7 +64,7 @@ export interface LockReport extends MasterReport {
 export type SessionCall =
   | Exclude<EngineCall, EngineQuery>
   /** Names the program that has the session. Sent once, before any other call. Has no answer. */
-  | ({ readonly kind: 'introduce'; readonly call: number } & Omit<Program, 'from'>)
+  | ({ readonly kind: 'introduce'; readonly call: number } & Pick<Program, 'name' | 'host' | 'pid'>)
   /**
    * Asks for the node's knowledge. The answer is `report` or `refused`. `after` returns the next page of
    * `sessions` or `locks`. The other fields are for `locks`.

@@ -30,6 +30,10 @@ export interface NodeStatus {
    * none, and without a fence.
    */
   readonly unfenced?: readonly NodeName[]
+  /** The members whose access files differ from that of this node. Absent when there is none. */
+  readonly accessDiffers?: readonly NodeName[]
+  /** The user who has asked, if that user may not read all lockspaces. Lists of locks and sessions then leave some out. */
+  readonly limitedUser?: string
   /** Why this node grants nothing. Absent while it grants. */
   readonly trouble?: Trouble
 }

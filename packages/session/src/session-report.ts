@@ -10,6 +10,10 @@ export interface Program {
   readonly pid?: number
   /** The address of the program's connection, as the node sees it: `10.0.0.9:51234`. */
   readonly from?: string
+  /** The user whose token the program has shown. Only a node with an access file adds this. */
+  readonly user?: string
+  /** That token, by the first 8 hexadecimal digits of its SHA-256. Only administrators and the same user see this. */
+  readonly tokenId?: string
 }
 
 /** A session, and the program that has it. */

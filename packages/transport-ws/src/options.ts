@@ -11,6 +11,11 @@ export interface Tokens {
   /** While an operator changes a token: the listener accepts this one, too. The dialer never uses it. */
   readonly sparePeer?: string | undefined
   readonly spareClient?: string | undefined
+  /**
+   * Returns further tokens of clients, each with a name. The listener asks at each connection, so the tokens may change.
+   * A channel has the name in `tokenName`. These tokens must follow the same rules, which the transport does not check.
+   */
+  readonly namedClients?: (() => ReadonlyMap<string, string>) | undefined
 }
 
 /** The tokens that the listener accepts for a role. */

@@ -20,7 +20,7 @@ export const SCHEME = 'Holdfast'
 export const PROOF_HEADER = 'Holdfast-Proof'
 
 /** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. */
-type Judged = 'wrong' | 'stale' | { readonly proof: string }
+type Judged = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
 
 /**
  * The challenges of a listener. Each carries its own end and a seal, so the listener keeps nothing for a stranger
@@ -45,7 +45,7 @@ export class Challenges {
     return `${SCHEME} ${challenge}`
   }
 
-  /** Judges the dialer's answer. For a right one, returns the listener's own proof. */
+  /** Judges the dialer's answer. For a right one, returns the listener's own proof, and the token. */
   answer({ headers, socket }: IncomingMessage, tokens: readonly string[]): Judged {
     const words = (headers.authorization ?? '').split(' ')
     const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = words
@@ -53,7 +53,7 @@ export class Challenges {
     const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
     if (token === undefined) return 'wrong'
     if (!this.#use(challenge)) return 'stale'
-    return { proof: proofOf(token, ['listener', challenge, nonce]) }
+    return { proof: proofOf(token, ['listener', challenge, nonce]), token }
   }
 
   #sealed(end: Instant, nonce: string): string {

@@ -7,9 +7,16 @@ import { SUBPROTOCOLS, type Tokens, tokensOf } from './options.ts'
 import type { Challenges } from './proof.ts'
 import { isBearerOf } from './token.ts'
 
+export interface Admitted {
+  readonly ok: true
+  readonly role: PeerRole
+  /** Shows the dialer that the listener knows the token, too. Present when the dialer asked for it. */
+  readonly proof: string | undefined
+  readonly tokenName: string | undefined
+}
+
 export type GateVerdict =
-  /** `proof` shows the dialer that the listener knows the token, too. Present when the dialer asked for it. */
-  | { readonly ok: true; readonly role: PeerRole; readonly proof?: string }
+  | Admitted
   | { readonly ok: false; readonly status: number; readonly reason: string }
 
 export interface GateOptions {
@@ -84,18 +91,19 @@ function admit(request: IncomingMessage, options: GateOptions): GateVerdict {
   const { headers, socket } = request
   const role = roleOf(headers['sec-websocket-protocol'])
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
-  const tokens = tokensOf(options.tokens, role)
+  const named = role === 'client' ? options.tokens.namedClients?.() : undefined
+  const tokens = [...tokensOf(options.tokens, role), ...(named?.keys() ?? [])]
   const answer = options.challenges.answer(request, tokens)
   if (answer === 'stale') {
     return refuse(503, 'the challenge is old or of another node: through a balancer, use wss://')
   }
-  if (answer === 'wrong' && !tokens.some((token) => isBearerOf(headers.authorization, token))) {
-    return refuse(401, `the token of a ${role} is missing or wrong`)
-  }
+  const proved = answer === 'wrong' ? undefined : answer
+  const token = proved?.token ?? tokens.find((one) => isBearerOf(headers.authorization, one))
+  if (token === undefined) return refuse(401, `the token of a ${role} is missing or wrong`)
   const needsCertificate = role === 'peer' && options.peersShowCertificate
   const fault = needsCertificate ? certificateFault(socket) : undefined
   if (fault !== undefined) return refuse(401, fault)
-  return { ok: true, role, ...(answer === 'wrong' ? {} : answer) }
+  return { ok: true, role, proof: proved?.proof, tokenName: named?.get(token) }
 }
 
 function certificateFault(socket: Socket): string | undefined {

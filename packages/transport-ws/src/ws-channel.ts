@@ -19,6 +19,8 @@ export interface WebSocketChannelOptions {
   readonly dialed: boolean
   /** Only a dialer knows this. */
   readonly isDirect?: boolean
+  /** Only a listener knows this. */
+  readonly tokenName?: string | undefined
 }
 
 const GOING_AWAY = 1000
@@ -66,6 +68,7 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
     dialed: options.dialed,
     from: placeOf(socket),
     isDirect: options.isDirect === true,
+    tokenName: options.tokenName,
     send(frame): SendResult {
       const taken = frame.length > 0 && frame.length <= limits.frameBytesMax
       if (closing || !taken || webSocket.readyState !== webSocket.OPEN) return 'refused'

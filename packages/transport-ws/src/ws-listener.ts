@@ -6,7 +6,6 @@ import {
   answerHello,
   type Channel,
   type PeerIdentity,
-  type PeerRole,
   TransportError,
   type TransportLimits,
 } from '@holdfast/transport'
@@ -19,7 +18,7 @@ import type { TlsSettings, WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
 import { Challenges, PROOF_HEADER, SCHEME } from './proof.ts'
 import { addressOf, Strangers } from './strangers.ts'
-import { createGate, type GateVerdict } from './upgrade-gate.ts'
+import { type Admitted, createGate, type GateVerdict } from './upgrade-gate.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
 import { wsLibrary } from './ws-library.ts'
 import { socketSettings } from './ws-settings.ts'
@@ -125,7 +124,7 @@ export class Listener {
       this.#listening.onWebSocket(webSocket)
       webSocket.once('message', (data, isBinary) => {
         const frame = isBinary ? bytesOf(data) : new Uint8Array()
-        this.#onHello(webSocket, request.socket, { frame, role: verdict.role })
+        this.#onHello(webSocket, request.socket, frame, verdict)
       })
     })
   }
@@ -147,12 +146,8 @@ export class Listener {
     })
   }
 
-  #onHello(
-    webSocket: WebSocket,
-    socket: Socket,
-    hello: { frame: Uint8Array; role: PeerRole },
-  ): void {
-    const answer = answerHello(hello.frame, this.#local)
+  #onHello(webSocket: WebSocket, socket: Socket, frame: Uint8Array, admitted: Admitted): void {
+    const answer = answerHello(frame, this.#local)
     webSocket.send(answer.reply)
     if (!answer.ok) {
       this.#refused(socket, answer.code)
@@ -160,16 +155,15 @@ export class Listener {
       return
     }
     // A process with the token of a client cannot call itself a peer, nor the other way round.
-    if (answer.remote.role !== hello.role) {
+    if (answer.remote.role !== admitted.role) {
       this.#refused(socket, `the token is not that of a ${answer.remote.role}`)
       webSocket.close(POLICY_VIOLATION)
       return
     }
     this.#strangers.settle(socket)
     const { limits, onChannel } = this.#listening
-    const { remote } = answer
-    const channel = createWebSocketChannel({ webSocket, socket, limits, remote, dialed: false })
-    onChannel(webSocket, channel)
+    const dialer = { remote: answer.remote, tokenName: admitted.tokenName, dialed: false }
+    onChannel(webSocket, createWebSocketChannel({ webSocket, socket, limits, ...dialer }))
   }
 
   #refused(socket: Socket, reason: string): void {

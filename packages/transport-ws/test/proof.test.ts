@@ -95,7 +95,7 @@ function listener() {
       challenges.answer({ headers: { authorization }, socket } as never, [tokens.client]),
   }
 }
-const right = { proof: expect.any(String) }
+const right = { proof: expect.any(String), token: expect.any(String) }
 
 it('an answer may come on another connection, once, and never later again', () => {
   const { ask, judge } = listener()

@@ -99,6 +99,8 @@ export interface Channel {
   readonly from?: string
   /** True when the adapter knows that no tunnel or proxy is between the two sides. */
   readonly isDirect?: boolean
+  /** The listener's name for the token that the other side has shown. Absent when that token has no name. */
+  readonly tokenName?: string | undefined
   /**
    * Sends one frame. Never throws and never waits. The caller must not change the bytes afterwards.
    *

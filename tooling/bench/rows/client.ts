@@ -129,7 +129,7 @@ async function measureProcessorTime({ forMs }: MeasureOptions): Promise<Finding>
 }
 
 /** Processor time of this process and the other one for a pair, µs. */
-function costOf(pair: Pair, other: Pick<Echo, 'cpuMs'>): (forMs: number) => Promise<number> {
+export function costOf(pair: Pair, other: Pick<Echo, 'cpuMs'>): (forMs: number) => Promise<number> {
   return async (forMs) => {
     const otherBefore = await other.cpuMs()
     const before = process.cpuUsage()

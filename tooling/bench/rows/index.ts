@@ -7,6 +7,7 @@ import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
 import { memoryRows } from './memory.ts'
 import { remoteRows } from './remote.ts'
+import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
 import { turnRows } from './turns.ts'
 
@@ -14,6 +15,7 @@ import { turnRows } from './turns.ts'
 export const rows: readonly Row[] = [
   ...embeddedRows,
   ...clientRows,
+  ...rightsRows,
   ...backedUpRows,
   ...coldRows,
   ...remoteRows,

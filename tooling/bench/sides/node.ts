@@ -1,7 +1,14 @@
-/** A node that clients connect to. */
+/** A node that clients connect to. Argument: an access file, if it shall have one. */
 import { createNode } from '@holdfast/node'
 import { tell } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
-const node = await createNode({ name: 'far', listen: { port: 0 }, clientToken: CLIENT_TOKEN })
+const [, , accessFile] = process.argv
+const rights = accessFile === undefined ? {} : { accessFile }
+const node = await createNode({
+  name: 'far',
+  listen: { port: 0 },
+  clientToken: CLIENT_TOKEN,
+  ...rights,
+})
 tell(node.address)

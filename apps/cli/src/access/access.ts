@@ -15,6 +15,8 @@ export interface Access {
    * The client token. `undefined`: the client looks for the one that a node on this machine left for its user.
    */
   readonly token: string | undefined
+  /** The file that has the token. A command that runs for long reads it again. */
+  readonly tokenFile?: string
   /** The certificate of a private authority, in PEM. */
   readonly ca?: string
 }
@@ -73,6 +75,7 @@ export async function readAccess(
     addresses: readTypedAddresses(address ?? all['HOLDFAST_ADDRESS'] ?? 'localhost'),
     cluster: readPlain(all['HOLDFAST_CLUSTER'] ?? 'holdfast'),
     token: ofFile ?? token?.trim(),
+    ...(path && { tokenFile: path }),
     ...(authority === undefined
       ? {}
       : { ca: await readGivenFile('the certificate of the authority', authority, readPemFile) }),

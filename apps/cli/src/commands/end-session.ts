@@ -10,6 +10,7 @@ import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import { findSessions, isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
+import { assertSeesAllSessions } from './limited-user.ts'
 import { readLocksFlags } from './locks-flags.ts'
 import { whose } from './show.ts'
 import {
@@ -37,6 +38,7 @@ export async function endSession(
 ): Promise<number> {
   assertReason(why)
   const { filter } = readLocksFlags({ session })
+  await assertSeesAllSessions(cluster)
   const taken = await listTaken(() => findLocks(cluster, filter))
   const all = await findSessions(cluster)
   const open = all.find((one) => sessionId(one) === session)

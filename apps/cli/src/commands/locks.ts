@@ -11,6 +11,7 @@ import { cutTable, fitTable } from '../io/fit-table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { whileGranting } from './find-locks.ts'
+import { assertReadable } from './limited-user.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
 import { byResourceAndQueue, LOCK_COLUMNS } from './locks-table.ts'
 import { findMeant, type MeantLock } from './named-lock.ts'
@@ -31,6 +32,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   const { filter, space } = readLocksFlags(flags)
   await using cluster = await openCluster(access)
   if (nodeOf(flags) !== undefined) await awaitMembers(cluster)
+  if (space !== undefined) await assertReadable(cluster, space)
   const named = flags.resource && { names: flags.resource, space: flags.space }
   const meant = named && (await findMeant(cluster, named, terminal))
   const query = { filter: { ...filter, ...(meant && { resource: meant.resource }) }, space }

@@ -12,6 +12,7 @@ import { GAP } from '../io/fit-text.ts'
 import { typedName } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
+import { Readings } from './limited-user.ts'
 import { readResource } from './locks-flags.ts'
 
 /** A lock as the command line names it. */
@@ -39,10 +40,11 @@ export async function findMeant(
   const typed = named.names.filter((name, at) => name !== '>' || at % 2 === 0).join(' > ')
   const isInSpace = ({ space }: ResourceName): boolean =>
     space !== '' && (named.space === undefined || writeName(space) === named.space)
-  const printed = (await findPrinted(cluster, typed)).filter(isInSpace)
+  const readings = new Readings(cluster)
+  const printed = (await findPrinted(cluster, readings, typed)).filter(isInSpace)
   const literal = readLiteral(named, printed.length > 0)
   if (literal === undefined) return theOnly(printed, typed)
-  const [lock] = await findLocks(cluster, { resource: literal }, { most: 1 })
+  const lock = await readings.lockOn(literal)
   if (lock !== undefined) {
     for (const other of printed) offer('There is another lock', other, terminal)
     return meant(lock.resource)
@@ -54,7 +56,8 @@ export async function findMeant(
   for (const other of same.slice(0, OFFERED_MAX)) offer('There is a lock', other, terminal)
   for (const other of slots.slice(0, 1)) offer(semaphore, other, terminal)
   const mayHaveSpace = named.space === undefined && typed.includes('/')
-  return { resource: literal, shown: mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}` }
+  const resource = readings.free(literal, !mayHaveSpace)
+  return { resource, shown: mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}` }
 }
 
 /** A printed resource need not be a good name itself, as `hex:00ff/a` shows. */
@@ -67,10 +70,14 @@ function readLiteral(named: NamedLock, isPrinted: boolean): ResourceAddress | un
   }
 }
 
-async function findPrinted(cluster: Cluster, typed: string): Promise<readonly ResourceName[]> {
+async function findPrinted(
+  cluster: Cluster,
+  readings: Readings,
+  typed: string,
+): Promise<readonly ResourceName[]> {
   const found: ResourceName[] = []
   for (const resource of readingsOf(typed)) {
-    const [lock] = await findLocks(cluster, { resource: addressOf(resource) }, { most: 1 })
+    const lock = await readings.lockOn(addressOf(resource))
     if (lock !== undefined) found.push(lock.resource)
   }
   if (found.length > 0 || !typed.includes(GAP)) return found

@@ -48,6 +48,8 @@ const COLUMNS: readonly Column<SessionReport>[] = [
     widthMin: 14,
     keepsEnd: true,
   },
+  { heading: 'USER', cell: ({ program }) => visible(program.user ?? ''), turn: 7, widthMin: 10 },
+  { heading: 'TOKEN ID', cell: ({ program }) => visible(program.tokenId ?? '') },
   { heading: 'PID', cell: ({ program }) => String(program.pid ?? ''), turn: 6 },
   { heading: 'FROM', cell: ({ program }) => visible(program.from ?? ''), turn: 1 },
   { heading: 'OPEN', cell: ({ forMs }) => formatMillis(forMs), turn: 2 },

@@ -45,6 +45,7 @@ function inWords(known: NodeStatus, use: Use | undefined, paint: Paint): string 
     ...(advice.length === 0 ? [paint.green('All is well.')] : advice),
     `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`,
   ]
+  if (known.limitedUser) lines.push(`User ${known.limitedUser} sees only some locks and programs.`)
   if (use === undefined) return lines.join('\n')
   const { programs, held, waiting } = use
   lines.push(`Programs: ${programs}; locks held: ${held}, waited for: ${waiting}.`)

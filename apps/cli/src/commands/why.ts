@@ -20,6 +20,8 @@ interface Step {
   readonly others: number
   /** False for an orphan, and for a lock whose session has no connection any more. */
   readonly isConnected: boolean
+  /** Present when the session may wait in lockspaces that the user may not read. */
+  readonly isHidden?: true
   readonly waitsFor?: LockReport
 }
 
@@ -44,7 +46,7 @@ async function followFrom(
   locks: readonly LockReport[],
 ): Promise<{ readonly steps: readonly Step[]; readonly isCircle: boolean }> {
   const steps: Step[] = []
-  const sessions = await findSessions(cluster)
+  const [sessions, { limitedUser }] = await Promise.all([findSessions(cluster), cluster.status()])
   const seen = new Set<string>()
   let inTheWay = await firstInTheWay(cluster, locks)
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
@@ -54,14 +56,26 @@ async function followFrom(
     const party = isAhead ? idOf(holder) : session
     if (seen.has(party)) return { steps, isCircle: true }
     seen.add(party)
-    const isConnected = holder.orphan !== true && sessions.some((one) => sessionId(one) === session)
-    const looks = isConnected && !isAhead
+    const state = stateOf(holder, sessions, limitedUser)
+    const looks = state.isConnected && !isAhead
     const ownWait = looks ? await longestWaitOf(cluster, holder, sessions) : undefined
     const waitsFor = isAhead ? holder : ownWait
-    steps.push({ ...inTheWay, isConnected, ...(waitsFor === undefined ? {} : { waitsFor }) })
+    steps.push({ ...inTheWay, ...state, ...(waitsFor === undefined ? {} : { waitsFor }) })
     inTheWay = waitsFor && (await inTheWayOf(cluster, waitsFor))
   }
   return { steps, isCircle: false }
+}
+
+/** A user does not see the sessions of all others, so such a session counts as connected. */
+function stateOf(
+  holder: LockReport,
+  sessions: readonly SessionReport[],
+  limitedUser: string | undefined,
+): Pick<Step, 'isConnected' | 'isHidden'> {
+  if (holder.orphan === true) return { isConnected: false }
+  if (sessions.some((one) => sessionId(one) === sessionId(holder))) return { isConnected: true }
+  const isHidden = limitedUser !== undefined && holder.program?.user === undefined
+  return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
 }
 
 /** The longest wait of the holder's session. A `holdfast run` also waits when a run inside of it does. */
@@ -145,9 +159,10 @@ function waitWords(holder: LockReport, wait: LockReport): string {
   return `  ${who} for ${wait.wanted} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
-function endWords({ holder, isConnected }: Step): readonly string[] {
+function endWords({ holder, isConnected, isHidden }: Step): readonly string[] {
   const { node, session, orphan, resource } = holder
   if (orphan === true) return [`To free it: ${releaseCommand(resource)}`]
+  if (isHidden) return [`  ${whose(holder)} waits for no lock that you may read.`]
   if (!isConnected) {
     const fate = holder.persistent === true ? 'becomes an orphan' : 'is free'
     return [

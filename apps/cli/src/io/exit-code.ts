@@ -17,6 +17,8 @@ export const EXIT = {
   busy: 75,
   /** The lock was lost while the command ran. */
   lost: 76,
+  /** The user of the token lacks the right. */
+  forbidden: 77,
   /** The command could not be started. */
   notExecutable: 126,
   notFound: 127,
@@ -42,6 +44,7 @@ Exit codes:
   75        run: somebody else has the lock (-E changes the number)
             release, end-session: the program still holds a lock
   76        run: the lock was lost while the command ran
+  77        the user of the token may not do that
   126, 127  run: the command cannot be started, or does not exist
   128 + n   ended by signal n
   run passes on the exit code of the command.`

@@ -75,7 +75,19 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   )
   // No order is carried out before the fence has answered, so advice on votes would not help yet.
   const { unfenced } = status
-  return [...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)), ...resume]
+  return [
+    ...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)),
+    ...resume,
+    ...adviceOnAccess(status, paint),
+  ]
+}
+
+function adviceOnAccess({ node, accessDiffers }: NodeStatus, paint: Paint): readonly string[] {
+  if (accessDiffers === undefined) return []
+  return [
+    paint.yellow(`The access file of ${node} differs from that of ${accessDiffers.join(' and ')}.`),
+    'Give each node the same file, and see their logs for a refused one.',
+  ]
 }
 
 function adviceOnFence(unfenced: readonly string[], paint: Paint): readonly string[] {

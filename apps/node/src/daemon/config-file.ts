@@ -1,10 +1,6 @@
-/** Reads the file of settings: JSON as people type it, with comments and with a comma after the last key. */
-import { evaluate, parse, traverse, type ValueNode } from '@humanwhocodes/momoa'
-
-export interface ConfigFile {
-  readonly name: string
-  readonly text: string
-}
+/** Reads the file of settings. */
+import { evaluate, traverse, type ValueNode } from '@humanwhocodes/momoa'
+import { type JsonFile, parseJson } from '../options/json-text.ts'
 
 /** A key of the file, with its value. `place` is for messages. */
 export interface Entry {
@@ -25,11 +21,11 @@ export function plainKey(key: string): string {
 }
 
 /** The entries in the order of the file. `undefined` when the file is no JSON object. */
-export function readEntries(file: ConfigFile, remarks: Remarks): readonly Entry[] | undefined {
-  const body = parseBody(file, remarks)
-  if (body === undefined) return undefined
-  if (body.type !== 'Object') {
-    remarks.faults.push(`the file ${file.name} must hold one JSON object`)
+export function readEntries(file: JsonFile, remarks: Remarks): readonly Entry[] | undefined {
+  const body = parseJson(file)
+  if (typeof body === 'string' || body.type !== 'Object') {
+    const noObject = `the file ${file.name} must hold one JSON object`
+    remarks.faults.push(typeof body === 'string' ? body : noObject)
     return undefined
   }
   const entriesOf = (node: ValueNode): readonly Entry[] =>
@@ -49,18 +45,4 @@ export function readEntries(file: ConfigFile, remarks: Remarks): readonly Entry[
     },
   })
   return entriesOf(body)
-}
-
-function parseBody({ name, text }: ConfigFile, { faults }: Remarks): ValueNode | undefined {
-  try {
-    return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
-  } catch (error) {
-    // The parser's own message may show a token that lacks its quotes.
-    const { line = 1, column = 1 } = error as { line?: number; column?: number }
-    const rules =
-      'keys and texts stand in "straight double quotes", with commas between the entries'
-    const fault = `is no JSON at line ${line}, column ${column}: ${rules}`
-    faults.push(`the file ${name} ${text.trim() === '' ? 'is empty' : fault}`)
-    return undefined
-  }
 }

@@ -36,9 +36,15 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
   const renew = (): void => {
     void starting.then((started) => started && renewCertificates(started, settings, log))
   }
+  const reload = (): void => {
+    // The log has the result of reading the access file.
+    void starting.then((started) => started?.reloadAccess()).catch(() => undefined)
+    if (settings.tlsCert !== undefined || settings.accessFile === undefined) renew()
+  }
   // In a terminal SIGHUP says that the window was closed. Elsewhere it is the "reload" of a service manager.
-  const isHangUp = settings.tlsCert === undefined && (process.stdout.isTTY || process.stderr.isTTY)
-  const stop = stopOrders(endWithStdin, isHangUp ? undefined : renew)
+  const hasFiles = (settings.tlsCert ?? settings.accessFile) !== undefined
+  const isHangUp = !hasFiles && (process.stdout.isTTY || process.stderr.isTTY)
+  const stop = stopOrders(endWithStdin, isHangUp ? undefined : reload)
   const unwatch = watchCertificates(settings, renew)
   let leaveTimer: NodeJS.Timeout | undefined
   const starting = startNode(settings, log, () => leaveTimer?.refresh())
@@ -174,6 +180,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     peerToken: await tokenOf('peerToken', settings),
     spareClientToken: settings.spareClientToken,
     sparePeerToken: settings.sparePeerToken,
+    accessFile: settings.accessFile,
     tls: await tlsOf(settings),
   })
 }

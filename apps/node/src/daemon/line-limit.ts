@@ -2,8 +2,9 @@ import type { Millis } from '@holdfast/primitives'
 
 /** How many lines of one event the log gets in each minute. Further ones are only counted. */
 const LINES_MAX = 20
-/** An operator looks for one certain session, so only a flood of them is cut. */
-const SESSION_LINES_MAX = 10_000
+/** An operator looks for one certain session, refusal or action, so only a flood of them is cut. */
+const SOUGHT = /^(session-|operator-action|forbidden|access-)/
+const SOUGHT_LINES_MAX = 10_000
 const MINUTE_MS: Millis = 60_000
 
 interface Lines {
@@ -31,7 +32,7 @@ export class LineLimit {
     this.#lines.set(event, lines)
     // Each other line counts by itself, so it gets a key that is new.
     const key = isRecurring ? line : lines.written.size
-    const most = event.startsWith('session-') ? SESSION_LINES_MAX : LINES_MAX
+    const most = SOUGHT.test(event) ? SOUGHT_LINES_MAX : LINES_MAX
     if (lines.written.has(key) || lines.written.size >= most) {
       lines.leftOut += 1
       return false

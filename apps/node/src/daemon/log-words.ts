@@ -24,6 +24,14 @@ const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
 
 const at = (from: string | undefined): string => (from === undefined ? '' : ` at ${from}`)
 
+const asUser = ({
+  user,
+  tokenId,
+}: {
+  readonly user?: string
+  readonly tokenId?: string
+}): string => (user === undefined ? '' : ` as user ${user} (token ${tokenId})`)
+
 const endings: Readonly<Record<string, string>> = {
   asked: 'the client closed it',
   gone: 'its connection ended',
@@ -100,13 +108,25 @@ const words: WordsByKind = {
     ({ nodes }) => `hears that ${nodes.join(' and ')} cannot reach each other`,
   ),
   'session-opened': info(
-    ({ session, client, from }) => `opens session ${session} for ${client}${at(from)}`,
+    (event) =>
+      `opens session ${event.session} for ${event.client}${at(event.from)}${asUser(event)}`,
   ),
   'session-ended': info(
     ({ session, client, forMs, reason, detail }) =>
       `ends session ${session} of ${client} after ${seconds(forMs)}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`,
   ),
   revoked: warn(({ target, program, detail }) => `takes ${target} from ${program}, ${detail}`),
+  'access-read': info(({ file, users }) => `has read its access file ${file} (users: ${users})`),
+  'access-refused': error(({ reason }) => `keeps its old rights: ${reason}`),
+  'access-exposed': recurring(
+    warn(
+      ({ file }) => `finds that every user can read or change ${file}; to help: chmod o-rw ${file}`,
+    ),
+  ),
+  forbidden: recurring(warn(({ call, reason }) => `forbids a call ${call}: ${reason}`)),
+  'operator-action': info(
+    (event) => `is asked by a client${at(event.from)}${asUser(event)}: ${event.action}`,
+  ),
   'client-turned-away': recurring(warn(({ client, reason }) => `turns ${client} away: ${reason}`)),
   'memory-short': warn(
     ({ usedMiB, ofMiB }) =>

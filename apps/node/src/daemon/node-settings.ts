@@ -44,6 +44,8 @@ interface TokenSettings {
   readonly peerTokenFile?: string
   readonly spareClientToken?: string
   readonly sparePeerToken?: string
+  /** The node reads this file at its start, when it changes, and at each SIGHUP. */
+  readonly accessFile?: string
 }
 
 /** The node reads these files at its start, when they change, and at each SIGHUP. */

@@ -180,6 +180,11 @@ export const settings: readonly Setting[] = [
     ...secret,
   },
   {
+    key: 'accessFile',
+    about: 'a JSON file with users, their tokens and their rights; see holdfast add-user',
+    ...path('a file'),
+  },
+  {
     key: 'tlsCert',
     about: 'the file of the TLS certificate, PEM',
     ...path('a file'),

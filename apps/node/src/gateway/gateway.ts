@@ -3,7 +3,7 @@ import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@h
 import { createCallReader, createEventWriter } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask, setTimeout } from '@holdfast/transport/timers'
-import type { FrontDesk } from './front-desk.ts'
+import type { ClientDesk } from './front-desk.ts'
 import { type Pausable, pausable } from './pausable.ts'
 import { type SessionNews, SessionWatch } from './session-news.ts'
 import { type Reader, UnreadAnswers, type UnreadLimits } from './unread.ts'
@@ -24,12 +24,14 @@ export const GATEWAY_LIMITS: GatewayLimits = {
 }
 
 export interface GatewayOptions {
-  readonly desk: FrontDesk
+  readonly desk: ClientDesk
   readonly frameBytesMax: number
   readonly limits: GatewayLimits
   /** Called when the node has closed a channel, with the client and the reason. */
   readonly onTurnedAway: (client: string, reason: string) => void
   readonly onSession: (news: SessionNews) => void
+  /** With an access file: replaces these options for a channel, so that its user's rights apply. */
+  readonly forUser?: ((channel: Channel) => Pick<GatewayOptions, 'desk' | 'onSession'>) | undefined
 }
 
 /** How long the client may take to close a channel after the end of its session, in ms. */
@@ -51,7 +53,8 @@ export function createGateway(options: GatewayOptions): Gateway {
         options.onTurnedAway(channel.remote.node, reason)
         return
       }
-      const client: ClientChannel = new ClientChannel(channel, options, {
+      const own = { ...options, ...options.forUser?.(channel) }
+      const client: ClientChannel = new ClientChannel(channel, own, {
         onSent: () => unread.note(client, open.size),
         onEnd() {
           unread.forget(client)

@@ -24,6 +24,9 @@ interface SessionProgram {
   readonly client: string
   /** The address of its connection. Absent when the transport does not know it. */
   readonly from?: string
+  /** With an access file: the user, and the id of the token that the client has shown. */
+  readonly user?: string
+  readonly tokenId?: string
 }
 
 /** Reports the opening of a channel's session, and its end, once each. */

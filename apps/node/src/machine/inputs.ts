@@ -61,10 +61,23 @@ export type NodeInput =
       readonly label: string
       /** The address of the connection. */
       readonly from?: string
+      /** With an access file: who has opened the session. */
+      readonly login?: { readonly user: string; readonly tokenId: string }
       /** True for a program in the node's own process, which cannot reach a later start. */
       readonly isEmbedded?: boolean
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
+  /** All sessions of this user may have so many locks together. */
+  | {
+      readonly kind: 'session-quota'
+      readonly session: SessionNumber
+      readonly user: string
+      readonly locksMax: number
+    }
+  /** Takes a session from its program, as an operator can. `detail` has the reason. */
+  | { readonly kind: 'session-revoked'; readonly session: SessionNumber; readonly detail: string }
+  /** The node has read its access file. Files with the same users have the same digest. */
+  | { readonly kind: 'access-read'; readonly digest: string }
   /** The node has ended the connection of a session, and the program may live on. */
   | { readonly kind: 'session-abandoned'; readonly session: SessionNumber }
   /** The connection of a session has ended, so its program is gone. */

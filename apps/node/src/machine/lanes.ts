@@ -14,6 +14,8 @@ export const nodeLanes: LaneRules<NodeInput> = {
     switch (input.kind) {
       case 'session-call':
       case 'session-opened':
+      case 'session-quota':
+      case 'session-revoked':
       case 'session-gone':
         return input.session
       default:

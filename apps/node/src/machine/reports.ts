@@ -47,6 +47,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const isInactive = status.activeEpoch < status.epoch
   const ghosts = source.hasFence && isInactive ? status.ghosts : []
   const unfenced = [...new Set(ghosts.map(({ node }) => node))]
+  const accessDiffers = releases.withOtherAccess(view)
   return {
     node: self,
     ...(release === undefined ? {} : { release }),
@@ -67,6 +68,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
     },
     missing,
     ...(unfenced.length === 0 ? {} : { unfenced }),
+    ...(accessDiffers.length === 0 ? {} : { accessDiffers }),
     ...(trouble === undefined ? {} : { trouble }),
   }
 }

@@ -96,6 +96,9 @@ function peerFaults(options: NodeOptions): readonly string[] {
 function tokenFaults(options: NodeOptions): readonly string[] {
   const { peerToken, sparePeerToken, clientToken, spareClientToken } = options
   const faults: string[] = []
+  if (options.accessFile !== undefined && options.transport !== undefined) {
+    faults.push('accessFile: a transport of your own cannot tell the users apart; leave one out')
+  }
   const [ofPeers, ofClients] = [
     { peerToken, sparePeerToken },
     { clientToken, spareClientToken },

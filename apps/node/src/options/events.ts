@@ -4,6 +4,13 @@ import type { PeerNews } from '../gateway/peer-news.ts'
 import type { SessionNews } from '../gateway/session-news.ts'
 import type { NodeFact } from '../machine/index.ts'
 
+/** Who has made a call: the user, the id of the token, and the address of the connection. */
+interface Actor {
+  readonly user: string
+  readonly tokenId: string
+  readonly from?: string
+}
+
 /**
  * An event of a node, for the program around it and for logs. No part of the node depends on a reader of
  * events.
@@ -35,6 +42,21 @@ export type NodeEvent =
   /** A client on a connection has opened a session, or its session has ended. */
   | SessionNews
   | { readonly kind: 'client-turned-away'; readonly client: string; readonly reason: string }
+  /** The node has read its access file, and the rights in it apply. */
+  | { readonly kind: 'access-read'; readonly file: string; readonly users: number }
+  /** The access file cannot be read, or has a fault. The old rights stay. */
+  | { readonly kind: 'access-refused'; readonly reason: string }
+  /** Every user of the machine can read or change the access file. */
+  | { readonly kind: 'access-exposed'; readonly file: string }
+  /** The node has refused a call, because its user lacks the right. */
+  | ({
+      readonly kind: 'forbidden'
+      readonly call: string
+      readonly lockspace?: string
+      readonly reason: string
+    } & Actor)
+  /** With an access file: a user asks for a revocation, a purge or a change of the cluster, and has the right. */
+  | ({ readonly kind: 'operator-action'; readonly action: string } & Actor)
   /**
    * Programs of the same user cannot find the client token by themselves, so they need the token as an option.
    */

@@ -85,6 +85,7 @@ export const optionFields: Fields<NodeOptions> = {
   peerToken: token,
   spareClientToken: token,
   sparePeerToken: token,
+  accessFile: text,
   tls: tlsSchema,
   timing: z
     .union([timingName, each(TIMINGS.default, amount)])

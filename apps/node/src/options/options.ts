@@ -72,6 +72,11 @@ export interface NodeCredentials {
   readonly spareClientToken?: string
   /** The same for `peerToken`. The node shows only `peerToken` to others. */
   readonly sparePeerToken?: string
+  /**
+   * The path of a JSON file with users, their tokens and their rights. The node reads it again when it changes. The client
+   * token and `node.connect()` keep all rights. Not possible with `transport`. Default: none.
+   */
+  readonly accessFile?: string
   /** The certificates, in PEM form. Required to listen on any other address than loopback. */
   readonly tls?: NodeTls
 }

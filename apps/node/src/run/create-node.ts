@@ -16,6 +16,7 @@ import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
+import type { Access } from '../rights/access.ts'
 import { beginStart, type Start, type StartEnd } from './start.ts'
 import { renewTls, type StartOptions } from './way-in.ts'
 
@@ -44,6 +45,11 @@ export interface Node extends AsyncDisposable {
    * and then keeps the old ones.
    */
   renewTls(tls: NodeTls): Promise<void>
+  /**
+   * Reads `accessFile` now, instead of within a second. Rejects with `NodeError` (`bad-options`), and then keeps the old
+   * rights. Does nothing without that option.
+   */
+  reloadAccess(): Promise<void>
   /** Stops this node at once, like a crash, but notifies its sessions. Idempotent. */
   close(): Promise<void>
   /** Resolves when the node has ended for good: after `leave`, `close` or a fatal fault. */
@@ -62,12 +68,14 @@ export async function createNode(options: NodeOptions): Promise<Node> {
   checkNodeVersion(process.versions.node)
   checkOptions(options)
   const store = await openRecordStore(options.dataDir)
+  let access: Access | undefined
   try {
     const clientToken = options.clientToken ?? (await ensureClientToken(options.dataDir))
+    access = await openAccess({ ...options, clientToken })
     const limits = { locksMax: locksForHeap(), ...defined(options.limits ?? {}) }
     const { clientsMax } = admissionLimits()
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
-    const node = new RunningNode({ ...withTally(options), limits, clientToken }, store)
+    const node = new RunningNode({ ...withTally(options), limits, clientToken, access }, store)
     await node.openHttp()
     await node.begin().catch(async (error: unknown) => {
       await node.closeHttp()
@@ -75,9 +83,17 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     })
     return node
   } catch (error) {
+    access?.close()
     await store.close()
     throw error
   }
+}
+
+/** A node without the file does not load the code for rights. */
+async function openAccess(options: NodeOptions): Promise<Access | undefined> {
+  if (options.accessFile === undefined) return undefined
+  const rights = await import('../rights/access.ts')
+  return await rights.Access.open(options.accessFile, options)
 }
 
 /** Without the option `http` the node counts nothing for metrics. */
@@ -111,6 +127,7 @@ class RunningNode implements Node {
     this.name = options.name
     this.#options = options
     this.#store = store
+    void this.stopped.then(() => options.access?.close())
   }
 
   get address(): string {
@@ -174,6 +191,10 @@ class RunningNode implements Node {
     checkTls(tls)
     renewTls((await this.#running()).transport, tls)
     this.#options = { ...this.#options, tls }
+  }
+
+  async reloadAccess(): Promise<void> {
+    await this.#options.access?.reload()
   }
 
   async leave({ permanent = false } = {}): Promise<void> {

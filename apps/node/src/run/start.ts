@@ -141,6 +141,12 @@ export class Start {
       limits: { ...GATEWAY_LIMITS, allUnreadMax: memoryForUnread(), ...options.limits },
       onTurnedAway: (client, reason) => this.#tell({ kind: 'client-turned-away', client, reason }),
       onSession: (news) => this.#tell(news),
+      forUser: options.access?.guard({
+        desk: this.desk,
+        put: (input) => this.put(input),
+        engine: () => this.#machine?.engine,
+        tell: (event) => this.#tell(event),
+      }),
     })
     const { frameBytesMax } = transport.limits
     const codec = createPacketCodec({ limits: { frameBytesMax }, hot: hotMessages })
@@ -211,6 +217,7 @@ export class Start {
       clockJumped: () => ({ kind: 'clock-jumped' }),
       lanes: { ...nodeLanes, hasRoom: (lane) => this.#hasRoom(lane) },
     })
+    if (options.access) this.put({ kind: 'access-read', digest: options.access.users.digest })
     this.#endMemoryWatch = watchMemory({
       put: (input) => this.put(input),
       tell: (event) => this.#tell(event),

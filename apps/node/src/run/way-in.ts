@@ -10,13 +10,18 @@ import { randomToken } from '../host/client-token.ts'
 import type { Tally } from '../http/tally.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeOptions, NodeTls } from '../options/options.ts'
+import type { Access } from '../rights/access.ts'
 
-export type StartOptions = NodeOptions & { readonly clientToken: string; readonly tally?: Tally }
+export type StartOptions = NodeOptions & {
+  readonly clientToken: string
+  readonly tally?: Tally
+  readonly access?: Access | undefined
+}
 
 /** The WebSocket transport, with the address and the secrets of the options. */
 export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
   const { host = '127.0.0.1', port = 7400 } = options.listen ?? {}
-  const { peerToken, clientToken, tls, advertise, onEvent } = options
+  const { peerToken, clientToken, tls, advertise, access, onEvent } = options
   return webSocketTransport({
     identity,
     listen: { host, port },
@@ -26,6 +31,7 @@ export function defaultTransport(options: StartOptions, identity: PeerIdentity):
       client: clientToken,
       sparePeer: options.sparePeerToken,
       spareClient: options.spareClientToken,
+      namedClients: access && (() => access.users.tokenNames),
     },
     ...(tls === undefined ? {} : { tls }),
     ...(advertise === undefined ? {} : { advertise }),

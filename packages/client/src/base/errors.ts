@@ -180,7 +180,7 @@ export class LockCancelledError extends LockError {
   }
 }
 
-/** The session or its node has as many locks as it may have. Unlock some. */
+/** The session, its user or its node has as many locks as it may have. Unlock some. */
 export class LockQuotaError extends LockError {
   override readonly name = 'LockQuotaError'
   readonly code = 'lock-quota'
@@ -294,6 +294,27 @@ export class CallRefusedError extends Error {
   static is(value: unknown): value is CallRefusedError {
     return hasCode(value, 'call-refused')
   }
+}
+
+/**
+ * The user of the token lacks the right to this call. The message names the user and the lockspace. The session and its
+ * locks stay.
+ */
+export class ForbiddenError extends Error {
+  override readonly name = 'ForbiddenError'
+  readonly code = 'forbidden'
+
+  /** True for a `ForbiddenError`, even when two copies of this package are loaded. */
+  static is(value: unknown): value is ForbiddenError {
+    return hasCode(value, 'forbidden')
+  }
+}
+
+/** The error for the node's refusal of a call that names no lock. */
+export function callError(call: PlainCall['kind'], reason: string, code?: RefusalCode): Error {
+  return code === 'forbidden'
+    ? new ForbiddenError(reason)
+    : new CallRefusedError(call, reason, code)
 }
 
 /**

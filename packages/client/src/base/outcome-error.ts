@@ -1,5 +1,6 @@
 import type { Outcome, RefusalCode, SessionEnd } from '@holdfast/session'
 import {
+  ForbiddenError,
   LockCancelledError,
   LockDeadlockError,
   LockDeniedError,
@@ -56,6 +57,7 @@ export function outcomeError(
 }
 
 function refusal(subject: LockSubject, reason: string, code: RefusalCode | undefined): Error {
+  if (code === 'forbidden') return new ForbiddenError(reason)
   if (code === 'quota') return new LockQuotaError(subject, reason)
   if (code === 'children') return new LockHasChildrenError(subject, reason)
   return new LockRefusedError(subject, reason)

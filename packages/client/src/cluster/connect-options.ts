@@ -12,6 +12,7 @@ import { isClientLimits } from '@holdfast/session'
 import type { TlsSettings } from '@holdfast/transport-ws'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'
+import type { TokenSource } from '../connection/fresh-token.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
@@ -35,11 +36,16 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
   readonly follow?: boolean
 }
 
+const isTokenSource: Check<TokenSource> = worded(
+  'a text, or a function that returns one',
+  (value) => typeof value === 'string' || typeof value === 'function',
+)
+
 export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
   {},
   {
     cluster: option.text,
-    token: secret(option.text),
+    token: secret(isTokenSource),
     order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
     tls: secret(isShape<TlsSettings>({}, { cert: option.pem, key: option.pem, ca: option.pem })),
     patienceMs: option.millis,

@@ -18,15 +18,16 @@ import { growingPauseMs } from '../base/retry.ts'
 import { TaskQueue } from '../base/task-queue.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
+import { freshToken, type TokenSource } from './fresh-token.ts'
 
 export interface DialOptions {
   /** The name of the cluster. Default `holdfast`. */
   readonly cluster?: string
   /**
    * The token that the nodes expect of clients. Default, on loopback only: the token that a node of the same
-   * user left.
+   * user left. The client calls a function before each attempt to connect, so that the token may change.
    */
-  readonly token?: string
+  readonly token?: TokenSource
   /** The order in which several addresses are tried: as given, or shuffled. Default `given`. */
   readonly order?: 'given' | 'random'
   /** The authority of the nodes, if it is a private one, and a certificate of this program. */
@@ -65,8 +66,9 @@ export function createPortOpener(
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
 ) => Promise<SessionPort> {
+  const { token: source, ...fixed } = options
   const dialing = {
-    ...options,
+    ...fixed,
     cluster: options.cluster ?? 'holdfast',
   }
   const { patienceMs = PATIENCE_MS } = options
@@ -80,10 +82,11 @@ export function createPortOpener(
       ...inOrder.filter((one) => known.has(one)),
     ]
     const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
-    const { port, at } = await dialUntilPatienceEnds(
-      () => dial(inOrder, { ...dialing, tokens }, signal),
-      patience,
-    )
+    const { port, at } = await dialUntilPatienceEnds(async () => {
+      const token = typeof source === 'function' ? await freshToken(source, signal) : source
+      const mayChange = typeof source === 'function' && hasConnected
+      return await dial(inOrder, { ...dialing, token, mayChange, tokens }, signal)
+    }, patience)
     hasConnected = true
     inOrder = [...inOrder.slice(at + 1), ...inOrder.slice(0, at + 1)]
     return port
@@ -103,9 +106,12 @@ function dialQueueOf(address: string): TaskQueue {
   return queue
 }
 
-export interface Dialing extends DialOptions {
+export interface Dialing extends Omit<DialOptions, 'token'> {
   readonly cluster: string
-  /** The tokens of single addresses. */
+  readonly token?: string | undefined
+  /** True when the next dial may have another token. */
+  readonly mayChange?: boolean
+  /** The addresses that a node has named. Their tokens count when the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
 }
 
@@ -190,13 +196,13 @@ export const dialOnce: Dial = async (addresses, dialing, signal) => {
 
 async function dialOne(
   address: string,
-  { cluster, token: forAll, tokens, tls, outliveMs }: Dialing,
+  dialing: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
+  const { cluster, token: forAll, tokens, tls, outliveMs } = dialing
   const wrong = mistakeIn(address, cluster)
   if (wrong !== undefined) return finalFailure(address, wrong)
-  const given = tokens.get(address) ?? forAll?.trim()
-  const token = given ?? (await readLoopbackToken(address))
+  const token = forAll?.trim() ?? tokens.get(address) ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
     return finalFailure(
@@ -224,17 +230,21 @@ async function dialOne(
     await transport.close()
     if (signal?.aborted === true) throw signal.reason
     if (!TransportError.is(error)) throw error
-    const detail = error.message + adviceOn(error, cluster)
-    // A killed node leaves its old token behind, until the next node writes a new one.
-    const mayBeOldToken = given === undefined && error.code === 'refused'
-    // An address that a node has named is only a guess, and must not end the wait for the given ones.
-    const isGuess = tokens.has(address)
-    return {
-      address,
-      code: error.code,
-      detail,
-      mayPass: mayBeOldToken || isGuess || mayPass(error),
-    }
+    return attemptOf(error, address, dialing)
+  }
+}
+
+function attemptOf(error: TransportError, address: string, dialing: Dialing): ConnectAttempt {
+  const { cluster, token, tokens, mayChange = false } = dialing
+  // A killed node leaves its old token behind, until the next node writes a new one.
+  const mayBeOldToken = (token === undefined || mayChange) && error.code === 'refused'
+  // An address that a node has named is only a guess, and must not end the wait for the given ones.
+  const isGuess = tokens.has(address)
+  return {
+    address,
+    code: error.code,
+    detail: error.message + adviceOn(error, cluster),
+    mayPass: mayBeOldToken || isGuess || mayPass(error),
   }
 }
 

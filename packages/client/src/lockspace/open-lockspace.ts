@@ -4,7 +4,12 @@ import { type SpaceAttributes, textOfName } from '@holdfast/session'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
-import { CallRefusedError, LockspaceLeftError, SessionClosedError } from '../base/errors.ts'
+import {
+  CallRefusedError,
+  ForbiddenError,
+  LockspaceLeftError,
+  SessionClosedError,
+} from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'
 import { inContext, runCallbackSafely } from '../base/tell-callback.ts'
 import type { ReopenableSpace } from '../keeper/open-spaces.ts'
@@ -170,7 +175,7 @@ class SpaceKeeper implements ReopenableSpace {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isLeft) await this.#leaveIn(session, {})
     } catch (error) {
-      if (!CallRefusedError.is(error)) throw error
+      if (!CallRefusedError.is(error) && !ForbiddenError.is(error)) throw error
       if (this.#isLeft) return
       // The first session still has the lockspace. A second session without it could not take over.
       if (session === this.keeper.second) return session.close()

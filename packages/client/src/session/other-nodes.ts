@@ -43,7 +43,7 @@ export function createOtherNodes(given: string, options: FollowOptions): OtherNo
     const token = options.token ?? (await readLoopbackToken(address))
     if (token === undefined) throw new Error(`there is no token for ${address}`)
     if (!tokens.has(address)) await tryOut(address, { ...options, token }, signal)
-    tokens.set(address, token)
+    tokens.set(address, typeof token === 'string' ? token : '')
   }
   return {
     tokens,

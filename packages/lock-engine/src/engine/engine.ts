@@ -59,7 +59,9 @@ import {
   type EngineLockReport,
   type HeldReport,
   heldReports,
+  type LockPlace,
   lockReports,
+  placeOf,
   type SessionCounts,
 } from '../inspect/reports.ts'
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
@@ -122,6 +124,7 @@ class Engine implements LockEngine {
     // A session may open while the node must not act, or during a step of recovery. That changes no lock.
     if (input.kind === 'session-opened') tables.holders.openSession(input.session, input.label)
     else if (input.kind === 'session-ticket') tables.holders.setTicket(input.session, input.ticket)
+    else if (input.kind === 'session-quota') tables.holders.registry.quotas.set(input)
     else {
       invariant(!this.#steps.isPaused, 'the engine gets no input during a step of recovery') // S1
       tables.masters.runDuePasses()
@@ -306,6 +309,10 @@ class Engine implements LockEngine {
 
   countsOf(session: number): SessionCounts {
     return countsOf(this.#tables.holders.registry.sessions.get(session))
+  }
+
+  placeOf(session: number, lock: number): LockPlace | undefined {
+    return placeOf(this.#tables.holders.registry.sessions.get(session), lock)
   }
 
   subtreeOf(session: number, lock: number): readonly number[] {

@@ -2,8 +2,9 @@
 
 import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import type { SearchFact } from '../deadlock/deadlock-search.ts'
+import type { SessionQuota } from '../holder/quotas.ts'
 import type { Census } from '../inspect/census.ts'
-import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
+import type { EngineLockReport, HeldReport, LockPlace, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall } from '../model/messages.ts'
 import type { GivenView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
@@ -22,6 +23,8 @@ export type EngineInput =
       readonly session: number
       readonly ticket?: string | undefined
     }
+  /** Limits the locks of all sessions of one user together. The last `locksMax` of a user counts. */
+  | ({ readonly kind: 'session-quota' } & SessionQuota)
   | { readonly kind: 'call'; readonly session: number; readonly call: EngineCall }
   /** The session has ended. The engine frees its locks, and sends it no more events. */
   | { readonly kind: 'session-closed'; readonly session: number }
@@ -161,6 +164,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   knows(session: number): boolean
   /** How many locks a session has been granted, without backups, and how many new ones it waits for. */
   countsOf(session: number): SessionCounts
+  /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
+  placeOf(session: number, lock: number): LockPlace | undefined
   /**
    * A lock of a session and the locks below it, by the session's own numbers. Empty when the session has no such
    * lock.

@@ -4,6 +4,7 @@ import type { ResourceKey } from '../model/resource-key.ts'
 import { SmallSet } from '../services/small-set.ts'
 import { KnownMasters } from './known-masters.ts'
 import type { HeldLock, KnownTree } from './lock.ts'
+import { type Quota, Quotas } from './quotas.ts'
 
 export interface SessionLocks {
   readonly label: string
@@ -14,6 +15,7 @@ export interface SessionLocks {
   readonly locks: BusyMap<number, HeldLock>
   /** Only `LoneIndex` changes this map, and `loneCount`. */
   readonly lone: NumberMap<LoneLock>
+  quota?: Quota
   /** Another session must show this ticket to continue this one. */
   ticket?: string | undefined
   /** True when another session continues this one. Then this session can make no more calls. */
@@ -34,6 +36,7 @@ export class LockRegistry {
   readonly leftBehind: Map<number, number> = new Map()
   /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
   readonly adoptedEarly: Set<HeldLock> = new Set()
+  readonly quotas: Quotas = new Quotas(this)
   loneCount = 0
   readonly #byOwner = new Map<string, Set<HeldLock>>()
   readonly #knownMasters: KnownMasters

@@ -33,7 +33,7 @@ export type Outcome =
 
 /** Reasons of refusals, for programs. */
 export type RefusalCode =
-  /** The session, or the node, has as many locks as it may have. */
+  /** The session, its user or the node has as many locks as it may have. */
   | 'quota'
   /** The lock has locks below it. */
   | 'children'
@@ -41,6 +41,8 @@ export type RefusalCode =
   | 'leaving'
   /** The view has changed since the query began. The same query may succeed now. */
   | 'changed'
+  /** The user of the session lacks the right to this call. */
+  | 'forbidden'
 
 type Refusal = Extract<EngineEvent, { readonly kind: 'completion' | 'refused' }>
 

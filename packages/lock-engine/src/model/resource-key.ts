@@ -118,14 +118,18 @@ function isByteText(text: string): boolean {
   return true
 }
 
-/** A key for people: `orders/a`, and `orders/a > b` below it. Bytes that do not print are escaped. */
+/**
+ * A key for people: `orders/a`, and `orders/a > b` below it. Bytes that do not print are escaped.
+ * So are slashes in the lockspace, because a node reads its name from this text to decide who may see it.
+ */
 export function showKey(key: ResourceKey): string {
-  const [space = '', root = '', ...below] = namesIn(key).map(showName)
-  return [`${space}/${root}`, ...below].join(' > ')
+  const [space = '', ...names] = namesIn(key)
+  const path = names.map((name) => escaped(name, /[^\x20-\x7e]/g)).join(' > ')
+  return `${escaped(space, /[^\x20-\x7e]|[/\\]/g)}/${path}`
 }
 
-function showName(name: string): string {
-  return name.replaceAll(/[^\x20-\x7e]/g, (byte) => {
+function escaped(name: string, bytes: RegExp): string {
+  return name.replaceAll(bytes, (byte) => {
     return `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`
   })
 }

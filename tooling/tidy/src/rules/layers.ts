@@ -29,7 +29,16 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['cluster'],
     ['recipes', 'web-locks', 'deprecated-subpaths'],
   ],
-  'apps/node/src': [['machine'], ['gateway'], ['options'], ['host'], ['http'], ['run'], ['daemon']],
+  'apps/node/src': [
+    ['machine'],
+    ['gateway'],
+    ['options'],
+    ['host'],
+    ['rights'],
+    ['http'],
+    ['run'],
+    ['daemon'],
+  ],
   'apps/cli/src': [['io'], ['access', 'processes'], ['shell', 'story'], ['commands']],
   'tooling/swarm/src': [
     ['base'],

@@ -49,6 +49,6 @@ export function withPrograms(lock: LockReport, programs: ReadonlyMap<string, Pro
 }
 
 /** Copies only the known fields of a program. A later release may have sent more. */
-export function knownFieldsOf({ name, host, pid, from }: Program): Program {
-  return defined<Program>({ name, host, pid, from })
+export function knownFieldsOf({ name, host, pid, from, user, tokenId }: Program): Program {
+  return defined<Program>({ name, host, pid, from, user, tokenId })
 }

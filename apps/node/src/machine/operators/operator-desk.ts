@@ -18,7 +18,7 @@ import {
   type SessionReport,
   wordsOfProgram,
 } from '@holdfast/session'
-import type { SessionNumber } from '../inputs.ts'
+import type { NodeInput, SessionNumber } from '../inputs.ts'
 import type { Outbox } from '../outbox.ts'
 import { lockReports } from '../reports.ts'
 import type { Revocation } from '../sessions/revocations.ts'
@@ -38,6 +38,10 @@ import { Releases } from './releases.ts'
 
 type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
+type AccessInput = Extract<
+  NodeInput,
+  { readonly kind: 'session-quota' | 'session-revoked' | 'access-read' }
+>
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
 /** The parts of the node that the desk uses. */
@@ -94,6 +98,13 @@ export class OperatorDesk {
   order(session: SessionNumber, order: SessionOrder, now: Instant): void {
     if (order.kind === 'order') this.#context.orders.pass(session, order, now)
     else this.#revoke(session, order, now)
+  }
+
+  /** Takes what an operator has changed in the access file. */
+  takeAccess(input: AccessInput, now: Instant): void {
+    if (input.kind === 'session-quota') this.#context.engine.handle(input, now)
+    else if (input.kind === 'session-revoked') this.#revokeHere({ ...input, kind: 'revoke' }, now)
+    else this.releases.setAccess(input.digest, this.#context.view(), now)
   }
 
   /** Answers with the sessions of one member, and with the cursor of the next page. */
@@ -198,7 +209,8 @@ export class OperatorDesk {
 
   #nameOf(session: SessionNumber): string {
     const program = this.#context.desk.programOf(session)
-    return program === undefined ? 'somebody' : wordsOfProgram(program)
+    if (program === undefined) return 'somebody'
+    return wordsOfProgram(program) + (program.user === undefined ? '' : ` as user ${program.user}`)
   }
 
   // --- orphans of nodes that leave -------------------------------------------------------------------

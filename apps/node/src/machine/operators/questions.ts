@@ -38,8 +38,13 @@ export type Question =
       readonly isFirst: boolean
       readonly programs: readonly SessionProgram[]
     }
-  /** The asker names its release, and the view that admitted it. It needs no answer. */
-  | { readonly kind: 'release'; readonly release: string; readonly joined: Epoch }
+  /** The asker names its release, the view that admitted it, and the digest of its access file. It needs no answer. */
+  | {
+      readonly kind: 'release'
+      readonly release: string
+      readonly joined: Epoch
+      readonly access?: string
+    }
   /** Revokes a session, or one of its locks. */
   | {
       readonly kind: 'revoke'
@@ -148,7 +153,7 @@ const isWords = isText(2_048)
 
 export const isProgram: Check<Program> = hasShape<Program>(
   { name: isText(64) },
-  { host: isText(64), pid: number, from: isText(64) },
+  { host: isText(64), pid: number, from: isText(64), user: isText(64), tokenId: isText(64) },
 )
 
 const sessionProgram = { session: number, program: isProgram }
@@ -158,7 +163,7 @@ const isQuestion = isOpenUnion<Question>({
   programs: [{ sessions: isListOf(number, SESSIONS_PER_MESSAGE) }, {}],
   sessions: [{ after: number }, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
-  release: [{ release: isText(64), joined: number }, {}],
+  release: [{ release: isText(64), joined: number }, { access: isText(64) }],
   revoke: [{ session: number, detail: isWords }, { lock: number }],
 })
 

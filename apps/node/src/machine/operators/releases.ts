@@ -1,6 +1,6 @@
 /**
  * The release of each member, so that an operator sees how far an upgrade has come. A node sends its release once to each
- * process that is new to it.
+ * process that is new to it. The same notice has the digest of its access file, and goes to all again when that changes.
  */
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
@@ -15,6 +15,7 @@ export class Releases {
   readonly #notices = new Map<NodeId, ReleaseNotice>()
   /** The members that were admitted up to this view know the release of this node. */
   #informedUpTo: Epoch = 0
+  #access: { readonly access?: string } = {}
 
   constructor(self: NodeName, own: string | undefined, questions: Questions) {
     this.#self = self
@@ -28,9 +29,25 @@ export class Releases {
     for (const member of members) {
       if (this.own === undefined || member.node === this.#self) continue
       if (member.joined <= this.#informedUpTo) continue
-      this.#questions.tell(member.id, { kind: 'release', release: this.own, joined }, now)
+      const notice = { release: this.own, joined, ...this.#access }
+      this.#questions.tell(member.id, { kind: 'release', ...notice }, now)
     }
     this.#informedUpTo = epoch
+  }
+
+  setAccess(access: string, view: View | undefined, now: Instant): void {
+    const hasLinks = view?.epoch === this.#informedUpTo
+    this.#access = { access }
+    this.#informedUpTo = 0
+    if (hasLinks) this.tell(view, now)
+  }
+
+  /** The members that have told of another access file than this node has, or of none. */
+  withOtherAccess(view: View | undefined): readonly NodeName[] {
+    return (view?.members ?? []).flatMap(({ node, id, joined }) => {
+      const notice = this.#notices.get(id)
+      return notice?.joined === joined && notice.access !== this.#access.access ? [node] : []
+    })
   }
 
   note(from: NodeId, notice: ReleaseNotice): void {

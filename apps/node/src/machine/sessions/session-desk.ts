@@ -95,7 +95,7 @@ export class SessionDesk {
     })
   }
 
-  open({ session, label, from, isEmbedded = false }: Opening, now: Instant): void {
+  open({ session, label, from, login, isEmbedded = false }: Opening, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
     const isFull = this.#sessions.size + this.#endings.size >= limits.sessionsMax
     const full = `node ${self} serves ${limits.sessionsMax} sessions already`
@@ -105,7 +105,7 @@ export class SessionDesk {
       return
     }
     // The client chooses the label, and other nodes accept only 64 characters of it.
-    const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }) }
+    const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
     this.#sessions.open({ session, program, isEmbedded }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
     const leaseMs = limits.sessionLeaseMs

@@ -87,7 +87,7 @@ async function dialResult(port: MessagePort, signal: AbortSignal | undefined): P
 
 /** The options that the thread needs. Signals and callbacks cannot be sent to it. */
 function cloneable(dialing: Dialing): Dialing {
-  const { cluster, token, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
+  const { cluster, token, mayChange, tokens, tls, outliveMs = OUTLIVE_MS } = dialing
   // The thread could end, and the connection with it, while the program lives and trusts its locks.
-  return defined<Dialing>({ cluster, token, tokens, tls, outliveMs })
+  return defined<Dialing>({ cluster, token, mayChange, tokens, tls, outliveMs })
 }

@@ -1,0 +1,52 @@
+/** Lists leave out what a user may not read. These checks keep a command from taking that for "there is none". */
+import {
+  type Cluster,
+  ForbiddenError,
+  type LockReport,
+  type ResourceAddress,
+} from '@holdfast/client'
+import { EXIT, ExitError } from '../io/exit-code.ts'
+import { findLocks } from './find-locks.ts'
+
+/** Rejects with the node's `ForbiddenError`, which only the question for one name gets. */
+export async function assertReadable(cluster: Cluster, space: string): Promise<void> {
+  if ((await cluster.status()).limitedUser === undefined) return
+  const resource = { space: Buffer.from(space, 'latin1'), name: 'any' }
+  await findLocks(cluster, { resource }, { most: 1 })
+}
+
+export async function assertSeesAllSessions(cluster: Cluster): Promise<void> {
+  const { limitedUser } = await cluster.status()
+  if (limitedUser === undefined) return
+  const sentence = `user ${limitedUser} may not end a session: that needs the token of an administrator`
+  throw new ExitError(sentence, { exitCode: EXIT.forbidden })
+}
+
+/** Tries the readings of a typed name. The user need not have the right to all of them. */
+export class Readings {
+  readonly #cluster: Cluster
+  readonly #refusals = new Map<ResourceAddress, ForbiddenError | undefined>()
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  async lockOn(resource: ResourceAddress): Promise<LockReport | undefined> {
+    this.#refusals.set(resource, undefined)
+    try {
+      return (await findLocks(this.#cluster, { resource }, { most: 1 }))[0]
+    } catch (error) {
+      if (!ForbiddenError.is(error)) throw error
+      this.#refusals.set(resource, error)
+      return undefined
+    }
+  }
+
+  /** The resource to call free when no reading has a lock. Throws `ForbiddenError` when the user cannot know that. */
+  free(literal: ResourceAddress, isOnlyReading: boolean): ResourceAddress {
+    const [first = literal] = isOnlyReading ? [] : this.#refusals.keys()
+    const refusal = this.#refusals.get(first)
+    if (refusal !== undefined) throw refusal
+    return this.#refusals.get(literal) === undefined ? literal : first
+  }
+}

@@ -1,0 +1,108 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { connect } from '@holdfast/client'
+import { createNode } from '@holdfast/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { dialOptionsOf } from '../src/access/open-cluster.ts'
+import { folderOfTest } from './folder.ts'
+import { holdfast } from './in-process.ts'
+import { startCommand } from './running.ts'
+
+/** Makes the users with the command, and leaves each token in a file. */
+async function teams() {
+  const folder = await folderOfTest()
+  const accessFile = join(folder, 'access.json')
+  const add = async (name: string, ...rights: string[]) => {
+    const { stdout } = await holdfast('add-user', name, '--access-file', accessFile, ...rights)
+    await writeFile(join(folder, name), stdout)
+    return stdout
+  }
+  const tokens = {
+    billing: await add('billing', '--lock', 'billing,shared', 'billing-*', '--locks', '100'),
+    payroll: await add('payroll', '--lock', 'payroll', 'shared'),
+    ops: await add('ops', '--admin'),
+  }
+  return { folder, accessFile, tokens }
+}
+
+test('the commands make users and tokens, and list them without the tokens', async () => {
+  const { accessFile, tokens } = await teams()
+  const file = ['--access-file', accessFile]
+  const made = JSON.parse((await holdfast('add-token', 'billing', ...file, '--json')).stdout)
+  expect(JSON.parse(await readFile(accessFile, 'utf8')).users[0]).toEqual({
+    name: 'billing',
+    tokens: [tokens.billing.trim(), made.token],
+    lock: ['billing', 'shared', 'billing-*'],
+    quota: { locks: 100 },
+  })
+  const { stdout } = await holdfast('users', ...file)
+  expect(stdout).toContain(
+    `, ${made.tokenId}\n  lock   billing, shared, billing-*\n  quota  100 locks`,
+  )
+  expect(stdout).not.toContain(made.token)
+  expect(await holdfast('add-user', 'ops', '--admin', ...file)).toMatchObject({ code: 64 })
+  expect(await holdfast('add-user', 'idle', ...file)).toMatchObject({ code: 64 })
+})
+
+test('the commands of a team neither show nor deny the locks of another', async () => {
+  const { folder, accessFile, tokens } = await teams()
+  const limits = { sessionLeaseMs: 3_600_000 }
+  await using node = await createNode({ name: 'n1', listen: { port: 0 }, accessFile, limits })
+  await using payroll = await connect(node.address, { token: tokens.payroll, name: 'pay-app' })
+  await using billing = await connect(node.address, { token: tokens.billing })
+  const { handle } = await payroll.lockspace('payroll').acquire('secret')
+  await payroll.lockspace('shared').acquire('door')
+  await billing.lockspace('billing').acquire('invoice')
+  const as = (name: string, command: string, ...words: string[]) =>
+    holdfast(command, '--address', node.address, '--token-file', join(folder, name), ...words)
+  for (const words of [
+    ['why', 'payroll/secret'],
+    ['show', '--space', 'payroll', 'secret'],
+    ['locks', '--space', 'payroll'],
+    ['release', 'shared/door', '--force', '--yes'],
+    ['end-session', handle.session, '--yes'],
+    ['drain', 'n1'],
+    ['run', '--space', 'payroll', 'secret', '--', 'true'],
+  ]) {
+    const { code, stderr } = await as('billing', ...words)
+    expect([words, code, stderr]).toEqual([
+      words,
+      77,
+      expect.stringContaining('user billing may not'),
+    ])
+  }
+  for (const words of [['locks', '--wide'], ['sessions'], ['watch', '--once'], ['status']]) {
+    const { code, stdout } = await as('billing', ...words)
+    expect([words, code, stdout]).toEqual([words, 0, expect.not.stringMatching(/secret|payroll/)])
+  }
+  expect((await as('billing', 'why', 'billing/invoice')).stdout).toContain('is held by')
+  expect((await as('billing', 'why', 'billing/free')).stdout).toContain('Nothing blocks')
+  expect((await as('billing', 'why', 'shared/door')).stdout).toContain('no lock that you may read')
+  expect((await as('ops', 'sessions')).stdout).toMatch(/pay-app .* payroll +[\da-f]{8} /)
+})
+
+test('a command that runs for long reads its token file again', async () => {
+  const tokenFile = join(await folderOfTest(), 'token')
+  const { token } = dialOptionsOf({ addresses: [], cluster: 'c', token: 'first', tokenFile })
+  expect(await token()).toBe('first')
+  await writeFile(tokenFile, 'second\n')
+  expect(await token()).toBe('second')
+})
+
+test('a daemon reads its access file at SIGHUP, and logs refusals', async () => {
+  const { folder, accessFile, tokens } = await teams()
+  const place = ['--port', '0', '--data-dir', join(folder, 'data'), '--skip-rehearsal']
+  const flags = ['--name', 'n1', '--quick-start', '--access-file', accessFile, ...place]
+  const { child, said, stdout } = startCommand(['node', ...flags])
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await said('is active')
+  const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
+  await using billing = await connect(address, { token: tokens.billing })
+  await billing.lockspace('payroll').acquire('x').catch(String)
+  await said('user billing may not lock in the lockspace payroll')
+  child.kill('SIGHUP')
+  await expect.poll(() => stdout().match(/has read its access file/g)).toHaveLength(2)
+  await writeFile(accessFile, '{ "users": [\n{ "name": 7 } ] }')
+  await said(`keeps its old rights: the file ${accessFile}, line 2`)
+  expect(stdout()).not.toContain(tokens.billing.trim())
+})

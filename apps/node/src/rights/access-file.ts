@@ -1,0 +1,164 @@
+/** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
+import { encodingFault, nearestName } from '@holdfast/primitives'
+import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
+import { z } from 'zod'
+import { NodeError } from '../options/errors.ts'
+import { type JsonFile, parseJson } from '../options/json-text.ts'
+import { optionFields } from '../options/option-schema.ts'
+import type { UserEntry } from './user.ts'
+
+/** A node tries each token when a client connects. */
+const TOKENS_MAX = 2_000
+const FAULTS_SHOWN_MAX = 5
+/** A longer key may be a token. */
+const KEY_SHOWN_MAX = 15
+
+const must = (words: string): { readonly error: string } => ({ error: `must be ${words}` })
+
+const isToken = (value: unknown): boolean => optionFields.clientToken.safeParse(value).success
+const isName = (value: unknown): boolean =>
+  typeof value === 'string' && /^[\w.@-]{1,64}$/.test(value)
+const isPattern = (value: unknown): boolean =>
+  typeof value === 'string' &&
+  value !== '' &&
+  value === value.trim() &&
+  value.isWellFormed() &&
+  encodingFault(value) === undefined &&
+  Buffer.byteLength(value) <= 255
+
+const lockspaces = z.array(
+  z.custom<string>(isPattern, must('a text of 1 to 255 bytes in UTF-8, without blanks around it')),
+  must('a list of lockspaces, such as ["billing", "billing-*"]'),
+)
+const count = z.custom<number>(
+  (value) => Number.isSafeInteger(value) && Number(value) >= 1,
+  must('a whole number from 1'),
+)
+const quota = z.strictObject(
+  { sessions: count.optional(), locks: count.optional() },
+  must('an object such as { "sessions": 50, "locks": 10000 }'),
+)
+const user = z.strictObject(
+  {
+    name: z.custom<string>(isName, must('a text of 1 to 64 characters of a-z A-Z 0-9 . _ - @')),
+    tokens: z.array(
+      z.custom<string>(isToken, must(`${optionFields.clientToken.description}`)),
+      must('a list of tokens'),
+    ),
+    lock: lockspaces.optional(),
+    read: lockspaces.optional(),
+    admin: z.boolean(must('true or false')).optional(),
+    quota: quota.optional(),
+  },
+  must('an object with "name" and "tokens"'),
+)
+const schema = z.strictObject(
+  { users: z.array(user, must('a list of users')) },
+  must('an object such as { "users": [] }'),
+)
+
+type Path = readonly PropertyKey[]
+
+interface Fault {
+  readonly line: number
+  readonly words: string
+}
+
+/** `taken` has the node's own tokens, which no user may have. Throws `NodeError`: `bad-options`. */
+export function readUsers(file: JsonFile, taken: readonly string[] = []): readonly UserEntry[] {
+  const body = parseJson(file)
+  if (typeof body === 'string') throw new NodeError(body, { code: 'bad-options' })
+  const { data, error } = schema.safeParse(evaluate(body), { jitless: true })
+  const faults = [
+    ...repeatedKeys(body),
+    ...(error?.issues ?? []).flatMap((issue) => faultsOf(issue, body)),
+    ...conflicts(data?.users ?? [], taken, body),
+  ]
+  if (data !== undefined && faults.length === 0) return data.users
+  const sentences = faults
+    .toSorted((a, b) => a.line - b.line)
+    .slice(0, FAULTS_SHOWN_MAX)
+    .map(({ line, words }) => `line ${line}: ${words}`)
+  throw new NodeError(`the file ${file.name}, ${sentences.join('; ')}`, { code: 'bad-options' })
+}
+
+/** The first fault of a user that is not in a file yet. */
+export function userFault(entry: UserEntry): string | undefined {
+  const [issue] = user.safeParse(entry, { jitless: true }).error?.issues ?? []
+  return issue && `${z.core.toDotPath(issue.path)} ${issue.message}`
+}
+
+/** The value at the end of a path. `undefined` when the file has none there. */
+export function valueAt(node: ValueNode | undefined, [key, ...rest]: Path): ValueNode | undefined {
+  if (key === undefined) return node
+  if (node?.type === 'Array') return valueAt(node.elements[Number(key)]?.value, rest)
+  if (node?.type !== 'Object') return undefined
+  return valueAt(node.members.findLast((member) => keyOf(member) === key)?.value, rest)
+}
+
+function keyOf({ name }: MemberNode): string {
+  return name.type === 'String' ? name.value : name.name
+}
+
+function faultAt(body: ValueNode, path: Path, words: string): Fault {
+  const value = valueAt(body, path)
+  const { line } = (value ?? valueAt(body, path.slice(0, -1)) ?? body).loc.start
+  const name = z.core.toDotPath(path) || 'the content'
+  return { line, words: `${name} ${value === undefined ? 'is missing: it ' : ''}${words}` }
+}
+
+function faultsOf(issue: z.core.$ZodIssue, body: ValueNode): readonly Fault[] {
+  const { path } = issue
+  if (issue.code !== 'unrecognized_keys') return [faultAt(body, path, issue.message)]
+  const inner = path.at(-1) === 'quota' ? quota : user
+  const known = Object.keys((path.length === 0 ? schema : inner).shape)
+  return issue.keys.map((key) => {
+    const nearest = nearestName(key, known)
+    const advice =
+      nearest === undefined ? `there are ${known.join(', ')}` : `did you mean ${nearest}?`
+    const { line } = faultAt(body, [...path, key], '')
+    return { line, words: `${shown(key)} is unknown here: ${advice}` }
+  })
+}
+
+function shown(key: string): string {
+  return key.length <= KEY_SHOWN_MAX ? `the key ${JSON.stringify(key)}` : 'a key'
+}
+
+/** A reader of the file might see one of the two, and the node the other. */
+function repeatedKeys(body: ValueNode): readonly Fault[] {
+  const faults: Fault[] = []
+  traverse(body, {
+    enter(visited) {
+      const node = visited as ValueNode
+      const seen = new Set<string>()
+      for (const member of node.type === 'Object' ? node.members : []) {
+        const [key, { line }] = [keyOf(member), member.loc.start]
+        if (seen.has(key)) faults.push({ line, words: `${shown(key)} is given twice: keep one` })
+        seen.add(key)
+      }
+    },
+  })
+  return faults
+}
+
+function* conflicts(
+  users: readonly UserEntry[],
+  taken: readonly string[],
+  body: ValueNode,
+): Iterable<Fault> {
+  const names = new Set<string>()
+  const owners = new Map(taken.map((token) => [token, 'the node']))
+  for (const [at, { name, tokens }] of users.entries()) {
+    if (names.has(name)) yield faultAt(body, ['users', at, 'name'], 'is that of an earlier user')
+    names.add(name)
+    for (const [place, token] of tokens.entries()) {
+      const fault = (words: string): Fault => faultAt(body, ['users', at, 'tokens', place], words)
+      if (owners.has(token))
+        yield fault(`is a token of ${owners.get(token)} already: make a new one`)
+      owners.set(token, `users[${at}]`)
+      if (owners.size > taken.length + TOKENS_MAX)
+        yield fault(`is one more than ${TOKENS_MAX} tokens`)
+    }
+  }
+}

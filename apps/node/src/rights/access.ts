@@ -1,0 +1,122 @@
+/** The rights of a node with an access file: reads that file again and again, and applies each good version to all sessions. */
+import { stat } from 'node:fs/promises'
+import { readPath, readTextFile } from '@holdfast/driver'
+import type { Millis } from '@holdfast/primitives'
+import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
+import type { GatewayOptions } from '../gateway/gateway.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
+import type { NodeOptions } from '../options/options.ts'
+import { readUsers } from './access-file.ts'
+import { type Guard, GuardedDesk, type GuardedNode } from './guarded-desk.ts'
+import { Users } from './users.ts'
+
+/** The node compares the content, because times of files can be coarse, and `fs.watch` misses a link that Kubernetes swaps. */
+const POLL_MS: Millis = 500
+const OTHERS_READ_OR_WRITE = 0o006
+
+export class Access {
+  readonly #path: string
+  readonly #options: NodeOptions
+  #users = new Users([], [])
+  #guard: Guard | undefined
+  /** The text of the last look at the file, or its error. */
+  #seen: string | undefined
+  /** Looks come one after the other, so that an older text never replaces a newer one. */
+  #looking: Promise<unknown> = Promise.resolve()
+  #timer: NodeJS.Timeout | undefined
+  #isClosed = false
+
+  /** Rejects with `NodeError`: `bad-options`. */
+  static async open(path: string, options: NodeOptions): Promise<Access> {
+    const access = new Access(readPath(path), options)
+    await access.#apply(await access.#read())
+    access.#pollLater()
+    return access
+  }
+
+  private constructor(path: string, options: NodeOptions) {
+    this.#path = path
+    this.#options = options
+  }
+
+  get users(): Users {
+    return this.#users
+  }
+
+  /** Guards the connections of a new start of the node. */
+  guard(node: GuardedNode): NonNullable<GatewayOptions['forUser']> {
+    const guard: Guard = { ...node, users: () => this.#users, open: new Map() }
+    this.#guard = guard
+    return ({ tokenName }) => {
+      const login = this.#users.loginOf(tokenName)
+      return {
+        desk: new GuardedDesk(guard, login),
+        onSession: (news) => node.tell({ ...news, ...login }),
+      }
+    }
+  }
+
+  /** Reads the file now. Rejects with `NodeError` (`bad-options`), and then keeps the old rights. */
+  reload(): Promise<void> {
+    return this.#look(true)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+  }
+
+  #pollLater(): void {
+    if (this.#isClosed) return
+    const poll = async (): Promise<void> => {
+      // The event `access-refused` has told of the error.
+      await this.#look(false).catch(() => undefined)
+      this.#pollLater()
+    }
+    this.#timer = setTimeout(poll, POLL_MS).unref()
+  }
+
+  #look(isOrdered: boolean): Promise<void> {
+    const look = this.#looking.then(async () => {
+      const before = this.#seen
+      const text = await this.#read()
+      if (this.#isClosed || (this.#seen === before && !isOrdered)) return
+      await this.#apply(text).catch((error: unknown) => {
+        this.#options.onEvent?.({ kind: 'access-refused', reason: messageOf(error) })
+        throw error
+      })
+    })
+    this.#looking = look.catch(() => undefined)
+    return look
+  }
+
+  async #read(): Promise<string | NodeError> {
+    const text = await readTextFile(this.#path).catch((cause: unknown) => {
+      const detail = `the access file cannot be read: ${messageOf(cause)}`
+      return new NodeError(detail, { code: 'bad-options', cause })
+    })
+    this.#seen = String(text)
+    return text
+  }
+
+  async #apply(text: string | NodeError): Promise<void> {
+    if (typeof text !== 'string') throw text
+    const { clientToken, spareClientToken, peerToken, sparePeerToken, onEvent } = this.#options
+    const ofClients = [clientToken, spareClientToken].filter((token) => token !== undefined)
+    const ofPeers = [peerToken, sparePeerToken].filter((token) => token !== undefined)
+    const entries = readUsers({ name: this.#path, text }, [...ofClients, ...ofPeers])
+    this.#users = new Users(entries, ofClients)
+    this.#guard?.put({ kind: 'access-read', digest: this.#users.digest })
+    for (const desks of this.#guard?.open.values() ?? []) {
+      for (const desk of desks) desk.onUsersChanged()
+    }
+    onEvent?.({ kind: 'access-read', file: this.#path, users: entries.length })
+    if (await isOpenToAll(this.#path)) onEvent?.({ kind: 'access-exposed', file: this.#path })
+  }
+}
+
+/** Only a warning follows, because containers often get their secrets with mode 644. */
+async function isOpenToAll(path: string): Promise<boolean> {
+  const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
+  return process.platform !== 'win32' && (mode & OTHERS_READ_OR_WRITE) !== 0
+}

@@ -1,0 +1,78 @@
+/** A user of the access file, and the lockspaces in which that user may lock or read. */
+import { nameOfText } from '@holdfast/session'
+
+/** A user as the access file has it. */
+export interface UserEntry {
+  readonly name: string
+  readonly tokens: readonly string[]
+  /** The lockspaces for lock calls and queries. `*` stands for any characters. */
+  readonly lock?: readonly string[] | undefined
+  /** The lockspaces for queries only. */
+  readonly read?: readonly string[] | undefined
+  readonly admin?: boolean | undefined
+  /** How many sessions and locks the user may have at each node. */
+  readonly quota?:
+    | { readonly sessions?: number | undefined; readonly locks?: number | undefined }
+    | undefined
+}
+
+export class User {
+  readonly name: string
+  readonly isAdmin: boolean
+  readonly readsAll: boolean
+  readonly sessionsMax: number
+  readonly locksMax: number
+  readonly #lock: readonly Pattern[]
+  readonly #read: readonly Pattern[]
+  /** Most requests name the same lockspace as the one before. */
+  #lastAllowed: string | undefined
+
+  constructor({ name, lock = [], read = [], admin = false, quota }: Omit<UserEntry, 'tokens'>) {
+    this.name = name
+    this.isAdmin = admin
+    this.sessionsMax = quota?.sessions ?? Number.POSITIVE_INFINITY
+    this.locksMax = quota?.locks ?? Number.POSITIVE_INFINITY
+    this.#lock = (admin ? ['*'] : lock).map(patternOf)
+    this.#read = [...this.#lock, ...read.map(patternOf)]
+    this.readsAll = this.mayRead('')
+  }
+
+  mayLock(space: string): boolean {
+    if (space === this.#lastAllowed) return true
+    if (!this.#lock.some((pattern) => matches(pattern, space))) return false
+    this.#lastAllowed = space
+    return true
+  }
+
+  mayRead(space: string): boolean {
+    return this.#read.some((pattern) => matches(pattern, space))
+  }
+
+  /**
+   * True when this user may read each lockspace in which the other one may lock. Only a star can match a star.
+   * So it is enough to match their patterns as if they were names.
+   */
+  readsAllOf(other: User): boolean {
+    return other.#lock.length > 0 && other.#lock.every((parts) => this.mayRead(parts.join('*')))
+  }
+}
+
+/** The bytes before, between and after the stars. A regular expression could take very long for a name that a client chooses. */
+type Pattern = readonly string[]
+
+function patternOf(text: string): Pattern {
+  return nameOfText(text).split('*')
+}
+
+function matches(parts: Pattern, space: string): boolean {
+  const [first = '', last = ''] = [parts[0], parts.at(-1)]
+  if (parts.length === 1) return space === first
+  if (!space.startsWith(first)) return false
+  let end = first.length
+  for (const part of parts.slice(1, -1)) {
+    const found = space.indexOf(part, end)
+    if (found === -1) return false
+    end = found + part.length
+  }
+  return space.length - last.length >= end && space.endsWith(last)
+}

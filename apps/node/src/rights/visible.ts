@@ -1,0 +1,84 @@
+/** Takes out of a session's events what its user may not read. */
+import { defined } from '@holdfast/primitives'
+import type { LockName, LockReport, Program, SessionEvent } from '@holdfast/session'
+import type { User } from './user.ts'
+
+/** The user who gets an event. */
+export interface Viewer {
+  readonly user: User
+  userOf(name: string): User | undefined
+}
+
+type Report = Extract<SessionEvent, { readonly kind: 'report' }>
+
+/** Returns the same object for an event that is only about the session itself. */
+export function visibleTo(viewer: Viewer, event: SessionEvent): SessionEvent {
+  if (event.kind === 'report') return reportFor(viewer, event)
+  if (event.kind !== 'completion' || event.outcome !== 'deadlock') return event
+  return event.reason === undefined ? event : { ...event, reason: cycleFor(viewer, event.reason) }
+}
+
+/** Copies only the parts that it knows, so that a new part of reports stays hidden until it has a rule here. */
+function reportFor(viewer: Viewer, report: Report): Report {
+  const { kind, call, next, partial, status, sessions, locks } = report
+  const { user } = viewer
+  return defined<Report>({
+    kind,
+    call,
+    next,
+    partial,
+    status: status && (user.readsAll ? status : { ...status, limitedUser: user.name }),
+    sessions: sessions
+      ?.filter(({ program }) => seesSession(viewer, program))
+      .map((session) => withProgramFor(viewer, session)),
+    locks: locks
+      ?.filter(({ resource }) => user.mayRead(resource.space))
+      .map((lock) => lockFor(viewer, lock)),
+  })
+}
+
+/** The name of a program or a user often tells its lockspace. So a session is hidden if it could lock in a hidden one. */
+function seesSession(viewer: Viewer, { user: name }: Program): boolean {
+  const { user } = viewer
+  if (user.readsAll || name === user.name) return true
+  const other = name === undefined ? undefined : viewer.userOf(name)
+  return other !== undefined && user.readsAllOf(other)
+}
+
+/** Blockers are locks on the same resource. */
+function lockFor(viewer: Viewer, lock: LockReport): LockReport {
+  const named = (other: LockName): LockName => withProgramFor(viewer, other)
+  return defined<LockReport>({
+    ...withProgramFor(viewer, lock),
+    blockedBy: lock.blockedBy?.map(named),
+    blocks: lock.blocks?.map(named),
+  })
+}
+
+/** With the id of a weak token, another user could guess that token without asking a node. */
+function withProgramFor<Item extends { readonly program?: Program }>(
+  viewer: Viewer,
+  item: Item,
+): Item {
+  const { program } = item
+  if (program?.user === undefined || program.user === viewer.user.name) return item
+  const { user, tokenId: _, ...own } = program
+  return { ...item, program: seesSession(viewer, program) ? { ...own, user } : own }
+}
+
+/** Each step of a cycle has these words before its resource. Names may have them too, which can only hide more. */
+const WAIT = / waits for (?=[A-Z]{2} on ([^/]*))/g
+
+/** A deadlock may pass through any lockspace. The description ends at the first one that the user may not read. */
+function cycleFor({ user }: Viewer, cycle: string): string {
+  const hidden = [...cycle.matchAll(WAIT)].find(([, space = '']) => !user.mayRead(bytesOf(space)))
+  if (hidden === undefined) return cycle
+  return `${cycle.slice(0, hidden.index)} waits in a lockspace that user ${user.name} may not read`
+}
+
+/** Undoes the escapes of `showKey`. */
+function bytesOf(shown: string): string {
+  return shown.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  )
+}

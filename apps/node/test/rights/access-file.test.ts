@@ -1,0 +1,65 @@
+import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { readUsers } from '../../src/rights/access-file.ts'
+import { accessFileAt } from '../../src/rights/edit-file.ts'
+import { folderOfTest } from '../folder.ts'
+
+const secret = 'a-secret-of-many-letters'
+const fileWith = (second: string): string =>
+  `{ "users": [\n{ "name": "a", "tokens": ["${secret}"] },\n${second}\n] }`
+
+test.for([
+  [`{ "name": "b", "tokens": [${secret}] }`, 'is no JSON at line 3'],
+  [`"${secret}"`, 'line 3: users[1] must be an object'],
+  [`{ "name": "b", "tokens": [], "${secret}": 1 }`, 'line 3: a key is unknown'],
+  [`{ "name": "b", "tokens": "${secret}" }`, 'line 3: users[1].tokens must be a list'],
+  [`{ "name": "b", "tokens": ["${secret}"] }`, 'line 3: users[1].tokens[0] is a token of users[0]'],
+  ['{ "name": "b", "tokens": ["short"] }', 'line 3: users[1].tokens[0] must be a text of 16'],
+  ['{ "name": "a", "tokens": [] }', 'line 3: users[1].name is that of an earlier user'],
+  ['{ "tokens": [] }', 'line 3: users[1].name is missing'],
+  ['{ "name": "b", "tokens": [], "admin": "false" }', 'line 3: users[1].admin must be true or'],
+  [
+    '{ "name": "b", "tokens": [], "admin": false,\n"admin": true }',
+    'line 4: the key "admin" is given',
+  ],
+  [
+    '{ "name": "b", "tokens": [], "lock": ["caf\ufffd"] }',
+    'line 3: users[1].lock[0] must be a text',
+  ],
+  ['{ "name": "b", "tokens": [], "quota": { "lock": 1 } }', 'did you mean locks?'],
+  ['{ "name": "b", "tokens": [], "quota": { "locks": 1.5 } }', 'must be a whole number'],
+  ['{ "name": "b", "tokens": [], "__proto__": { "admin": true } }', 'line 3: '],
+])('%s is refused with its line, and without a token', ([second, words]) => {
+  const read = () => readUsers({ name: 'f', text: fileWith(second) })
+  expect(read).toThrow(words)
+  expect(read).not.toThrow(secret)
+})
+
+test.for(['', ',', ' // first', ', // first', ' /* first */,'])(
+  'a new user and a new token leave the text "%s" in the file',
+  async (rest) => {
+    const path = join(await folderOfTest(), 'access.json')
+    await writeFile(path, `// ours\n{ "users": [\n  { "name": "a", "tokens": [] }${rest}\n] }\n`)
+    const { token } = await accessFileAt(path).addUser({ name: 'b', lock: ['x  y'] })
+    const further = await accessFileAt(path).addToken('b')
+    const text = await readFile(path, 'utf8')
+    expect(text).toMatch(rest.includes('first') ? /^\/\/ ours.*first/s : /^\/\/ ours/)
+    expect(readUsers({ name: path, text })).toEqual([
+      { name: 'a', tokens: [] },
+      { name: 'b', tokens: [token, further.token], lock: ['x  y'] },
+    ])
+  },
+)
+
+test('a new file is for its owner only, and a refused change leaves nothing', async () => {
+  const folder = await folderOfTest()
+  const path = join(folder, 'access.json')
+  await accessFileAt(path).addUser({ name: 'a', admin: true })
+  const before = await readFile(path, 'utf8')
+  await expect(accessFileAt(path).addUser({ name: 'a' })).rejects.toThrow('has a user a already')
+  await expect(accessFileAt(path).addUser({ name: 'a b' })).rejects.toThrow(/^name must be/)
+  await expect(accessFileAt(path).addToken('b')).rejects.toThrow('has no user b')
+  expect([await readdir(folder), await readFile(path, 'utf8')]).toEqual([['access.json'], before])
+  if (process.platform !== 'win32') expect((await stat(path)).mode & 0o777).toBe(0o600)
+})

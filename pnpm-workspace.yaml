@@ -8,6 +8,8 @@ catalog:
   '@bomb.sh/tab': 0.0.23
   '@humanwhocodes/momoa': 3.3.15
   '@msgpack/msgpack': 3.1.3
+  '@opentelemetry/api': 1.10.0
+  '@opentelemetry/sdk-trace-node': 2.12.2
   '@stryker-mutator/api': 10.1.1
   '@stryker-mutator/core': 10.1.1
   '@types/cross-spawn': 6.0.6

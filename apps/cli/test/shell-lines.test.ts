@@ -155,7 +155,7 @@ const lines: readonly (readonly [string, unknown])[] = [
   ['leave-space s force=discard', { kind: 'leave-space', space: 's', force: 'discard' }],
   ['query status', { kind: 'query', what: 'status' }],
   [
-    'query locks scope=cluster name=r path=p,q below session=b lock=z node=n2 details after=p limit=10',
+    'query locks scope=cluster name=r path=p,q below session=b lock=z node=n2 contended search=ord details after=p limit=10',
     {
       kind: 'query',
       what: 'locks',
@@ -166,6 +166,8 @@ const lines: readonly (readonly [string, unknown])[] = [
         session: 'n2/7',
         lock: 3,
         node: 'n2',
+        contended: true,
+        search: 'ord',
         details: true,
       },
       after: 'p',

@@ -49,6 +49,49 @@ describe('queries at real nodes', () => {
     await (await waiting)?.unlock()
   })
 
+  test('find the resources with waits, and those with a text in their names', async () => {
+    const [first, second, third] = clusters
+    const space = first?.lockspace('sought')
+    await using _lone = await space?.acquire('größe/1')
+    await using parent = await space?.acquire('tree')
+    await using _child = await space?.acquire('größe/2', { parent })
+    const waiting = second?.lockspace('sought').enqueue({ name: 'tree', mode: 'PR' })
+    const namesOf = async (filter) => (await find(third, filter, 1)).map((one) => one.resource.name)
+    await expect.poll(() => namesOf({ contended: true })).toEqual(['tree', 'tree'])
+    expect(await namesOf({ search: 'öße/' })).toHaveLength(2)
+    expect(await namesOf({ search: 'ght/tree > gr' })).toHaveLength(1)
+    expect(await namesOf({ search: 'sought/', contended: true, node: 'n2' })).toEqual(['tree'])
+    const resource = { space: 'sought', name: 'größe/1' }
+    expect(await namesOf({ resource, contended: true })).toEqual([])
+    await waiting?.unlock()
+  })
+
+  test('find a lone lock once, although a waiter comes during the search', async () => {
+    const space = clusters[0]?.lockspace('once')
+    await using a = await space?.acquire('a')
+    await using b = await space?.acquire('b')
+    const held: number[] = []
+    const waits = []
+    for await (const lock of clusters[0]?.locks({ filter: { search: 'once/' }, pageSize: 1 }) ??
+      []) {
+      if (lock.queue === 'granted') held.push(lock.lock)
+      if (waits.length > 0) continue
+      for (const name of ['a', 'b']) waits.push(space?.enqueue({ name, mode: 'EX', alone: true }))
+    }
+    expect(held).toEqual([a?.handle.number, b?.handle.number])
+    await Promise.all(waits.map((one) => one.unlock()))
+  })
+
+  test('count the grants of each member, on request', async () => {
+    const grants = async () =>
+      (await clusters[0]?.status({ counts: true }))?.members.map(({ counts }) => counts?.grants)
+    const [n1, n2, n3] = await grants()
+    await clusters[1]?.lockspace('q').request('counted', () => 0)
+    const after = await grants()
+    expect([after[0], after[1] > n2, after[2]]).toEqual([n1, true, n3])
+    expect((await clusters[0]?.status())?.members[0]).not.toHaveProperty('counts')
+  })
+
   test('let an error say who has the lock', async () => {
     const [first, second] = clusters
     await using lock = await first?.lockspace('q').acquire('mine', { mode: 'PR' })

@@ -77,6 +77,7 @@ export type {
   AdoptOptions,
   EnqueueOptions,
 } from './lock/request-options.ts'
+export type { AcquireTrace, LockTrace } from './lock/traces.ts'
 export type { ValueReading, ValueType } from './lock/values.ts'
 export { bytes, counter, json } from './lock/values.ts'
 export type { LockBody, Lockspace, PurgeOptions } from './lockspace/lockspace.ts'

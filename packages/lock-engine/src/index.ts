@@ -17,7 +17,7 @@ export type {
   SavedSession,
 } from './engine/saved/saved-lock.ts'
 export { asStale, isSavedSession, savedLocksMax } from './engine/saved/saved-lock.ts'
-export type { Census } from './inspect/census.ts'
+export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
 export { counterMax } from './model/fencing-tokens.ts'
 export { flagsMax } from './model/flags.ts'

@@ -76,6 +76,8 @@ const isFilter = isShape<LockFilter>(
     session: isName,
     lock: isCount,
     node: isName,
+    contended: isFlag,
+    search: isName,
     details: isFlag,
     inTheWayOf: isShape<NonNullable<LockFilter['inTheWayOf']>>(
       { mode: isMode },

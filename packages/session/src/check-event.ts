@@ -26,6 +26,7 @@ import type {
   LockCounts,
   LockName,
   LockReport,
+  MemberCounts,
   MemberReport,
   MissingReport,
   NodeStatus,
@@ -57,7 +58,11 @@ const isMember = isShape<MemberReport>(
       drained: true,
     }),
   },
-  { silentMs: isMillis, release: isName },
+  {
+    silentMs: isMillis,
+    release: isName,
+    counts: isShape<MemberCounts>({ grants: isUint(), waitedMs: isMillis }, {}),
+  },
 )
 
 const isVoteCount = isShape<VoteCount>(

@@ -38,6 +38,7 @@ export type {
   LockRange,
   LockReport,
   LossReason,
+  MemberCounts,
   MemberReport,
   MissingReport,
   NodeStatus,

@@ -35,6 +35,7 @@ export {
   textOfName,
 } from '@holdfast/lock-engine/messages'
 export type {
+  MemberCounts,
   MemberReport,
   MissingReport,
   NodeStatus,
@@ -67,7 +68,7 @@ export type SessionCall =
   | ({ readonly kind: 'introduce'; readonly call: number } & Pick<Program, 'name' | 'host' | 'pid'>)
   /**
    * Asks for the node's knowledge. The answer is `report` or `refused`. `after` returns the next page of
-   * `sessions` or `locks`. The other fields are for `locks`.
+   * `sessions` or `locks`. A `status` with the `scope` cluster has the counts of all members. The other fields are for `locks`.
    */
   | ({ readonly kind: 'query'; readonly what: 'status' | 'locks' | 'sessions' } & EngineQuery)
   /**

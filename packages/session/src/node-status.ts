@@ -56,6 +56,16 @@ export interface MemberReport {
   readonly release?: string
   /** The time since the last message of a suspect. */
   readonly silentMs?: Millis
+  /** Only in a status with `counts`. Absent when the member has not answered, and for older nodes. */
+  readonly counts?: MemberCounts
+}
+
+/** What a member has counted as a master, since its start. */
+export interface MemberCounts {
+  /** How many new locks it has granted. */
+  readonly grants: number
+  /** The sum of the times that these locks were waited for. */
+  readonly waitedMs: Millis
 }
 
 /** A node that votes and has no locks. */

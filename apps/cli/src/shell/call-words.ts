@@ -95,6 +95,8 @@ const query: Fields<FieldsOf<'query'>> = {
         kind: { ...textKind('NODE', 'the name of a node'), choices: ({ nodes }) => nodes },
         about: 'only locks of sessions of this node',
       },
+      contended: flag('contended', 'only locks of resources on which a call waits'),
+      search: named('search', nameKind('NAME'), 'only resources with this in their whole name'),
       details: flag(
         'details',
         'adds the value, the number of locks, and the locks that block each other',

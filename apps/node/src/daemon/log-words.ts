@@ -115,7 +115,14 @@ const words: WordsByKind = {
     ({ session, client, forMs, reason, detail }) =>
       `ends session ${session} of ${client} after ${seconds(forMs)}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`,
   ),
-  revoked: warn(({ target, program, detail }) => `takes ${target} from ${program}, ${detail}`),
+  revoked: warn(
+    ({ target, resource, program, detail }) =>
+      `takes ${target}${resource === undefined ? '' : ` on ${resource}`} from ${program}, ${detail}`,
+  ),
+  'long-wait': info(
+    ({ resource, mode, forMs, calls }) =>
+      `sees a long wait of ${seconds(forMs)} for ${mode} on ${resource}${calls > 1 ? ` and ${calls - 1} more there` : ''}`,
+  ),
   'access-read': info(({ file, users }) => `has read its access file ${file} (users: ${users})`),
   'access-refused': error(({ reason }) => `keeps its old rights: ${reason}`),
   'access-exposed': recurring(

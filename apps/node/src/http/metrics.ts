@@ -6,6 +6,7 @@ import { setImmediate } from '@holdfast/transport/timers'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { releaseOfNode } from '../host/release.ts'
 import type { NodeMachine } from '../machine/index.ts'
+import { byLockspace } from './lockspace-metrics.ts'
 import type { Counts, Tally } from './tally.ts'
 import { addTimeMetrics } from './time-metrics.ts'
 
@@ -27,6 +28,7 @@ export interface Running {
 interface Reading extends Running {
   readonly tally: Tally
   readonly census: Census
+  readonly spaces: ReturnType<typeof byLockspace>
 }
 
 type Labels = Readonly<Record<string, string>>
@@ -164,6 +166,28 @@ const gauges: readonly Family[] = [
     read: ({ census, now }) => [[Math.max(0, now() - census.waitingSince) / 1_000]],
   },
   {
+    name: 'lockspace_locks_held',
+    help: 'Granted locks that this node masters, by lockspace',
+    labels: ['lockspace'],
+    read: ({ spaces }) => [...spaces].map(([lockspace, { held }]) => [held, { lockspace }]),
+  },
+  {
+    name: 'lockspace_waiters',
+    help: 'Requests and conversions that wait at this master, by lockspace',
+    labels: ['lockspace'],
+    read: ({ spaces }) => [...spaces].map(([lockspace, { waiters }]) => [waiters, { lockspace }]),
+  },
+  {
+    name: 'lockspace_oldest_waiter_age_seconds',
+    help: 'How long the oldest call has waited at this master, by lockspace',
+    labels: ['lockspace'],
+    read: ({ spaces, now }) =>
+      [...spaces].map(([lockspace, { waitingSince }]) => [
+        Math.max(0, now() - waitingSince) / 1_000,
+        { lockspace },
+      ]),
+  },
+  {
     name: 'resources',
     help: 'Resources that this node masters, and trees of other masters that it uses',
     labels: ['role'],
@@ -207,7 +231,8 @@ export function createMetrics(node: Measured): () => Promise<Page> {
     const status = await node.status()
     const running = node.running()
     if (running === undefined) throw new Error('the node starts again')
-    const reading = { ...running, tally: node.tally, census: await countLocks(running.machine) }
+    const census = await countLocks(running.machine)
+    const reading = { ...running, tally: node.tally, census, spaces: byLockspace(census) }
     for (const { family, metric } of metrics) {
       metric.reset()
       for (const [value, labels = {}] of family.read(reading, status)) metric.inc(labels, value)

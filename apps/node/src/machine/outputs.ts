@@ -52,6 +52,8 @@ export type NodeFact =
   | {
       readonly kind: 'revoked'
       readonly target: string
+      /** The name of that lock, as the command prints it. */
+      readonly resource?: string
       readonly program: string
       readonly detail: string
     }

@@ -1,5 +1,6 @@
 import type { PeerFact } from '@holdfast/driver'
-import type { Incarnation } from '@holdfast/primitives'
+import type { Incarnation, Millis } from '@holdfast/primitives'
+import type { LockMode } from '@holdfast/session'
 import type { PeerNews } from '../gateway/peer-news.ts'
 import type { SessionNews } from '../gateway/session-news.ts'
 import type { NodeFact } from '../machine/index.ts'
@@ -33,6 +34,15 @@ export type NodeEvent =
    * cluster.
    */
   | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
+  /** So many calls have now waited for 5 s at this master. `mode` and `forMs` are those of the first. Each call counts once. */
+  | {
+      readonly kind: 'long-wait'
+      /** The name as the command prints it. */
+      readonly resource: string
+      readonly mode: LockMode
+      readonly forMs: Millis
+      readonly calls: number
+    }
   /** A fact of the machine. */
   | NodeFact
   /** A peer cannot be reached, or can be reached again. Each comes once. */

@@ -36,6 +36,7 @@ import { hotMessages } from '../gateway/hot-messages.ts'
 import type { EngineNow } from '../gateway/local-port.ts'
 import { PeerWatch } from '../gateway/peer-news.ts'
 import { foundingTime } from '../host/founding-time.ts'
+import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { releaseOfNode } from '../host/release.ts'
@@ -222,6 +223,9 @@ export class Start {
       put: (input) => this.put(input),
       tell: (event) => this.#tell(event),
     })
+    const { onEvent: tell } = options
+    const watch = { engine: machine.engine, now: this.#clock.now, isOver: () => this.isOver }
+    if (tell !== undefined) void watchLongWaits({ ...watch, tell })
   }
 
   accept(channel: Channel): void {

@@ -46,7 +46,7 @@ test('a node that may not act tells what it masters, and that locks may be missi
 test.each<[string, Query, string]>([
   ['a filter, of the locks of one node', { what: 'locks', filter: {} }, 'say `scope` cluster'],
   ['a filter, for a status', { what: 'status', filter: {} }, 'are for locks'],
-  ['the whole cluster, for a status', { what: 'status', scope: 'cluster' }, 'are for locks'],
+  ['a page, for a status', { what: 'status', limit: 1 }, 'are for locks'],
 ])('a query that would be ignored in part is refused: %s', (_, query, words) => {
   const cluster = new MachineCluster().ready()
   const session = cluster.session('n1')

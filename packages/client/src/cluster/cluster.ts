@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { checkNodeVersion, type NodeName } from '@holdfast/primitives'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session'
-import { SessionClosedError } from '../base/errors.ts'
+import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { inContext } from '../base/tell-callback.ts'
 import { SessionKeeper } from '../keeper/session-keeper.ts'
@@ -39,8 +39,8 @@ export interface Cluster extends AsyncDisposable {
    * `connect`.
    */
   ready(signal?: AbortSignal): Promise<void>
-  /** The state of that node and of its cluster, as the node sees it. */
-  status(): Promise<NodeStatus>
+  /** The state of that node and of its cluster, as the node sees it. With `counts` the node also asks each member for its counts. */
+  status(options?: { readonly counts?: boolean }): Promise<NodeStatus>
   /**
    * All locks that this node masters. (The locks of a cluster are spread over its members.) Rejects with
    * `CallRefusedError` when the members of the cluster change meanwhile.
@@ -126,9 +126,16 @@ class ConnectedCluster implements Cluster {
     await this.#keeper.next(signal)
   }
 
-  async status(): Promise<NodeStatus> {
+  async status({ counts = false } = {}): Promise<NodeStatus> {
     const query = { kind: 'query', what: 'status' } as const
-    const { status } = await askAny(this.#anySession, query)
+    const plain = (): ReturnType<typeof askAny> => askAny(this.#anySession, query)
+    const { status } = await (counts
+      ? askAny(this.#anySession, { ...query, scope: 'cluster' }).catch((error: unknown) => {
+          // A node of an older release has no counts.
+          if (CallRefusedError.is(error)) return plain()
+          throw error
+        })
+      : plain())
     if (status !== undefined) return status
     throw new SessionClosedError({ reason: 'refused', detail: 'the node told no status' })
   }

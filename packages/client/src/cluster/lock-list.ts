@@ -1,5 +1,5 @@
 import type { LockFilter, LockReport } from '@holdfast/session'
-import { type ResourceAddress, resourceOf } from '../base/name.ts'
+import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
 import { pagesOf, type Query } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 
@@ -21,7 +21,9 @@ export interface LockQuery {
 }
 
 /** What a listed lock must match: its resource, its session, its node and more. */
-export interface LockQueryFilter extends Omit<LockFilter, 'resource'> {
+export interface LockQueryFilter extends Omit<LockFilter, 'resource' | 'search'> {
+  /** Only resources with this in their whole name, such as `orders/a > b`. A node of an older release lists the others, too. */
+  readonly search?: Name
   readonly resource?: ResourceAddress
 }
 
@@ -55,6 +57,10 @@ function queryOf(query: LockQuery): Query {
   }
 }
 
-function filterOf({ resource, ...others }: LockQueryFilter): LockFilter {
-  return resource === undefined ? others : { ...others, resource: resourceOf(resource) }
+function filterOf({ resource, search, ...others }: LockQueryFilter): LockFilter {
+  return {
+    ...others,
+    ...(resource === undefined ? {} : { resource: resourceOf(resource) }),
+    ...(search === undefined ? {} : { search: nameOf(search) }),
+  }
 }

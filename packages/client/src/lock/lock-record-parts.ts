@@ -1,7 +1,8 @@
 /** The types and helpers of `LockRecord`. */
 import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
-import type { LockLostError } from '../base/errors.ts'
-import type { MovableLockListener } from '../session/session.ts'
+import { LockLostError, LockUnlockedError } from '../base/errors.ts'
+import { runCallbackSafely } from '../base/tell-callback.ts'
+import type { MovableLockListener, Session } from '../session/session.ts'
 import type { Conversions } from './conversions.ts'
 import type { Completion } from './lock-handle.ts'
 import type { TreePlace } from './tree-place.ts'
@@ -53,4 +54,12 @@ export function newerToken(
   ofNode: bigint | undefined,
 ): bigint | undefined {
   return own !== undefined && ofNode !== undefined && own > ofNode ? own : ofNode
+}
+
+/** A callback may fail because the lock was lost or unlocked meanwhile. That is no error of the callback. */
+export function runLockCallback(lock: { readonly home: Session }, callback: () => unknown): void {
+  runCallbackSafely(callback, (error) => {
+    if (LockLostError.is(error) || LockUnlockedError.is(error)) return
+    lock.home.onCallbackError(error)
+  })
 }

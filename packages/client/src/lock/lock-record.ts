@@ -13,7 +13,7 @@ import {
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
-import { ContextAbortController, inContext, runCallbackSafely } from '../base/tell-callback.ts'
+import { ContextAbortController, inContext } from '../base/tell-callback.ts'
 import type { MovableLockListener, Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
@@ -25,7 +25,8 @@ import type {
   KeptLockLink,
   Phase,
 } from './lock-record-parts.ts'
-import { newerToken } from './lock-record-parts.ts'
+import { newerToken, runLockCallback } from './lock-record-parts.ts'
+import { traceEnd } from './traces.ts'
 import { TreePlace, willBeRefused } from './tree-place.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
@@ -104,6 +105,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
       this.number = this.home.nextNumber()
     }
     this.#phase = 'unlocked'
+    traceEnd(this, this.#mode)
     return true
   }
 
@@ -296,7 +298,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
       this.#applyCompletion(call, event)
       const onCompletion = this.#extras?.onCompletion
       if (onCompletion !== undefined)
-        this.#runCallback(() => onCompletion(completionOf(call, event)))
+        runLockCallback(this, () => onCompletion(completionOf(call, event)))
       settle(event)
     }
     const conversions = this.#extras?.conversions
@@ -373,17 +375,21 @@ export class LockRecord implements LockHandle, MovableLockListener {
   }
 
   heardUnlocked(): void {
+    const wasGranted = this.#phase === 'granted'
     // A program that unlocked this lock itself needs no news of that.
     this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'freed-above'
     this.#extras?.place?.leave()
     this.abortSignal()
+    if (wasGranted) traceEnd(this, this.#mode)
   }
 
   heardLost(end: LockEnd): void {
+    const wasGranted = this.#phase === 'granted'
     // After `leave` with `discard` the session reports the loss twice. The first reason stays.
     if (typeof this.#phase === 'string') this.#phase = end
     this.#extras?.place?.leave()
     this.abortSignal()
+    if (wasGranted) traceEnd(this, this.#mode, end)
   }
 
   heardBlocking(wanted: LockMode): void {
@@ -393,14 +399,6 @@ export class LockRecord implements LockHandle, MovableLockListener {
   }
 
   #tellBlocking(callback: unknown, wanted: LockMode): void {
-    this.#runCallback(() => this.#extras?.onBlocking?.get(callback)?.(wanted))
-  }
-
-  /** A callback may fail because the lock was lost or unlocked meanwhile. That is no error of the callback. */
-  #runCallback(callback: () => unknown): void {
-    runCallbackSafely(callback, (error) => {
-      if (LockLostError.is(error) || LockUnlockedError.is(error)) return
-      this.home.onCallbackError(error)
-    })
+    runLockCallback(this, () => this.#extras?.onBlocking?.get(callback)?.(wanted))
   }
 }

@@ -12,6 +12,7 @@ import type {
   AdoptOptions,
   EnqueueOptions,
 } from '../lock/request-options.ts'
+import { isTraced, traceAcquire, traceEnqueued } from '../lock/traces.ts'
 import { repeatInAnySession } from '../session/ask-any.ts'
 import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
 import { acquire, acquireOrphan } from './acquire.ts'
@@ -104,7 +105,9 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquire(name: Name, options: AcquireOptions = NO_OPTIONS): Promise<Lock> {
-    const granting = acquire(this.#context, name, options)
+    const granting = isTraced()
+      ? traceAcquire(this.name, name, options, () => acquire(this.#context, name, options))
+      : acquire(this.#context, name, options)
     return this.#context.keeper.backUpFirst ? newWithBackup(granting, options) : granting
   }
 
@@ -151,7 +154,8 @@ export class NamedLockspace implements Lockspace {
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {
-    const adopting = acquireOrphan(this.#context, name, options)
+    const adopt = (): Promise<Lock> => acquireOrphan(this.#context, name, options)
+    const adopting = isTraced() ? traceAcquire(this.name, name, options, adopt) : adopt()
     return this.#context.keeper.backUpFirst ? withBackup(adopting, options) : adopting
   }
 
@@ -173,6 +177,7 @@ export class NamedLockspace implements Lockspace {
     const wanted = { kind, name: options.name, options, notify, alone: false }
     const lock = newLock(context, context.keeper.last(), wanted)
     lock.enqueue(firstCall(context, lock, wanted), options)
+    if (isTraced()) traceEnqueued(lock, options.mode)
     return lock
   }
 

@@ -53,6 +53,7 @@ import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { atOrBelow } from '../holder/subtree.ts'
 import { type Census, takeCensus } from '../inspect/census.ts'
 import { checkTables } from '../inspect/invariants.ts'
+import { findLongWaits, type LongWait } from '../inspect/long-waits.ts'
 import {
   countsOf,
   describeTables,
@@ -62,11 +63,13 @@ import {
   type LockPlace,
   lockReports,
   placeOf,
+  resourceOf,
   type SessionCounts,
 } from '../inspect/reports.ts'
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
+import type { ResourceName } from '../model/messages.ts'
 import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isContinuationMessage } from '../protocol/continuation-messages.ts'
@@ -328,6 +331,14 @@ class Engine implements LockEngine {
 
   census(): Generator<void, Census> {
     return takeCensus(this.#tables)
+  }
+
+  longWaits(after: Instant, until: Instant): Generator<void, readonly LongWait[]> {
+    return findLongWaits(this.#tables.masters.trees.resources, after, until)
+  }
+
+  resourceOf(session: number, lock: number): ResourceName | undefined {
+    return resourceOf(this.#tables.holders.registry.sessions.get(session), lock)
   }
 
   held(): readonly HeldReport[] {

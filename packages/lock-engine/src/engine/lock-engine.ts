@@ -4,8 +4,9 @@ import type { Epoch, Instant, Machine, NodeId } from '@holdfast/primitives'
 import type { SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SessionQuota } from '../holder/quotas.ts'
 import type { Census } from '../inspect/census.ts'
+import type { LongWait } from '../inspect/long-waits.ts'
 import type { EngineLockReport, HeldReport, LockPlace, SessionCounts } from '../inspect/reports.ts'
-import type { EngineCall, EngineEvent, LockCall } from '../model/messages.ts'
+import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import type { GivenView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { LockTimes } from '../services/lock-times.ts'
@@ -181,6 +182,10 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   ): readonly EngineLockReport[]
   /** Counts the locks, one resource in each step. Other calls may come between two steps. */
   census(): Generator<void, Census>
+  /** Finds the calls that were queued after one instant and until another one, and still wait. Works like `census`. */
+  longWaits(after: Instant, until: Instant): Generator<void, readonly LongWait[]>
+  /** The resource of a session's lock; `undefined` when the session has no such lock. */
+  resourceOf(session: number, lock: number): ResourceName | undefined
   /** The locks that this node's sessions hold, for checkers. */
   held(): readonly HeldReport[]
   /** Throws `InvariantViolation` when the tables contradict each other or the rules. */

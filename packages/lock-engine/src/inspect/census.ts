@@ -5,6 +5,7 @@ import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { modeOf } from '../model/lone-lock.ts'
+import { spaceOf } from '../model/resource-key.ts'
 import type { Job } from '../services/long-work.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 
@@ -19,26 +20,39 @@ export interface Census {
   mastered: number
   /** Trees of other masters that the sessions of this node use. */
   remote: number
+  /** The counts of each lockspace. Those beyond the first 10,000 are counted together, under `undefined`. */
+  readonly spaces: Map<string | undefined, SpaceCensus>
 }
+
+/** The granted locks and the waiting calls of one lockspace. */
+export interface SpaceCensus extends Pick<Census, 'waiters' | 'waitingSince'> {
+  held: number
+}
+
+const spacesMax = 10_000
 
 export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): Job<Census> {
   const { masters, holders, lone } = tables
   const held = { NL: 0, CR: 0, CW: 0, PR: 0, PW: 0, EX: 0 }
-  const census = {
+  const census: Census = {
     held,
     waiters: 0,
     waitingSince: Number.POSITIVE_INFINITY,
     mastered: 0,
     remote: 0,
-  }
-  for (const name of lone.reader.names) {
-    census.mastered += 1
-    if (name.session !== 0) held[modeOf(name)] += 1
-    yield
+    spaces: new Map(),
   }
   for (const resource of masters.trees.resources) {
     census.mastered += 1
     for (const copy of resource.copies()) count(census, copy)
+    yield
+  }
+  for (const name of lone.reader.names) {
+    census.mastered += 1
+    if (name.session !== 0) {
+      held[modeOf(name)] += 1
+      countsOf(census, name.common.space).held += 1
+    }
     yield
   }
   for (const { key } of holders.registry.trees.values()) {
@@ -49,8 +63,27 @@ export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): 
 }
 
 function count(census: Census, copy: MasterCopy): void {
-  if (copy.granted !== undefined && !isBackup(copy)) census.held[copy.granted] += 1
+  const space = spaceOf(copy.resource.key)
+  // The lockspace with the empty name belongs to the cluster.
+  const counts = space === '' ? noCounts() : countsOf(census, space)
+  if (copy.granted !== undefined && !isBackup(copy)) {
+    census.held[copy.granted] += 1
+    counts.held += 1
+  }
   if (copy.wanted === undefined) return
-  census.waiters += 1
-  census.waitingSince = Math.min(census.waitingSince, copy.since)
+  for (const each of [census, counts]) {
+    each.waiters += 1
+    each.waitingSince = Math.min(each.waitingSince, copy.since)
+  }
+}
+
+function countsOf({ spaces }: Census, space: string): SpaceCensus {
+  const key = spaces.size < spacesMax || spaces.has(space) ? space : undefined
+  const counts = spaces.get(key) ?? noCounts()
+  spaces.set(key, counts)
+  return counts
+}
+
+function noCounts(): SpaceCensus {
+  return { held: 0, waiters: 0, waitingSince: Number.POSITIVE_INFINITY }
 }

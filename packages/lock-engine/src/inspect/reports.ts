@@ -86,6 +86,15 @@ export function placeOf(session: SessionLocks | undefined, lock: number): LockPl
   return held && { space: spaceOf(held.key), granted: held.granted }
 }
 
+export function resourceOf(
+  session: SessionLocks | undefined,
+  lock: number,
+): ResourceName | undefined {
+  const lone = session?.lone.get(lock)
+  const key = lone === undefined ? session?.locks.get(lock)?.key : keyOfLone(lone)
+  return key === undefined ? undefined : nameOf(key)
+}
+
 export function lockReports(
   { locks }: AllLocks,
   limit: number,

@@ -3,7 +3,7 @@ import type { HolderTable } from '../holder/holder-table.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { type MasterCopy, Tree } from '../master/resource.ts'
 import { keyOfLone, type LoneLock } from '../model/lone-lock.ts'
-import { nameOf, type ResourceKey } from '../model/resource-key.ts'
+import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { AskedFilter } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { masterCopyOf } from './lone-copy.ts'
@@ -59,6 +59,15 @@ export class LoneReader {
         const copy = this.#tables.masters.copies.get(self, number)
         yield copy !== undefined && copy.serial > newest ? copy : undefined
       }
+    }
+  }
+
+  /** Finds the lone locks with these bytes in their whole names. `undefined` stands for a look that found no lock. */
+  *search(bytes: string): Generator<MasterCopy | undefined, void> {
+    for (const lone of this.#locks) {
+      const isSought = hasInName({ space: lone.common.space, name: lone.name }, bytes)
+      const isFound = isSought && this.#tables.holders.lone.isHeld(lone)
+      yield isFound ? copyOfLone(this.#engine, lone) : undefined
     }
   }
 

@@ -264,6 +264,10 @@ export interface LockFilter {
   readonly lock?: number
   /** The node of the session. */
   readonly node?: NodeName
+  /** Only the locks of resources on which a call waits. A node of an older release lists the others, too. */
+  readonly contended?: boolean
+  /** Only resources with these bytes in their whole name, such as `orders/a > b`. A node of an older release lists the others, too. */
+  readonly search?: string
   /** Adds `value`, `counts`, `blockedBy` and `blocks` to each lock. Default false. */
   readonly details?: boolean
   /**

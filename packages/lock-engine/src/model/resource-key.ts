@@ -52,6 +52,11 @@ export function keyAbove(key: ResourceKey): ResourceKey | undefined {
   return names > 2 ? key.slice(0, last) : undefined
 }
 
+/** True when the bytes are a part of `space/root > below`. */
+export function hasInName({ space, path, name }: ResourceName, bytes: string): boolean {
+  return `${space}/${path === undefined ? name : [...path, name].join(' > ')}`.includes(bytes)
+}
+
 export function spaceOf(key: ResourceKey): string {
   return key.slice(1, 1 + key.charCodeAt(0))
 }

@@ -40,6 +40,8 @@ export interface AskedFilter {
   readonly holder?: NodeId
   readonly session?: number
   readonly lock?: number
+  readonly contended?: boolean
+  readonly search?: string
   readonly details: boolean
   readonly inTheWayOf?: SupposedRequest
 }
@@ -132,6 +134,8 @@ const isFilter = hasShape<AskedFilter>(
     holder: number,
     session: number,
     lock: number,
+    contended: isFlag,
+    search: isText(nameBytesMax),
     inTheWayOf: isSupposedRequest,
   },
 )

@@ -9,7 +9,7 @@ import {
   toldBytesMax,
 } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import type { LocksHere } from './locks-here.ts'
+import { isChosen, type LocksHere } from './locks-here.ts'
 import { Scan, Scans } from './scans.ts'
 import { sizeOf, tellLock } from './told-lock.ts'
 
@@ -124,8 +124,9 @@ export class Answering {
   }
 }
 
-function isAskedFor(copy: MasterCopy, { holder, session, lock }: AskedFilter): boolean {
-  if (copy.session === internalSession) return false
+function isAskedFor(copy: MasterCopy, filter: AskedFilter): boolean {
+  const { holder, session, lock } = filter
+  if (copy.session === internalSession || !isChosen(copy.resource, filter)) return false
   if (holder !== undefined && copy.holder !== holder) return false
   if (session !== undefined && copy.session !== session) return false
   return lock === undefined || copy.sessionLock === lock

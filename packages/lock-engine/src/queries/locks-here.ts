@@ -2,8 +2,8 @@ import type { LoneReader } from '../lone/lone-reader.ts'
 import { isBackup } from '../master/backups.ts'
 import { locksInTheWay } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
-import type { MasterCopy } from '../master/resource.ts'
-import type { ResourceKey } from '../model/resource-key.ts'
+import type { MasterCopy, Resource } from '../master/resource.ts'
+import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { AskedFilter } from '../protocol/query-messages.ts'
 
 /** All locks that one node masters, lone or not, for code that reads them one by one. */
@@ -39,7 +39,7 @@ export class LocksHere {
   }
 
   *findWithUnlisted(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
-    const { key, below, holder, inTheWayOf } = filter
+    const { key, below, inTheWayOf } = filter
     const { trees } = this.masters
     if (key !== undefined && inTheWayOf !== undefined) {
       const resource = trees.get(key) ?? this.#lone.copyAt(key)?.resource
@@ -52,8 +52,14 @@ export class LocksHere {
       if (below === true) yield* this.#copiesBelow(key)
       return
     }
+    const isChoosy = filter.contended === true || filter.search !== undefined
+    yield* isChoosy ? this.#findChosen(filter) : this.#findAll(filter)
+  }
+
+  *#findAll(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+    const { holder } = filter
     // An unfolded lone lock gets a new copy. So leave out copies that are newer than this search.
-    const newest = trees.newestSerial
+    const newest = this.masters.trees.newestSerial
     const copies = holder === undefined ? this.#copies() : this.masters.copiesHeldBy(holder)
     for (const copy of copies) yield copy !== undefined && copy.serial <= newest ? copy : undefined
     yield* this.#lone.find(filter, newest)
@@ -64,6 +70,20 @@ export class LocksHere {
     for (const resource of this.masters.trees.resources) {
       if (resource.waiting.size + resource.converting.size === 0) yield undefined
       else yield* resource.copies()
+    }
+  }
+
+  /** Reads lone locks first, because one may be unfolded meanwhile. Makes no list of them, so a scan that is left costs little. */
+  *#findChosen(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
+    const seen = new Set<string>()
+    for (const copy of filter.contended === true ? [] : this.#lone.search(filter.search ?? '')) {
+      if (copy !== undefined) seen.add(idOf(copy))
+      yield copy
+    }
+    for (const resource of this.masters.trees.resources) {
+      yield undefined
+      if (!isChosen(resource, filter)) continue
+      for (const copy of [...resource.copies()]) yield seen.has(idOf(copy)) ? undefined : copy
     }
   }
 
@@ -81,4 +101,14 @@ export class LocksHere {
       yield* [...resource.copies()]
     }
   }
+}
+
+/** True when the resource matches `contended` and `search`. */
+export function isChosen(resource: Resource, { contended, search }: AskedFilter): boolean {
+  if (contended === true && resource.waiting.size + resource.converting.size === 0) return false
+  return search === undefined || hasInName(nameOf(resource.key), search)
+}
+
+function idOf({ holder, session, sessionLock }: MasterCopy): string {
+  return `${holder}/${session}#${sessionLock}`
 }

@@ -2,6 +2,7 @@
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
+import { nameBytesMax } from '../model/limits.ts'
 import type { EngineCall, LockFilter } from '../model/messages.ts'
 import { isKey, keyOfPath } from '../model/resource-key.ts'
 import { type AskedFilter, isSupposedRequest, pageLocksMax } from '../protocol/query-messages.ts'
@@ -63,11 +64,16 @@ function readFilter(filter: LockFilter, names: NodeNames): AskedFilter | string 
   if (key === undefined && below) return '`below` says what else to tell: give the `resource`'
   const whose: Whose | string = session === undefined ? {} : readSession(session)
   if (typeof whose === 'string') return whose
-  const fault = holderFault(filter, whose, names) ?? requestFault(filter)
+  const fault = holderFault(filter, whose, names) ?? requestFault(filter) ?? searchFault(filter)
   if (fault !== undefined) return fault
   const holder = names.idOf(node ?? whose.node ?? '')
   const asked = { key, below: below || undefined, holder, session: whose.number, lock, details }
-  return defined<AskedFilter>({ ...asked, inTheWayOf: filter.inTheWayOf })
+  const { contended, search, inTheWayOf } = filter
+  return defined<AskedFilter>({ ...asked, contended, search, inTheWayOf })
+}
+
+function searchFault({ search = '' }: LockFilter): string | undefined {
+  return search.length > nameBytesMax ? `\`search\` has at most ${nameBytesMax} bytes` : undefined
 }
 
 function requestFault({ inTheWayOf, resource, below }: LockFilter): string | undefined {

@@ -2,12 +2,13 @@
  * Answers the questions of operators, and revokes sessions and locks for them.
  *
  *   a session asks for      answered by
- *   the status              this node alone
+ *   the status              this node alone; each member adds its counts, on request
  *   locks                   the lock engines; then the nodes of their sessions name the programs
  *   sessions                each member in turn, page by page
  *   revoke n1/3             the node of that session, which also writes it into its log
  */
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
+import { writeResource } from '@holdfast/lock-engine/script'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
 import {
@@ -26,6 +27,7 @@ import type { SessionDesk, SessionOrder, SessionQuery } from '../sessions/sessio
 import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
 import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
+import { addCounts, countsOf } from './member-counts.ts'
 import {
   type Answer,
   type Question,
@@ -86,9 +88,8 @@ export class OperatorDesk {
   query(session: SessionNumber, query: SessionQuery, now: Instant): void {
     const { call, what } = query
     if (what === 'sessions') this.#sessions(session, query, now)
-    else if (what === 'status') {
-      this.#tell(session, { kind: 'report', call, status: this.#context.status(now) })
-    } else {
+    else if (what === 'status') this.#status(session, query, now)
+    else {
       const { self, engine, locksMax } = this.#context
       const locks = lockReports({ self, engine, view: this.#context.view() }, locksMax, now)
       this.locks(session, { kind: 'report', call, locks, partial: true }, now)
@@ -105,6 +106,14 @@ export class OperatorDesk {
     if (input.kind === 'session-quota') this.#context.engine.handle(input, now)
     else if (input.kind === 'session-revoked') this.#revokeHere({ ...input, kind: 'revoke' }, now)
     else this.releases.setAccess(input.digest, this.#context.view(), now)
+  }
+
+  #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
+    const tell = (status: NodeStatus): void => this.#tell(session, { kind: 'report', call, status })
+    const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
+      this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
+    if (scope === 'cluster') addCounts(this.#context.status(now), ask, tell)
+    else tell(this.#context.status(now))
   }
 
   /** Answers with the sessions of one member, and with the cursor of the next page. */
@@ -250,6 +259,8 @@ export class OperatorDesk {
         }
       case 'sessions':
         return { sessions: this.#page(question.after, now) }
+      case 'counts':
+        return { counts: countsOf(this.#context.engine.times) }
       default:
         return this.#revokeHere(question, now)
     }
@@ -267,13 +278,15 @@ export class OperatorDesk {
   }
 
   #revokeHere(revocation: Revocation, now: Instant): Answer {
-    const { desk, outbox, self } = this.#context
+    const { desk, engine, outbox, self } = this.#context
     const { session, lock, detail } = revocation
     const program = this.#nameOf(session)
     const fault = desk.revocations.begin(revocation, now)
     if (fault !== undefined) return { fault }
     const target = `${self}/${session}${lock === undefined ? '' : `#${lock}`}`
-    outbox.observe({ kind: 'revoked', target, program, detail })
+    const named = lock === undefined ? undefined : engine.resourceOf(session, lock)
+    const resource = named && { resource: writeResource(named) }
+    outbox.observe({ kind: 'revoked', target, ...resource, program, detail })
     return {}
   }
 }

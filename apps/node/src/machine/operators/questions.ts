@@ -21,7 +21,7 @@ import {
   type Millis,
   type NodeId,
 } from '@holdfast/primitives'
-import type { Program, SessionReport } from '@holdfast/session'
+import type { MemberCounts, Program, SessionReport } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 
 /** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
@@ -32,6 +32,8 @@ export type Question =
   | { readonly kind: 'programs'; readonly sessions: readonly SessionNumber[] }
   /** Asks for a page of sessions: those with a higher number than this one. */
   | { readonly kind: 'sessions'; readonly after: SessionNumber }
+  /** Asks for the counts of the node. */
+  | { readonly kind: 'counts' }
   /** The asker leaves, and names the programs of its sessions with locks. It needs no answer. */
   | {
       readonly kind: 'leaving'
@@ -57,6 +59,7 @@ export type Question =
 export interface Answer {
   readonly programs?: readonly SessionProgram[]
   readonly sessions?: readonly SessionFacts[]
+  readonly counts?: MemberCounts
   /** The reason why it was not done. */
   readonly fault?: string
 }
@@ -162,6 +165,7 @@ const isSessionProgram = hasShape<SessionProgram>(sessionProgram, {})
 const isQuestion = isOpenUnion<Question>({
   programs: [{ sessions: isListOf(number, SESSIONS_PER_MESSAGE) }, {}],
   sessions: [{ after: number }, {}],
+  counts: [{}, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
   release: [{ release: isText(64), joined: number }, { access: isText(64) }],
   revoke: [{ session: number, detail: isWords }, { lock: number }],
@@ -177,6 +181,7 @@ const isAnswer = hasShape<Answer>(
   {
     programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
     sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
+    counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, {}),
     fault: isWords,
   },
 )

@@ -23,8 +23,8 @@ export function queryFault({ what, scope, filter, after, limit }: Query): string
       ? undefined
       : '`scope`, `filter` and `limit` are for locks'
   }
-  if (isPlain && after === undefined && scope !== 'cluster') return undefined
-  return 'a status is that of one node: `scope` cluster, `filter`, `after` and `limit` are for locks'
+  if (isPlain && after === undefined) return undefined
+  return 'a status comes whole: `filter`, `after` and `limit` are for locks'
 }
 
 /**

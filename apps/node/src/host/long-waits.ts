@@ -1,0 +1,40 @@
+/** Reports each call that waits for long, once, at the master of its resource. */
+import type { LockEngine } from '@holdfast/lock-engine'
+import { writeResource } from '@holdfast/lock-engine/script'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { delay } from '@holdfast/transport/timers'
+import type { NodeEvent } from '../options/events.ts'
+
+const LONG_MS: Millis = 5_000
+const PAUSE_MS: Millis = 1_000
+/** The watch rests after so many resources, so that it costs a node with a million of them little. */
+const PORTION = 5_000
+const REST_MS: Millis = 25
+
+interface WaitWatch {
+  readonly engine: Pick<LockEngine, 'longWaits'>
+  readonly now: () => Instant
+  readonly tell: (event: NodeEvent) => void
+  readonly isOver: () => boolean
+}
+
+/** Each look covers the calls that have become long since the look before, so the watch remembers no call. */
+export async function watchLongWaits({ engine, now, tell, isOver }: WaitWatch): Promise<void> {
+  const pause = (ms: Millis): Promise<void> => delay(ms, undefined, { ref: false })
+  for (let after = now() - LONG_MS; ; ) {
+    await pause(PAUSE_MS)
+    const until = now() - LONG_MS
+    const looking = engine.longWaits(after, until)
+    let step = looking.next()
+    for (let steps = 1; step.done !== true && !isOver(); steps += 1) {
+      if (steps % PORTION === 0) await pause(REST_MS)
+      step = looking.next()
+    }
+    if (step.done !== true || isOver()) return
+    for (const { resource, mode, since, calls } of step.value) {
+      const forMs = Math.round(now() - since)
+      tell({ kind: 'long-wait', resource: writeResource(resource), mode, forMs, calls })
+    }
+    after = until
+  }
+}

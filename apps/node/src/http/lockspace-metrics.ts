@@ -1,0 +1,27 @@
+/** Chooses the lockspaces that the metrics name. Each name makes more series, so their number has a bound. */
+import type { Census, SpaceCensus } from '@holdfast/lock-engine'
+import { writeName } from '@holdfast/lock-engine/script'
+
+const NAMED_MAX = 100
+/** The label of all lockspaces that are not named. */
+const OTHERS = '(others)'
+
+/** The counts by their labels. The lockspaces with the oldest waits are named first, and then those with most locks. */
+export function byLockspace({ spaces }: Census): ReadonlyMap<string, SpaceCensus> {
+  const sorted = [...spaces].sort(
+    ([, a], [, b]) => a.waitingSince - b.waitingSince || b.held - a.held,
+  )
+  const labelled = new Map<string, SpaceCensus>()
+  labelled.set(OTHERS, { held: 0, waiters: 0, waitingSince: Number.POSITIVE_INFINITY })
+  for (const [space, counts] of sorted) {
+    const label = space === undefined || labelled.size > NAMED_MAX ? OTHERS : writeName(space)
+    const known = labelled.get(label)
+    labelled.set(label, known === undefined ? counts : sumOf(known, counts))
+  }
+  return labelled
+}
+
+function sumOf(a: SpaceCensus, b: SpaceCensus): SpaceCensus {
+  const waitingSince = Math.min(a.waitingSince, b.waitingSince)
+  return { held: a.held + b.held, waiters: a.waiters + b.waiters, waitingSince }
+}

@@ -1,5 +1,5 @@
 /** Serves the health and the metrics of a node over HTTP, for monitoring. It accepts no orders. */
-import type { Server } from 'node:http'
+import type { IncomingMessage, Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { HttpOptions } from '../options/options.ts'
@@ -37,7 +37,7 @@ export async function startHttpServer(
   // An `import` of this module would load all of `fetch`.
   const { createServer } = process.getBuiltinModule('node:http')
   const server = createServer(SETTINGS, (request, response) => {
-    void answer(request.method, request.url).then(({ status, text, type = 'text/plain' }) => {
+    void answer(request).then(({ status, text, type = 'text/plain' }) => {
       response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' })
       response.end(request.method === 'HEAD' ? '' : text)
     })
@@ -75,23 +75,23 @@ function listen(server: Server, host: string, port: number): Promise<void> {
   })
 }
 
-type Answers = (method: string | undefined, url: string | undefined) => Promise<Answer>
+type Answers = (request: IncomingMessage) => Promise<Answer>
 
 function answersOf(node: Measured): Answers {
-  let metrics: Promise<() => Promise<Page>> | undefined
-  const writeMetrics = async (): Promise<Answer> => {
+  let metrics: Promise<(token: string) => Promise<Page>> | undefined
+  const writeMetrics = async (token: string): Promise<Answer> => {
     metrics ??= import('./metrics.ts').then(({ createMetrics }) => createMetrics(node))
-    const { type, text } = await (await metrics)()
+    const { type, text } = await (await metrics)(token)
     return { status: 200, type, text }
   }
-  const pages: Readonly<Record<string, () => Promise<Answer>>> = {
+  const pages: Readonly<Record<string, (token: string) => Promise<Answer>>> = {
     // A process that answers is alive. A node that only lacks a quorum must not be killed.
     '/livez': async () =>
       node.isOver() ? { status: 503, text: 'stopped\n' } : { status: 200, text: 'alive\n' },
     '/readyz': () => readiness(node),
     '/metrics': writeMetrics,
   }
-  return async (method, url = '') => {
+  return async ({ method, url = '', headers }) => {
     const [path = ''] = url.split('?')
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined
     if (page === undefined) {
@@ -99,7 +99,7 @@ function answersOf(node: Measured): Answers {
     }
     if (method !== 'GET' && method !== 'HEAD') return { status: 405, text: 'only GET is served\n' }
     try {
-      return await page()
+      return await page(headers.authorization?.replace(/^Bearer +/i, '') ?? '')
     } catch (error) {
       return { status: 503, text: `not ready: ${messageOf(error)}\n` }
     }

@@ -7,14 +7,18 @@ const NAMED_MAX = 100
 const OTHERS = '(others)'
 
 /** The counts by their labels. The lockspaces with the oldest waits are named first, and then those with most locks. */
-export function byLockspace({ spaces }: Census): ReadonlyMap<string, SpaceCensus> {
+export function byLockspace(
+  { spaces }: Census,
+  mayRead: (space: string) => boolean,
+): ReadonlyMap<string, SpaceCensus> {
   const sorted = [...spaces].sort(
     ([, a], [, b]) => a.waitingSince - b.waitingSince || b.held - a.held,
   )
   const labelled = new Map<string, SpaceCensus>()
   labelled.set(OTHERS, { held: 0, waiters: 0, waitingSince: Number.POSITIVE_INFINITY })
   for (const [space, counts] of sorted) {
-    const label = space === undefined || labelled.size > NAMED_MAX ? OTHERS : writeName(space)
+    const isNamed = space !== undefined && labelled.size <= NAMED_MAX && mayRead(space)
+    const label = isNamed ? writeName(space) : OTHERS
     const known = labelled.get(label)
     labelled.set(label, known === undefined ? counts : sumOf(known, counts))
   }

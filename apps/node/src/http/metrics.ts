@@ -18,6 +18,8 @@ export interface Measured {
   status(): Promise<NodeStatus>
   /** `undefined` between two starts of the node. */
   running(): Running | undefined
+  /** Tells which lockspaces the metrics may name for a request with this token. */
+  readableBy(token: string): (space: string) => boolean
 }
 
 export interface Running {
@@ -219,7 +221,7 @@ const gauges: readonly Family[] = [
 ]
 
 /** Returns a function that writes all metrics. */
-export function createMetrics(node: Measured): () => Promise<Page> {
+export function createMetrics(node: Measured): (token: string) => Promise<Page> {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   addTimeMetrics(registry, () => node.running()?.machine.engine.times)
@@ -227,17 +229,25 @@ export function createMetrics(node: Measured): () => Promise<Page> {
     ...counters.map((family) => ({ family, metric: new Counter(metricOptions(family, registry)) })),
     ...gauges.map((family) => ({ family, metric: new Gauge(metricOptions(family, registry)) })),
   ]
-  return async () => {
+  const write = async (token: string): Promise<Page> => {
     const status = await node.status()
     const running = node.running()
     if (running === undefined) throw new Error('the node starts again')
     const census = await countLocks(running.machine)
-    const reading = { ...running, tally: node.tally, census, spaces: byLockspace(census) }
+    const spaces = byLockspace(census, node.readableBy(token))
+    const reading = { ...running, tally: node.tally, census, spaces }
     for (const { family, metric } of metrics) {
       metric.reset()
       for (const [value, labels = {}] of family.read(reading, status)) metric.inc(labels, value)
     }
     return { type: registry.contentType, text: await registry.metrics() }
+  }
+  // Requests share the registry, so they take turns. Otherwise one might get the lockspaces of another one's token.
+  let last: Promise<unknown> = Promise.resolve()
+  return (token) => {
+    const page = last.then(() => write(token))
+    last = page.catch(() => undefined)
+    return page
   }
 }
 

@@ -14,7 +14,7 @@ import type { NodeEvent } from '../options/events.ts'
 import { type Caller, decide } from './decide.ts'
 import { User } from './user.ts'
 import type { Login, Users } from './users.ts'
-import { type Viewer, visibleTo } from './visible.ts'
+import { type Viewer, visibleTo, withoutHiddenSearch } from './visible.ts'
 
 /** The parts of one start of the node that its guards use. */
 export interface GuardedNode {
@@ -72,7 +72,7 @@ export class GuardedDesk implements ClientDesk, Caller, Viewer {
     const forbidden = decide(this, call)
     if (forbidden === undefined) {
       if (!('lock' in call)) this.#logAction(call)
-      this.#guard.desk.call(session, call)
+      this.#guard.desk.call(session, withoutHiddenSearch(this.user, call))
       return
     }
     this.#guard.tell({ kind: 'forbidden', ...this.#who(), call: call.kind, ...forbidden })

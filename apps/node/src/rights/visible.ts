@@ -1,6 +1,6 @@
 /** Takes out of a session's events what its user may not read. */
 import { defined } from '@holdfast/primitives'
-import type { LockName, LockReport, Program, SessionEvent } from '@holdfast/session'
+import type { LockName, LockReport, Program, SessionCall, SessionEvent } from '@holdfast/session'
 import type { User } from './user.ts'
 
 /** The user who gets an event. */
@@ -16,6 +16,13 @@ export function visibleTo(viewer: Viewer, event: SessionEvent): SessionEvent {
   if (event.kind === 'report') return reportFor(viewer, event)
   if (event.kind !== 'completion' || event.outcome !== 'deadlock') return event
   return event.reason === undefined ? event : { ...event, reason: cycleFor(viewer, event.reason) }
+}
+
+/** The pages of a search would tell whether a hidden name exists. So a limited user gets all its locks, and its client searches. */
+export function withoutHiddenSearch(user: User, call: SessionCall): SessionCall {
+  if (call.kind !== 'query' || call.filter === undefined || user.readsAll) return call
+  const { search: _, ...filter } = call.filter
+  return { ...call, filter }
 }
 
 /** Copies only the parts that it knows, so that a new part of reports stays hidden until it has a rule here. */

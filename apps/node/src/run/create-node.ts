@@ -153,6 +153,11 @@ class RunningNode implements Node {
       isOver: () => this.#isOver,
       status: () => this.status(),
       running: () => this.#start?.running,
+      readableBy: (token) => {
+        const { access } = this.#options
+        const user = access?.users.withToken(token)
+        return (space) => access === undefined || user?.mayRead(space) === true
+      },
     })
     onEvent?.({ kind: 'http-started', address: this.#http.address })
   }

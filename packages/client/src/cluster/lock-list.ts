@@ -1,3 +1,4 @@
+import { hasInName } from '@holdfast/lock-engine/rules'
 import type { LockFilter, LockReport } from '@holdfast/session'
 import { type Name, nameOf, type ResourceAddress, resourceOf } from '../base/name.ts'
 import { pagesOf, type Query } from '../session/ask-any.ts'
@@ -22,7 +23,7 @@ export interface LockQuery {
 
 /** What a listed lock must match: its resource, its session, its node and more. */
 export interface LockQueryFilter extends Omit<LockFilter, 'resource' | 'search'> {
-  /** Only resources with this in their whole name, such as `orders/a > b`. A node of an older release lists the others, too. */
+  /** Only resources with this in their whole name, such as `orders/a > b`. */
   readonly search?: Name
   readonly resource?: ResourceAddress
 }
@@ -38,9 +39,14 @@ export async function* listLocks(
   openSession: () => Promise<Session>,
   query: LockQuery,
 ): AsyncGenerator<LockReport, void, undefined> {
-  for await (const { locks = [], partial } of pagesOf(openSession, queryOf(query))) {
+  const asked = queryOf(query)
+  const search = asked.filter?.search
+  for await (const { locks = [], partial } of pagesOf(openSession, asked)) {
     if (partial === true) query.onPartial?.()
-    yield* locks
+    // Not each node searches, and not for each user.
+    yield* search === undefined
+      ? locks
+      : locks.filter(({ resource }) => hasInName(resource, search))
   }
 }
 

@@ -379,8 +379,8 @@ export class LockRecord implements LockHandle, MovableLockListener {
     // A program that unlocked this lock itself needs no news of that.
     this.#phase = this.#unlocksPending > 0 ? 'unlocked' : 'freed-above'
     this.#extras?.place?.leave()
-    this.abortSignal()
     if (wasGranted) traceEnd(this, this.#mode)
+    this.abortSignal()
   }
 
   heardLost(end: LockEnd): void {
@@ -388,8 +388,8 @@ export class LockRecord implements LockHandle, MovableLockListener {
     // After `leave` with `discard` the session reports the loss twice. The first reason stays.
     if (typeof this.#phase === 'string') this.#phase = end
     this.#extras?.place?.leave()
-    this.abortSignal()
     if (wasGranted) traceEnd(this, this.#mode, end)
+    this.abortSignal()
   }
 
   heardBlocking(wanted: LockMode): void {

@@ -60,3 +60,4 @@ export type {
 export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './messages.ts'
 export type { PlainRequest, SessionPort, SessionPortEvents } from './port.ts'
 export { visible, wordsOfProgram } from './program-words.ts'
+export { offerIn, ticketOf } from './ticket.ts'

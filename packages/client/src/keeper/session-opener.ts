@@ -1,6 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import type { SessionPort } from '@holdfast/session'
-import { type ClientLimits, clientLimits, type SessionMachineOptions } from '@holdfast/session'
+import {
+  type ClientLimits,
+  clientLimits,
+  type SessionMachineOptions,
+  ticketOf,
+} from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
@@ -113,7 +118,7 @@ export class SessionOpener {
   }
 
   #survivalOn({ outliveMs = 0, mayBreak = false }: SessionPort): SessionMachineOptions {
-    const ticket = randomBytes(24).toString('hex')
+    const ticket = ticketOf({ secret: randomBytes(24).toString('hex'), lasts: false })
     const backups = (this.#options.portsMax ?? 1) > 1 || this.#options.others !== undefined
     return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups, mayBreak }
   }

@@ -168,7 +168,7 @@ export class SessionDesk {
         this.#close(session, now)
         break
       case 'ticket':
-        this.#sessions.outlive(session, call.outliveMs)
+        this.#sessions.onTicket(session, call)
         this.#context.engine.handle({ kind: 'session-ticket', session, ticket: call.ticket }, now)
         break
       case 'introduce':

@@ -6,8 +6,10 @@
  * Sessions need no timer of their own. They are in the order in which the node last heard them, so the first
  * one expires next.
  */
+
 import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
+import { offerIn, type SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 
 export interface OpenSession {
@@ -20,7 +22,11 @@ export interface OpenSession {
   readonly heardAt: Instant
   /** How long the locks may outlive the connection. */
   readonly outliveMs: Millis
+  /** The version of the client. Version 1 checks events strictly, so it must get no new field, kind or word. */
+  version: 1 | 2
 }
+
+type Ticket = Extract<SessionCall, { readonly kind: 'ticket' }>
 
 interface Entry extends OpenSession, Queued<Entry> {
   heardAt: Instant
@@ -52,7 +58,14 @@ export class Sessions {
     const { session } = known
     this.end(session)
     const links = { before: undefined, behind: undefined }
-    const entry: Entry = { ...known, openedAt: now, heardAt: now, outliveMs: 0, ...links }
+    const entry: Entry = {
+      ...known,
+      openedAt: now,
+      heardAt: now,
+      outliveMs: 0,
+      version: 1,
+      ...links,
+    }
     this.#sessions.set(session, entry)
     this.#byAge.addLast(entry)
   }
@@ -86,10 +99,12 @@ export class Sessions {
     return true
   }
 
-  /** Sets how long the locks of the session stay after its connection has broken. */
-  outlive(session: SessionNumber, outliveMs: Millis): void {
+  /** Notes the version of the client, and how long its locks stay after its connection has broken. */
+  onTicket(session: SessionNumber, { outliveMs, ticket }: Ticket): void {
     const known = this.#sessions.get(session)
-    if (known !== undefined) known.outliveMs = outliveMs
+    if (known === undefined) return
+    known.outliveMs = outliveMs
+    if (offerIn(ticket) !== undefined) known.version = 2
   }
 
   /** How long the locks outlive the connection. 0: the program ends with its connection. */

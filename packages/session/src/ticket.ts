@@ -1,0 +1,23 @@
+/**
+ * A client names its version in the text of its call `ticket`, which nodes of every release accept. A node of version 1
+ * would end the connection at a new kind of call, and would refuse a second subprotocol.
+ */
+
+/** What a client of version 2 offers. */
+export interface Offer {
+  /** 16 to 48 random letters and digits. The id of the session is its hash. */
+  readonly secret: string
+  /** True when the client can move its session to another connection. */
+  readonly lasts: boolean
+}
+
+/** The text of the call `ticket` for this offer. */
+export function ticketOf({ secret, lasts }: Offer): string {
+  return `v2-${lasts ? 'lasting' : 'fixed'}-${secret}`
+}
+
+/** The offer in the text of a ticket. `undefined` for a client of version 1. */
+export function offerIn(ticket = ''): Offer | undefined {
+  const [, kind, secret] = /^v2-(lasting|fixed)-(\w{16,48})$/.exec(ticket) ?? []
+  return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
+}

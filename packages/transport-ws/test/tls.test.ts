@@ -35,6 +35,24 @@ describe('over TLS', () => {
     expect(address).toMatch(/^wss:\/\/127\.0\.0\.1:\d+$/)
   })
 
+  it('a named token lets a client in while the listener has it, and never a peer', async () => {
+    const token = 'the-token-of-one-team'
+    const named = new Map([[token, 'team']])
+    const own = { ...tokens, namedClients: () => named }
+    const listener = webSocketTransport({ identity: identity('n3'), tokens: own, tls, listen })
+    const accepted = new Promise((resolve) => listener.onChannel(resolve))
+    const target = { address: await listener.listen() }
+    const [client, peer] = ['client', 'peer'].map((role) =>
+      webSocketTransport({ identity: identity('x', role), tokens: { [role]: token }, tls }),
+    )
+    await client.dial(target)
+    expect((await accepted).tokenName).toBe('team')
+    await expect(peer.dial(target)).rejects.toThrow('missing or wrong')
+    named.clear()
+    await expect(client.dial(target)).rejects.toThrow('missing or wrong')
+    await Promise.all([client, peer, listener].map((transport) => transport.close()))
+  })
+
   it('new connections get a renewed certificate, and never a broken one', async () => {
     const peer = webSocketTransport({ identity: identity('n2'), tokens, tls })
     expect(() => server.renewTls({ ...tls, key: strange.key })).toThrow()

@@ -14,7 +14,7 @@ const ROUNDS = 7
 /**
  * How long each side runs before the first round, because V8 goes on compiling for some seconds.
  */
-const WARM_UP_MS = 3_000
+export const WARM_UP_MS = 3_000
 
 /**
  * Lets both sides take turns in one run, so that a busy moment of the machine meets both. Each

@@ -2,11 +2,14 @@
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { accessFileAt } from '@holdfast/node/daemon'
-import { compare } from '../measure/compare.ts'
+import { type Compared, compared, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { makeFolder } from '../peers/folder.ts'
 import { startSide } from '../sides/start-side.ts'
 import { connectTo, costOf, unlocking } from './client.ts'
+
+/** The machine's speed varies by more than the bound, so the sides take many short turns. */
+const ROUND_MS = 50
 
 export const rightsRows: readonly Row[] = [
   {
@@ -28,10 +31,14 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using plain = startSide('node')
   await using user = await connect(await guarded.hear(), { token })
   await using anybody = await connectTo(plain)
-  const { ours, theirs, ratio } = await compare(
-    costOf(unlocking(user.lockspace('bench')), guarded),
-    costOf(unlocking(anybody.lockspace('bench')), plain),
-    forMs,
-  )
+  const withRights = costOf(unlocking(user.lockspace('bench')), guarded)
+  const without = costOf(unlocking(anybody.lockspace('bench')), plain)
+  await withRights(WARM_UP_MS)
+  await without(WARM_UP_MS)
+  const rounds: Compared[] = []
+  while (rounds.length < forMs / ROUND_MS) {
+    rounds.push(compared(await withRights(ROUND_MS), await without(ROUND_MS)))
+  }
+  const { ours, theirs, ratio } = medians(rounds)
   return { ratio, detail: `${ours.toFixed(1)} µs, ${theirs.toFixed(1)} µs for a pair` }
 }

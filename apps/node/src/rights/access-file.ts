@@ -1,5 +1,5 @@
 /** Reads the text of an access file. Each fault has its line. No fault shows a value, because that may be a token. */
-import { encodingFault, nearestName } from '@holdfast/primitives'
+import { encodingFault, nearestName, readWhole } from '@holdfast/primitives'
 import { evaluate, type MemberNode, traverse, type ValueNode } from '@humanwhocodes/momoa'
 import { z } from 'zod'
 import { NodeError } from '../options/errors.ts'
@@ -17,7 +17,8 @@ const must = (words: string): { readonly error: string } => ({ error: `must be $
 
 const isToken = (value: unknown): boolean => optionFields.clientToken.safeParse(value).success
 const isName = (value: unknown): boolean =>
-  typeof value === 'string' && /^[\w.@-]{1,64}$/.test(value)
+  typeof value === 'string' && /^[\p{L}\p{M}\p{N}_.@-]+$/u.test(value) && Buffer.byteLength(value) <= 64
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 1
 const isPattern = (value: unknown): boolean =>
   typeof value === 'string' &&
   value !== '' &&
@@ -30,9 +31,9 @@ const lockspaces = z.array(
   z.custom<string>(isPattern, must('a text of 1 to 255 bytes in UTF-8, without blanks around it')),
   must('a list of lockspaces, such as ["billing", "billing-*"]'),
 )
-const count = z.custom<number>(
-  (value) => Number.isSafeInteger(value) && Number(value) >= 1,
-  must('a whole number from 1'),
+const count = z.preprocess(
+  (value) => (typeof value === 'string' ? (readWhole(value) ?? value) : value),
+  z.custom<number>(isCount, must('a whole number from 1')),
 )
 const quota = z.strictObject(
   { sessions: count.optional(), locks: count.optional() },
@@ -40,7 +41,7 @@ const quota = z.strictObject(
 )
 const user = z.strictObject(
   {
-    name: z.custom<string>(isName, must('a text of 1 to 64 characters of a-z A-Z 0-9 . _ - @')),
+    name: z.custom<string>(isName, must('1 to 64 bytes of letters, digits and . _ - @')),
     tokens: z.array(
       z.custom<string>(isToken, must(`${optionFields.clientToken.description}`)),
       must('a list of tokens'),

@@ -120,6 +120,6 @@ function asNodeError(cause: unknown): never {
   if (NodeError.is(cause)) throw cause
   const { code, path } = cause as NodeJS.ErrnoException
   const busy = `another command is changing the access file: try again, or remove ${path}`
-  const detail = code === 'EEXIST' ? busy : `the access file: ${messageOf(cause)}`
+  const detail = code === 'EEXIST' ? busy : `the access file cannot be used: ${messageOf(cause)}`
   throw new NodeError(detail, { code: 'bad-options', cause })
 }

@@ -71,7 +71,7 @@ export class GuardedDesk implements ClientDesk, Caller, Viewer {
   call(session: SessionNumber, call: SessionCall): void {
     const forbidden = decide(this, call)
     if (forbidden === undefined) {
-      if (!('lock' in call)) this.#logAction(call)
+      this.#logAction(call)
       this.#guard.desk.call(session, withoutHiddenSearch(this.user, call))
       return
     }
@@ -116,7 +116,7 @@ export class GuardedDesk implements ClientDesk, Caller, Viewer {
   }
 
   #show(events: readonly SessionEvent[]): void {
-    this.#onEvents?.(this.user.isAdmin ? events : events.map((event) => visibleTo(this, event)))
+    this.#onEvents?.(visibleTo(this, events))
     if (events.at(-1)?.kind === 'closed') this.#leave()
   }
 

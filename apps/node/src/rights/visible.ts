@@ -11,11 +11,18 @@ export interface Viewer {
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
-/** Returns the same object for an event that is only about the session itself. */
-export function visibleTo(viewer: Viewer, event: SessionEvent): SessionEvent {
-  if (event.kind === 'report') return reportFor(viewer, event)
-  if (event.kind !== 'completion' || event.outcome !== 'deadlock') return event
-  return event.reason === undefined ? event : { ...event, reason: cycleFor(viewer, event.reason) }
+export function visibleTo(viewer: Viewer, events: readonly SessionEvent[]): readonly SessionEvent[] {
+  if (viewer.user.isAdmin || !events.some(isAboutOthers)) return events
+  return events.map((event) => {
+    if (event.kind === 'report') return reportFor(viewer, event)
+    if (event.kind !== 'completion' || !isAboutOthers(event)) return event
+    return { ...event, reason: cycleFor(viewer, event.reason ?? '') }
+  })
+}
+
+/** All other events tell only of the session's own locks and lockspaces, or of nodes. */
+function isAboutOthers(event: SessionEvent): boolean {
+  return event.kind === 'completion' ? event.outcome === 'deadlock' : event.kind === 'report'
 }
 
 /** The pages of a search would tell whether a hidden name exists. So a limited user gets all its locks, and its client searches. */

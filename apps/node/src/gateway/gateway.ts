@@ -1,8 +1,15 @@
 /** The node's end of the connections of clients: reads their calls from frames, and writes their events. */
-import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
+import {
+  type OwnCall,
+  offerIn,
+  refusalOf,
+  type SessionCall,
+  type SessionEvent,
+} from '@holdfast/session'
 import { createCallReader, createEventWriter } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask, setTimeout } from '@holdfast/transport/timers'
+import { forFirstVersion } from './first-version.ts'
 import type { ClientDesk } from './front-desk.ts'
 import { type Pausable, pausable } from './pausable.ts'
 import { type SessionNews, SessionWatch } from './session-news.ts'
@@ -85,6 +92,7 @@ class ClientChannel implements Reader {
   #unansweredCalls = 0
   #ended = false
   #stuck = false
+  #isFirstVersion = true
   /**
    * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
    * the node keep those locks for longer (W4 of `machine/restart/saving-ahead.ts`). So the node waits until the promise of W1 has expired.
@@ -152,6 +160,7 @@ class ClientChannel implements Reader {
     const { desk } = this.#options
     const { sessionCallsMax } = this.#options.limits
     this.#watch.onCall(call)
+    if (call.kind === 'ticket' && offerIn(call.ticket)) this.#isFirstVersion = false
     if (uncounted.has(call.kind)) {
       desk.call(this.#session, call)
       return
@@ -171,7 +180,8 @@ class ClientChannel implements Reader {
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
     if (event.kind === 'saved') this.#closingMs = Math.max(CLOSING_MS, event.keptMs / 2)
-    if (this.#events.push(event) === 1) queueMicrotask(() => this.#flush())
+    const known = this.#isFirstVersion ? forFirstVersion(event) : event
+    if (this.#events.push(known) === 1) queueMicrotask(() => this.#flush())
   }
 
   #flush(): void {

@@ -17,7 +17,9 @@ const must = (words: string): { readonly error: string } => ({ error: `must be $
 
 const isToken = (value: unknown): boolean => optionFields.clientToken.safeParse(value).success
 const isName = (value: unknown): boolean =>
-  typeof value === 'string' && /^[\p{L}\p{M}\p{N}_.@-]+$/u.test(value) && Buffer.byteLength(value) <= 64
+  typeof value === 'string' &&
+  /^[\p{L}\p{M}\p{N}_.@-]+$/u.test(value) &&
+  Buffer.byteLength(value) <= 64
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 1
 const isPattern = (value: unknown): boolean =>
   typeof value === 'string' &&

@@ -11,7 +11,10 @@ export interface Viewer {
 
 type Report = Extract<SessionEvent, { readonly kind: 'report' }>
 
-export function visibleTo(viewer: Viewer, events: readonly SessionEvent[]): readonly SessionEvent[] {
+export function visibleTo(
+  viewer: Viewer,
+  events: readonly SessionEvent[],
+): readonly SessionEvent[] {
   if (viewer.user.isAdmin || !events.some(isAboutOthers)) return events
   return events.map((event) => {
     if (event.kind === 'report') return reportFor(viewer, event)

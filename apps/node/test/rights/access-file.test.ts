@@ -38,7 +38,10 @@ test.for([
 
 test('a name may have any letters, and a number may stand in quotes', () => {
   const text = fileWith('{ "name": "büro-経理", "tokens": [], "quota": { "locks": "50" } }')
-  expect(readUsers({ name: 'f', text })[1]).toMatchObject({ name: 'büro-経理', quota: { locks: 50 } })
+  expect(readUsers({ name: 'f', text })[1]).toMatchObject({
+    name: 'büro-経理',
+    quota: { locks: 50 },
+  })
 })
 
 test.for(['', ',', ' // first', ', // first', ' /* first */,'])(

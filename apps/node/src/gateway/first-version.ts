@@ -1,0 +1,39 @@
+/** A client of version 1 ends its connection at a field or a word that it does not know. So its events go without them. */
+import { defined } from '@holdfast/primitives'
+import type { LockReport, NodeStatus, Program, SessionEvent } from '@holdfast/session'
+
+type Report = Extract<SessionEvent, { readonly kind: 'report' }>
+
+export function forFirstVersion(event: SessionEvent): SessionEvent {
+  if (event.kind === 'report') return reportOf(event)
+  if (!('code' in event) || event.code !== 'forbidden') return event
+  const { code: _, ...known } = event
+  return known
+}
+
+function reportOf({ status, sessions, locks, ...report }: Report): Report {
+  return defined<Report>({
+    ...report,
+    status: status && statusOf(status),
+    sessions: sessions?.map(withProgram),
+    locks: locks?.map(lockOf),
+  })
+}
+
+function statusOf({ accessDiffers: _, limitedUser: __, ...known }: NodeStatus): NodeStatus {
+  return known
+}
+
+function lockOf({ label: _, blockedBy, blocks, ...known }: LockReport): LockReport {
+  return defined<LockReport>({
+    ...withProgram(known),
+    blockedBy: blockedBy?.map(withProgram),
+    blocks: blocks?.map(withProgram),
+  })
+}
+
+function withProgram<Item extends { readonly program?: Program }>(item: Item): Item {
+  if (item.program === undefined) return item
+  const { name, host, pid, from } = item.program
+  return { ...item, program: defined<Program>({ name, host, pid, from }) }
+}

@@ -268,7 +268,7 @@ const check = isUnion<SessionEvent>({
     },
     {},
   ],
-  pong: [{ call: isUint(), sent: isUint(), authorityMs: isMillis }, {}],
+  pong: [{ call: isUint(), sent: isUint(), authorityMs: isMillis }, { version: isUint() }],
   report: [
     { call: isUint() },
     {

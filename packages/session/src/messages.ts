@@ -191,6 +191,8 @@ export type SessionEvent =
       readonly sent: number
       /** How long the node may still act, by its own clock, from when it read the ping. */
       readonly authorityMs: Millis
+      /** The version of the node, once for each client of version 2. */
+      readonly version?: number
     }
   /**
    * The node leaves the cluster. It grants this session no new locks, except below the session's own locks.

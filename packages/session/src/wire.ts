@@ -21,8 +21,12 @@ import { isSessionCall } from './check-call.ts'
 import { isSessionEvent } from './check-event.ts'
 import { hotCalls } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
+import { hotCallsWithRanges, hotEventsWithRanges } from './hot-ranges.ts'
 import type { SessionCall, SessionEvent } from './messages.ts'
 import { Joiner, listOf, piecesOf } from './pieces.ts'
+import type { PeerVersion } from './wire-version.ts'
+
+export { PeerVersion } from './wire-version.ts'
 
 /** The largest number of calls or events in one frame. */
 const ITEMS_MAX = 1_024
@@ -52,6 +56,8 @@ export interface WireReader<Item> {
 export interface WireOptions {
   /** The largest frame that the channel carries, in bytes. */
   readonly frameBytesMax: number
+  /** Adapts the items to the other end. Default: they go as they are, in the forms of version 1. */
+  readonly peer?: PeerVersion
 }
 
 /**
@@ -61,20 +67,32 @@ export interface WireOptions {
 const codec = createCodec({
   limits: { frameBytesMax: Number.MAX_SAFE_INTEGER, stringBytesMax: 3 * REASON_MAX },
 })
-const callCodec = createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall })
-const eventCodec = createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent })
+const callCodecs: Codecs<SessionCall> = {
+  old: createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall }),
+  new: createItemCodec({ codec, forms: hotCallsWithRanges, isItem: isSessionCall }),
+}
+const eventCodecs: Codecs<SessionEvent> = {
+  old: createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent }),
+  new: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
+}
+
+/** With the fixed forms of version 1, and with those of version 2. */
+type Codecs<Item> = Readonly<Record<'old' | 'new', ItemCodec<Item>>>
 
 /** Writes the frames of a client. */
 export function createCallWriter(options: WireOptions): WireWriter<SessionCall> {
-  return createWriter(options, callCodec, () => undefined)
+  return createWriter(options, callCodecs, (call) => {
+    const adapted = options.peer?.callFor(call) ?? call
+    return adapted === call ? undefined : [adapted]
+  })
 }
 
 /** Writes the frames of a node. */
 export function createEventWriter(options: WireOptions): WireWriter<SessionEvent> {
   const lengthMax = options.frameBytesMax - AROUND_ITEM_MAX
   const fits = (event: SessionEvent): boolean => codec.encode(event).length <= lengthMax
-  return createWriter(options, eventCodec, (event) => {
-    const short = bounded(event)
+  return createWriter(options, eventCodecs, (event) => {
+    const short = bounded(options.peer?.eventFor(event) ?? event)
     const isWhole = short === event && listOf(event) === undefined
     return isWhole ? undefined : piecesOf(short, fits)
   })
@@ -82,7 +100,8 @@ export function createEventWriter(options: WireOptions): WireWriter<SessionEvent
 
 /** Reads the frames of a client. */
 export function createCallReader(options: WireOptions): WireReader<SessionCall> {
-  return createReader(options, callCodec, (call, isPiece) => {
+  return createReader(options, callCodecs.new, (call, isPiece) => {
+    options.peer?.heardCall(call)
     if (isPiece) from.refuse('shape-refused')
     return call
   })
@@ -91,7 +110,8 @@ export function createCallReader(options: WireOptions): WireReader<SessionCall> 
 /** Reads the frames of a node. */
 export function createEventReader(options: WireOptions): WireReader<SessionEvent> {
   const joiner = new Joiner()
-  return createReader(options, eventCodec, (event, isPiece) => {
+  return createReader(options, eventCodecs.new, (event, isPiece) => {
+    options.peer?.heardEvent(event)
     const whole = isPiece ? undefined : joiner.end(event)
     if (isPiece ? !joiner.add(event) : whole === undefined) from.refuse('shape-refused')
     return whole
@@ -107,10 +127,10 @@ function bounded(event: SessionEvent): SessionEvent {
   return event
 }
 
-/** `cut` returns the pieces of an item that is too long for a frame. */
+/** `cut` returns the pieces that replace an item, because it is too long for a frame or too new for the other end. */
 function createWriter<Item>(
-  { frameBytesMax }: WireOptions,
-  items: ItemCodec<Item>,
+  { frameBytesMax, peer }: WireOptions,
+  codecs: Codecs<Item>,
   cut: (item: Item) => readonly Item[] | undefined,
 ): WireWriter<Item> {
   let next = 1
@@ -118,7 +138,7 @@ function createWriter<Item>(
     frameBytesMax,
     itemsMax: ITEMS_MAX,
     begin: (to) => to.uint(next),
-    write: items.write,
+    write: (to, item, isPiece) => (peer?.isNew ? codecs.new : codecs.old).write(to, item, isPiece),
   }
   return {
     encode(all) {

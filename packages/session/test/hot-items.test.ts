@@ -11,6 +11,7 @@ import { isSessionCall } from '../src/check-call.ts'
 import { isSessionEvent } from '../src/check-event.ts'
 import { hotCalls } from '../src/hot-calls.ts'
 import { hotEvents } from '../src/hot-events.ts'
+import { hotCallsWithRanges, hotEventsWithRanges } from '../src/hot-ranges.ts'
 import type { SessionCall, SessionEvent } from '../src/messages.ts'
 
 type Kind<Union, Name> = Extract<Union, { readonly kind: Name }>
@@ -122,4 +123,31 @@ describe('events', () =>
     forms: hotEvents,
     isItem: isSessionEvent,
     draws: [completion, blocking, pong],
+  }))
+
+const place = mostly([0n, 4_096n, 2n ** 63n - 1n], [2n ** 63n])
+const anyRange = recordOf({
+  start: place,
+  end: (random) => (random.chance(1, 3) ? 2n ** 64n - 1n : place(random)),
+})
+const owned = { range: anyRange, anyOrder: mostly([true], [false]), alone: rarely(flag) }
+describe('calls with ranges', () =>
+  describeFixedForms({
+    forms: hotCallsWithRanges,
+    isItem: isSessionCall,
+    draws: [
+      {
+        ...request,
+        ...owned,
+        resource: only({ space: 'f', name: 'a' }),
+        owner: mostly(['o'], ['', '\u0100']),
+      },
+      unlock,
+    ],
+  }))
+describe('events with ranges', () =>
+  describeFixedForms({
+    forms: hotEventsWithRanges,
+    isItem: isSessionEvent,
+    draws: [{ ...completion, range: anyRange }, blocking],
   }))

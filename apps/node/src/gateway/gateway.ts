@@ -1,12 +1,6 @@
 /** The node's end of the connections of clients: reads their calls from frames, and writes their events. */
-import {
-  type OwnCall,
-  offerIn,
-  refusalOf,
-  type SessionCall,
-  type SessionEvent,
-} from '@holdfast/session'
-import { createCallReader, createEventWriter } from '@holdfast/session/wire'
+import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
+import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask, setTimeout } from '@holdfast/transport/timers'
 import { forFirstVersion } from './first-version.ts'
@@ -92,7 +86,7 @@ class ClientChannel implements Reader {
   #unansweredCalls = 0
   #ended = false
   #stuck = false
-  #isFirstVersion = true
+  readonly #peer = new PeerVersion()
   /**
    * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
    * the node keep those locks for longer (W4 of `machine/restart/saving-ahead.ts`). So the node waits until the promise of W1 has expired.
@@ -111,8 +105,9 @@ class ClientChannel implements Reader {
     this.#options = options
     this.#gateway = gateway
     this.#watch = new SessionWatch(channel, options.onSession)
-    this.#writer = createEventWriter({ frameBytesMax })
-    this.#reader = createCallReader({ frameBytesMax })
+    const wire = { frameBytesMax, peer: this.#peer }
+    this.#writer = createEventWriter(wire)
+    this.#reader = createCallReader(wire)
     const { remote, from } = channel
     const program = { label: remote.node, ...(from === undefined ? {} : { from }) }
     const onEvents = (events: readonly SessionEvent[]): void => {
@@ -160,7 +155,6 @@ class ClientChannel implements Reader {
     const { desk } = this.#options
     const { sessionCallsMax } = this.#options.limits
     this.#watch.onCall(call)
-    if (call.kind === 'ticket' && offerIn(call.ticket)) this.#isFirstVersion = false
     if (uncounted.has(call.kind)) {
       desk.call(this.#session, call)
       return
@@ -180,7 +174,7 @@ class ClientChannel implements Reader {
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
     if (event.kind === 'saved') this.#closingMs = Math.max(CLOSING_MS, event.keptMs / 2)
-    const known = this.#isFirstVersion ? forFirstVersion(event) : event
+    const known = this.#peer.isNew ? event : forFirstVersion(event)
     if (this.#events.push(known) === 1) queueMicrotask(() => this.#flush())
   }
 

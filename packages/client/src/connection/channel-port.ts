@@ -1,6 +1,11 @@
 import type { Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents } from '@holdfast/session'
-import { createCallWriter, createEventReader } from '@holdfast/session/wire'
+import {
+  createCallWriter,
+  createEventReader,
+  PeerVersion,
+  type WireOptions,
+} from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import { tellEvents } from '../base/deprecated.ts'
@@ -19,7 +24,8 @@ export function createChannelPort(
   frameBytesMax: number,
   outliveMs: Millis = 0,
 ): SessionPort {
-  const reader = createEventReader({ frameBytesMax })
+  const wire = { frameBytesMax, peer: new PeerVersion() }
+  const reader = createEventReader(wire)
   let events: SessionPortEvents | undefined
   let closed = false
 
@@ -29,7 +35,7 @@ export function createChannelPort(
     channel.close(reason)
     events?.onClose(reason, true)
   }
-  const calls = new CallQueue(channel, frameBytesMax, fail)
+  const calls = new CallQueue(channel, wire, fail)
 
   return {
     outliveMs,
@@ -76,9 +82,9 @@ class CallQueue {
   #portion = FIRST_PORTION
   #isFull = false
 
-  constructor(channel: Channel, frameBytesMax: number, fail: (reason: string) => void) {
+  constructor(channel: Channel, wire: WireOptions, fail: (reason: string) => void) {
     this.#channel = channel
-    this.#writer = createCallWriter({ frameBytesMax })
+    this.#writer = createCallWriter(wire)
     this.#fail = fail
   }
 

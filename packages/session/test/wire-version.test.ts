@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest'
+import { ticketOf } from '../src/ticket.ts'
+import {
+  createCallReader,
+  createCallWriter,
+  createEventReader,
+  createEventWriter,
+  PeerVersion,
+} from '../src/wire.ts'
+
+const resource = { space: 'files', name: 'f' }
+const range = { start: 0n, end: 9n }
+const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false, anyOrder: true }
+const request = { kind: 'request', call: 1, lock: 1, resource, ...terms, range, owner: 'o' }
+const grant = { kind: 'completion', call: 1, lock: 1, outcome: 'granted', mode: 'EX', range }
+const lock = { resource, node: 'n', session: '1', lock: 1, queue: 'granted', master: 'n', forMs: 0 }
+const report = { kind: 'report', call: 2, locks: [{ ...lock, label: 'why' }] }
+const query = { kind: 'query', call: 2, what: 'locks' }
+const inTheWayOf = { mode: 'EX' }
+
+/** An end of version 1 has no `peer`. Each function returns the head of an item, and the item as it arrives. */
+function connection({ client = 2, node = 2 }) {
+  const endOf = (version) => ({
+    frameBytesMax: 65_536,
+    ...(version > 1 && { peer: new PeerVersion() }),
+  })
+  const [near, far] = [endOf(client), endOf(node)]
+  const way = (writer, reader) => (item) => {
+    const [frame] = writer.encode([item])
+    return [frame[1], ...reader.decode(frame).items]
+  }
+  const send = way(createCallWriter(near), createCallReader(far))
+  const tell = way(createEventWriter(far), createEventReader(near))
+  const secret = 'a'.repeat(48)
+  const ticket = client > 1 ? ticketOf({ secret, lasts: false }) : secret
+  send({ kind: 'ticket', call: 0, outliveMs: 0, ticket })
+  const [, pong] = tell({ kind: 'pong', call: 1, sent: 1, authorityMs: 1 })
+  return { send, tell, pong }
+}
+
+test('two ends of version 2 use labels, new filters and the forms with ranges', () => {
+  const { send, tell } = connection({})
+  const asked = { ...query, filter: { resource, inTheWayOf } }
+  expect([send(request), tell(grant)]).toEqual([
+    [6, request],
+    [6, grant],
+  ])
+  expect([send({ ...request, label: 'why' })[1].label, tell(report)[1]]).toEqual(['why', report])
+  expect(send(asked)).toEqual([0, asked])
+})
+
+test('a node of version 1 gets none of them', () => {
+  const { send } = connection({ node: 1 })
+  expect(send({ ...request, label: 'why' })).toEqual([0, request])
+  const filter = { resource, inTheWayOf, contended: true, search: 'f' }
+  expect(send({ ...query, filter })).toEqual([0, { ...query, filter: { resource } }])
+})
+
+test('a client of version 1 gets neither the version nor a new form', () => {
+  const { tell, pong } = connection({ client: 1 })
+  expect(pong).not.toHaveProperty('version')
+  expect(tell(grant)).toEqual([0, grant])
+})

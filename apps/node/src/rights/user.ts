@@ -53,23 +53,30 @@ export class User {
    * So it is enough to match their patterns as if they were names.
    */
   readsAllOf(other: User): boolean {
-    return other.#lock.length > 0 && other.#lock.every((parts) => this.mayRead(parts.join('*')))
+    return other.#lock.length > 0 && other.#lock.every(({ bytes }) => this.mayRead(bytes))
   }
 }
 
-/** The bytes before, between and after the stars. A regular expression could take very long for a name that a client chooses. */
-type Pattern = readonly string[]
-
-function patternOf(text: string): Pattern {
-  return nameOfText(text).split('*')
+/** A name with stars. A regular expression could take very long for a lockspace that a client chooses. */
+interface Pattern {
+  readonly bytes: string
+  /** The bytes before the first star, between the stars, and after the last one. Without a star there is only `first`. */
+  readonly first: string
+  readonly middle: readonly string[]
+  readonly last: string | undefined
 }
 
-function matches(parts: Pattern, space: string): boolean {
-  const [first = '', last = ''] = [parts[0], parts.at(-1)]
-  if (parts.length === 1) return space === first
+function patternOf(text: string): Pattern {
+  const bytes = nameOfText(text)
+  const [first = '', ...rest] = bytes.split('*')
+  return { bytes, first, middle: rest.slice(0, -1), last: rest.at(-1) }
+}
+
+function matches({ first, middle, last }: Pattern, space: string): boolean {
+  if (last === undefined) return space === first
   if (!space.startsWith(first)) return false
   let end = first.length
-  for (const part of parts.slice(1, -1)) {
+  for (const part of middle) {
     const found = space.indexOf(part, end)
     if (found === -1) return false
     end = found + part.length

@@ -95,6 +95,7 @@ test('a user who loses a lockspace keeps its locks, and can only give them up', 
   await expect(space.acquire('d')).rejects.toMatchObject({ code: 'forbidden' })
   await expect(plain.convert('EX')).rejects.toMatchObject({ code: 'forbidden' })
   expect([plain.held, plain.mode]).toEqual([true, 'PR'])
+  await valued.convert('CR')
   await valued.convert('NL')
   await expect(valued.convert('NL')).rejects.toMatchObject({ code: 'forbidden' })
   await Promise.all([plain.unlock(), valued.unlock(), other.convert('EX')])

@@ -1,5 +1,7 @@
 /** The user billing tries each kind of call on the lockspace payroll. */
 import { ForbiddenError } from '@holdfast/client'
+import { leaderElection, runOnce, semaphore } from '@holdfast/client/recipes'
+import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
 import { decide } from '../../src/rights/decide.ts'
 import { User } from '../../src/rights/user.ts'
@@ -51,6 +53,21 @@ test('each call on the lockspace of another team is forbidden, and changes nothi
   expect([own.held, secret.held]).toEqual([true, true])
   await own.convert('PR')
   expect(await (await as('ops')).locks()).toHaveLength(3)
+})
+
+test('recipes and web locks pass the refusal on, and do not try for ever', async () => {
+  const { as } = await startTeams([billing])
+  const cluster = await as('billing')
+  const space = cluster.lockspace('payroll')
+  const calls = [
+    () => semaphore(space, 's', { slots: 2 }).acquire(),
+    () => runOnce(space, 'job', () => undefined, { atLeastMs: 60_000 }),
+    () => leaderElection(space, 'leader').lead('me', () => undefined),
+    () => webLocks(cluster).request('x', () => undefined),
+    () => webLocks(cluster).query(),
+  ]
+  for (const call of calls)
+    await expect(call(), String(call)).rejects.toMatchObject({ code: 'forbidden' })
 })
 
 test('a lock below a parent cannot reach another lockspace', async () => {

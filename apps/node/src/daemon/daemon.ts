@@ -13,6 +13,7 @@ import { rehearse } from './rehearsal.ts'
 import { readSettingFile } from './setting-file.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
+/** How `runDaemon` runs a node. */
 export interface DaemonOptions {
   readonly settings: GivenSettings
   /** Stops the node when standard input ends, so that a parent leaves no process behind. */

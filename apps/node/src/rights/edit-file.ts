@@ -22,6 +22,7 @@ export interface NewToken {
 
 /** An access file, for a command that changes it. Each call rejects with `NodeError`, and then has changed nothing. */
 export interface AccessFile {
+  /** Checks the file, and lists its users. */
   users(): Promise<readonly ListedUser[]>
   /** Creates the file if there is none. */
   addUser(user: Omit<UserEntry, 'tokens'>): Promise<NewToken>

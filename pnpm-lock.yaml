@@ -9,6 +9,9 @@ catalogs:
     '@bomb.sh/tab':
       specifier: 0.0.23
       version: 0.0.23
+    '@dagrejs/dagre':
+      specifier: 3.1.5
+      version: 3.1.5
     '@humanwhocodes/momoa':
       specifier: 3.3.15
       version: 3.3.15
@@ -57,6 +60,9 @@ catalogs:
     ioredis:
       specifier: 6.2.0
       version: 6.2.0
+    lit-html:
+      specifier: 3.3.3
+      version: 3.3.3
     markdown-table:
       specifier: 3.1.0
       version: 3.1.0
@@ -69,6 +75,9 @@ catalogs:
     picocolors:
       specifier: 1.1.1
       version: 1.1.1
+    playwright-core:
+      specifier: 1.66.1
+      version: 1.66.1
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
@@ -78,6 +87,9 @@ catalogs:
     typedoc:
       specifier: 0.28.20
       version: 0.28.20
+    uplot:
+      specifier: 1.6.32
+      version: 1.6.32
     vitest:
       specifier: 5.1.1
       version: 5.1.1
@@ -133,6 +145,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@holdfast/console':
+        specifier: workspace:*
+        version: link:../console
       '@holdfast/driver':
         specifier: workspace:*
         version: link:../../packages/driver
@@ -164,6 +179,37 @@ importers:
       '@types/cross-spawn':
         specifier: 'catalog:'
         version: 6.0.6
+
+  apps/console:
+    dependencies:
+      '@dagrejs/dagre':
+        specifier: 'catalog:'
+        version: 3.1.5
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      '@holdfast/lock-engine':
+        specifier: workspace:*
+        version: link:../../packages/lock-engine
+      '@holdfast/session':
+        specifier: workspace:*
+        version: link:../../packages/session
+      lit-html:
+        specifier: 'catalog:'
+        version: 3.3.3
+      uplot:
+        specifier: 'catalog:'
+        version: 1.6.32
+    devDependencies:
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../node
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
 
   apps/docs:
     devDependencies:
@@ -354,6 +400,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../../packages/client
+      '@holdfast/console':
+        specifier: workspace:*
+        version: link:../../apps/console
       '@holdfast/lock-engine':
         specifier: workspace:*
         version: link:../../packages/lock-engine
@@ -864,6 +913,12 @@ packages:
   '@colors/colors@1.5.0':
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
     engines: {node: '>=0.1.90'}
+
+  '@dagrejs/dagre@3.1.5':
+    resolution: {integrity: sha512-KPbJ8C3/hnevW2itK2B9+xXd8lL6Z6zYqQiMWQ1syhSPSpjP//JOAGPz+jK2aJpfdc6JFAF8gAXIZEohacVJrw==}
+
+  '@dagrejs/graphlib@4.1.0':
+    resolution: {integrity: sha512-7oFU4fumrAOl2Rb2Gj9IjxYPyhZNqBd5upBVy/uYjQ3dRaPBccjmgvEeaWTAcFBemhFzUkv6EvPUhCiYrpZIpg==}
 
   '@emnapi/core@1.11.2':
     resolution: {integrity: sha512-TC8MkTuZUtcTSiFeuC0ksCh9QIJ5+F21MvZ4Wn4ORfYaFJ/0dsiudv5tVkejgwZlwQ39jL9WWDe2lz8x0WglOA==}
@@ -1612,6 +1667,9 @@ packages:
   '@types/pg@8.23.1':
     resolution: {integrity: sha512-fKVHpikPdg4GKks3JuLEhvwSyvwzF23hnabPy6DD8ljVbC7+6J5dQzdv4arV6jqq57djnMgs1HKBxX4P8aBI3A==}
 
+  '@types/trusted-types@2.0.7':
+    resolution: {integrity: sha512-ScaPdn1dQczgbl0QFTeTOmVHFULt394XJgOQNoyVhZ6r2vLnMLJfBPd53SB52T/3G36VI1/g2MZaX0cwDuXsfw==}
+
   '@types/unist@3.0.3':
     resolution: {integrity: sha512-ko/gIFJRv177XgZsZcBwnqJN5x/Gien8qNOn0D5bQU/zAzVf9Zt3BlcUiLqhV9y4ARk0GbT3tnUiPNgnTXzc/Q==}
 
@@ -2258,6 +2316,9 @@ packages:
   linkify-it@5.0.2:
     resolution: {integrity: sha512-ONTm2jCMAVZjgQa/Fy1kScXsuOoF5NPTsoFBdE1KVIZ2vAh/r9+Bqo+0jINCBYnavTPQZz38QzFTme79ENoN3Q==}
 
+  lit-html@3.3.3:
+    resolution: {integrity: sha512-el8M6jK2o3RXBnrSHX3ZKrsN8zEV63pSExTO1wYJz7QndGYZ8353e2a5PPX+qHe2aGayfnchQmkAojaWAREOIA==}
+
   lodash.camelcase@4.3.0:
     resolution: {integrity: sha512-TwuEnCnxbc3rAvhf/LbG7tJUDzhqXyFnv3dtzLOPgCG/hODL7WFnsbwktkD7yUV0RrreP/l1PALq/YSg6VvjlA==}
 
@@ -2440,6 +2501,11 @@ packages:
   picomatch@4.0.7:
     resolution: {integrity: sha512-qcJu88Q2IWqJsDD529JKMdwGm/dvInW4HvQnRwiH9JtihJvzGOscDtHE3x1pBKeUOTysQ8kVmLnJ2kJu7yhcGA==}
     engines: {node: '>=12'}
+
+  playwright-core@1.66.1:
+    resolution: {integrity: sha512-lP5efAl+gYWinAxY57w9Nmrx84KG5xTxwNkMp+wygEFVXHLLjSIoVqRqW0DgJlLcTdr4qOKjyiyMb3tLHxJBAg==}
+    engines: {node: '>=20'}
+    hasBin: true
 
   postcss@8.5.33:
     resolution: {integrity: sha512-RVHEU9/Pp1Fnjr/MpAJsZoADukCKhfIi15OunEYiGktIkYLkPVvC1sioWolGDS7XByMTx9m/IGbro0Js13zhnQ==}
@@ -2718,6 +2784,9 @@ packages:
     hasBin: true
     peerDependencies:
       browserslist: '>= 4.21.0'
+
+  uplot@1.6.32:
+    resolution: {integrity: sha512-KIMVnG68zvu5XXUbC4LQEPnhwOxBuLyW1AHtpm6IKTXImkbLgkMy+jabjLgSLMasNuGGzQm/ep3tOkyTxpiQIw==}
 
   validate-npm-package-name@5.0.1:
     resolution: {integrity: sha512-OljLrQ9SQdOUqTaQxqL5dEfZWrXExyyWsozYlAWFawPVNuD83igl7uJD2RTkNMbniIYgt8l81eCJGIdQF7avLQ==}
@@ -3323,6 +3392,12 @@ snapshots:
 
   '@colors/colors@1.5.0':
     optional: true
+
+  '@dagrejs/dagre@3.1.5':
+    dependencies:
+      '@dagrejs/graphlib': 4.1.0
+
+  '@dagrejs/graphlib@4.1.0': {}
 
   '@emnapi/core@1.11.2':
     dependencies:
@@ -3946,6 +4021,8 @@ snapshots:
       pg-protocol: 1.16.1
       pg-types: 2.2.0
 
+  '@types/trusted-types@2.0.7': {}
+
   '@types/unist@3.0.3': {}
 
   '@types/ws@8.18.2':
@@ -4452,6 +4529,10 @@ snapshots:
     dependencies:
       uc.micro: 2.1.0
 
+  lit-html@3.3.3:
+    dependencies:
+      '@types/trusted-types': 2.0.7
+
   lodash.camelcase@4.3.0: {}
 
   lodash.groupby@4.6.0: {}
@@ -4651,6 +4732,8 @@ snapshots:
   picocolors@1.1.1: {}
 
   picomatch@4.0.7: {}
+
+  playwright-core@1.66.1: {}
 
   postcss@8.5.33:
     dependencies:
@@ -4939,6 +5022,8 @@ snapshots:
       browserslist: 4.29.6
       escalade: 3.2.0
       picocolors: 1.1.1
+
+  uplot@1.6.32: {}
 
   validate-npm-package-name@5.0.1: {}
 

@@ -6,6 +6,7 @@ packages:
 # The root names its versions itself, because npm reads its package.json for an install from git.
 catalog:
   '@bomb.sh/tab': 0.0.23
+  '@dagrejs/dagre': 3.1.5
   '@humanwhocodes/momoa': 3.3.15
   '@msgpack/msgpack': 3.1.3
   '@opentelemetry/api': 1.10.0
@@ -22,13 +23,16 @@ catalog:
   etcd3: 1.1.2
   get-port: 7.2.0
   ioredis: 6.2.0
+  lit-html: 3.3.3
   markdown-table: 3.1.0
   node-zookeeper-client: 1.1.3
   pg: 8.23.1
   picocolors: 1.1.1
+  playwright-core: 1.66.1
   prom-client: 15.1.3
   string-width: 8.3.0
   typedoc: 0.28.20
+  uplot: 1.6.32
   vitest: 5.1.1
   ws: ^8.23.3
   yaml: 2.9.1

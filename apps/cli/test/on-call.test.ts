@@ -1,7 +1,8 @@
 import stringWidth from 'string-width'
-import { afterEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { holdfast } from './in-process.ts'
 import { startOneNode } from './one-node.ts'
+import { startCommand } from './running.ts'
 
 const open = await startOneNode()
 afterEach(() => vi.unstubAllEnvs())
@@ -46,6 +47,12 @@ describe('tables', () => {
     expectToFit(sessions)
     expect(sessions[1]).toMatch(/ 2 +1$/)
     expect(sessions.at(-1)).toBe('10 more sessions: holdfast sessions --wide')
+    const watched = await onScreen('watch', '--once')
+    expectToFit(watched)
+    expect(watched[1]).toMatch(/^billing\/.*00000 .* EX +billing-wo.* billing-wo/)
+    expect(watched.at(-1)).toMatch(/^\d+ more sessions/)
+    const all = await onScreen('watch', '--once', '--wide')
+    expect(all.filter((line) => line.includes(POD))).toHaveLength(31)
     const wide = await onScreen('locks', '--wide')
     expect(wide.filter((line) => line.includes(POD))).toHaveLength(32)
     expect((await onScreen('sessions', '--wide')).at(-1)).toContain('(this command)')
@@ -58,6 +65,55 @@ describe('tables', () => {
     const long = stdout.split('\n').filter((line) => stringWidth(line) > 80)
     expect(long).toEqual([`billing/${'請求書'.repeat(20)}`])
   })
+})
+
+describe('status', () => {
+  test('shows the oldest wait and a circle, and its hint leads to that circle', async () => {
+    await using one = await open('billing')
+    await using two = await open('shipping')
+    const [billing, shipping] = [one.lockspace('shop'), two.lockspace('shop')]
+    await Promise.all([billing.acquire('-ledger'), shipping.acquire('stock')])
+    billing.enqueue({ name: 'stock', mode: 'EX', alone: true })
+    await billing.whoHas('stock')
+    const before = (await onScreen('status')).join('\n')
+    expect(before).toMatch(
+      /Oldest wait: .* for EX on shop\/stock\n +billing on .* waits for\s+shipping/s,
+    )
+    expect(before).not.toContain('circle')
+    for (let at = 0; at < 30; at += 1)
+      shipping.enqueue({ name: '-ledger', mode: 'PR', alone: true })
+    await shipping.whoHas('-ledger')
+    const lines = await onScreen('status')
+    expectToFit(lines)
+    expect(lines[0]).toBe('The nodes are well, but programs are stuck.')
+    const circle = 'Programs wait for each other in a circle: shop/stock, shop/-ledger'
+    expect(lines).toContain(circle)
+    const [, hint = ''] = lines.at(-1)?.split('holdfast ') ?? []
+    expect((await holdfast(...hint.split(' '))).stdout).toContain('This is a circle')
+    const { oldestWait, circles } = JSON.parse((await holdfast('status', '--json')).stdout)
+    expect(oldestWait).toMatchObject({ call: { resource: { name: 'stock' } } })
+    expect(circles).toMatchObject([[{ blocker: { program: { name: 'shipping' } } }, {}]])
+    const watched = await onScreen('watch', '--once')
+    expectToFit(watched)
+    expect(watched).toEqual(expect.arrayContaining([circle, expect.stringContaining('more waits')]))
+    const { waits } = JSON.parse((await holdfast('watch', '--once', '--json')).stdout)
+    expect([waits.length, waits[0].blockedBy.length]).toEqual([31, 1])
+  })
+})
+
+test('console prints its address, and a port that is taken is an error', async () => {
+  const running = startCommand(['console', '--port', '0'])
+  onTestFinished(() => void running.child.kill('SIGKILL'))
+  await running.said('\n')
+  const address = new URL(running.stdout())
+  expect(await (await fetch(new URL('state', address))).text()).toContain('"node":"n1"')
+  expect(await holdfast('console', '--port', address.port)).toMatchObject({
+    code: 69,
+    stderr: expect.stringContaining('0 for a free one'),
+  })
+  expect((await holdfast('console', '--port', '65536')).code).toBe(64)
+  running.child.kill('SIGINT')
+  expect((await running.ended).code).toBe(0)
 })
 
 describe('a name', () => {

@@ -69,7 +69,7 @@ describe('a lock', () => {
     // This program has one address, so it has tried out the other nodes.
     expect(logged('session-opened')).not.toContainEqual(expect.stringContaining('for client-'))
     const [watched, seen, status] = await Promise.all([
-      holdfast('watch', '--once'),
+      holdfast('watch', '--once', '--wide'),
       inJson('watch', '--once'),
       inJson('status'),
     ])

@@ -3,6 +3,7 @@ import { backedUpRows } from './backed-up.ts'
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
+import { consoleRows } from './console.ts'
 import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
 import { memoryRows } from './memory.ts'
@@ -16,6 +17,7 @@ export const rows: readonly Row[] = [
   ...embeddedRows,
   ...clientRows,
   ...rightsRows,
+  ...consoleRows,
   ...backedUpRows,
   ...coldRows,
   ...remoteRows,

@@ -12,6 +12,7 @@ export type SideName =
   | 'daemon'
   | 'master'
   | 'owner'
+  | 'console'
   | 'crowd'
   | 'newcomer'
   | 'host'

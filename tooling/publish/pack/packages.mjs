@@ -7,7 +7,12 @@ import { promisify } from 'node:util'
 /** The command that runs pnpm on every machine. */
 export const PNPM = ['npx', '-y', 'pnpm@12']
 /** Makes pnpm choose the packages that are published. */
-export const PUBLISHED = ['--filter=./packages/*', '--filter=./apps/node', '--filter=./apps/cli']
+export const PUBLISHED = [
+  '--filter=./packages/*',
+  '--filter=./apps/node',
+  '--filter=./apps/console',
+  '--filter=./apps/cli',
+]
 
 /** These settings of the user's install say where and what to install, so they are wrong for ours. */
 const OF_THE_USER =

@@ -1,6 +1,11 @@
 /** Finds locks for the commands of an operator. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
+import {
+  CallRefusedError,
+  type Cluster,
+  type LockQueryFilter,
+  type LockReport,
+} from '@holdfast/client'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { assertGranting } from '../io/trouble.ts'
 
@@ -8,6 +13,8 @@ import { assertGranting } from '../io/trouble.ts'
 const LOCKS_MAX = 10_000
 /** How often a command that lists locks makes sure that the cluster still has a majority, in ms. */
 const LOOK_MS = 2_000
+/** How long a look at the waits goes on without a lock, in ms. The cluster has noticed a dead member by then. */
+const SILENCE_MS = 5_000
 /** How long a command waits for a whole list of locks, in ms. */
 const RECOVERY_MS = 30_000
 
@@ -32,6 +39,31 @@ export async function findLocks(
   const sentence =
     'the nodes do not know all locks yet after a change of the cluster: see holdfast status'
   throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+}
+
+/** Asks once. `undefined` when locks may be missing, or when the cluster does not answer soon, because a member has gone. */
+export async function locksIfKnown(
+  cluster: Cluster,
+  filter: LockQueryFilter,
+  { isWanted = () => true, ...choice }: Choice,
+): Promise<readonly LockReport[] | undefined> {
+  const silence = Promise.withResolvers<undefined>()
+  const timer = setTimeout(() => silence.resolve(undefined), SILENCE_MS)
+  const noteLock = (lock: LockReport): boolean => {
+    timer.refresh()
+    return isWanted(lock)
+  }
+  try {
+    return await Promise.race([
+      readWhole(cluster, filter, { ...choice, isWanted: noteLock }),
+      silence.promise,
+    ])
+  } catch (error) {
+    if (CallRefusedError.is(error)) return undefined
+    throw error
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 /** `undefined` when locks may be missing. */

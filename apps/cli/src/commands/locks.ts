@@ -13,7 +13,7 @@ import { awaitMembers } from '../io/trouble.ts'
 import { whileGranting } from './find-locks.ts'
 import { assertReadable } from './limited-user.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
-import { byResourceAndQueue, LOCK_COLUMNS } from './locks-table.ts'
+import { byResourceAndQueue, idOf, LOCK_COLUMNS } from './locks-table.ts'
 import { findMeant, type MeantLock } from './named-lock.ts'
 
 export interface LocksRequest {
@@ -92,12 +92,16 @@ async function printTables(list: List, terminal: Terminal): Promise<boolean> {
   return hasPrinted
 }
 
-/** The longest waits, and then the other locks. */
+/** The longest waits, then their holders, and then the other locks as far as the caller reads. */
 async function* waitsFirst(list: List): ReturnType<List> {
-  const all: LockReport[] = []
-  for await (const lock of list()) all.push(lock)
-  yield* all.filter(({ queue }) => queue !== 'granted').sort((a, b) => b.forMs - a.forMs)
-  yield* all.filter(({ queue }) => queue === 'granted').sort(byResourceAndQueue)
+  const first: LockReport[] = []
+  for await (const lock of list({ contended: true })) first.push(lock)
+  yield* first.filter(({ queue }) => queue !== 'granted').sort((a, b) => b.forMs - a.forMs)
+  yield* first.filter(({ queue }) => queue === 'granted').sort(byResourceAndQueue)
+  const shown = new Set(first.map(idOf))
+  for await (const page of pagesOf(list(), pageSize)) {
+    yield* page.filter((lock) => !shown.has(idOf(lock))).sort(byResourceAndQueue)
+  }
 }
 
 /** The pages that are not empty. */

@@ -82,7 +82,7 @@ async function findPrinted(
   }
   if (found.length > 0 || !typed.includes(GAP)) return found
   const gaps = [...typed.matchAll(new RegExp(GAP, 'g'))]
-  return await findResources(cluster, {}, (shown) =>
+  return await findResources(cluster, searchFor(typed.split(GAP)[0]), (shown) =>
     gaps.some(
       ({ index }) =>
         shown.startsWith(typed.slice(0, index)) && shown.endsWith(typed.slice(index + 1)),
@@ -131,11 +131,17 @@ async function findSimilar(
   const endsSo = (shown: string): boolean =>
     shown === typed || shown.endsWith(`/${typed}`) || shown.endsWith(` > ${typed}`)
   const isSimilar = (shown: string): boolean => endsSo(shown) || endsSo(shown.replace(/\/\d+$/, ''))
-  const all = await findResources(cluster, {}, isSimilar)
+  const all = await findResources(cluster, searchFor(typed), isSimilar)
   const isSame = ({ path = [], name }: ResourceName): boolean =>
     ` > ${[...path, name].map(writeName).join(' > ')}`.endsWith(` > ${typed}`)
   const slots = all.filter((one) => !endsSo(writeResource(one)))
   return { same: all.filter(isSame), slots }
+}
+
+/** Lets the nodes search for a part of a printed name, unless that has other bytes than it shows. */
+function searchFor(part = ''): LockQueryFilter {
+  const isPlain = part !== '' && !/hex:|text:|(^|[/ ])(h|he|hex|t|te|tex|text)$/.test(part)
+  return isPlain ? { search: Buffer.from(part).subarray(0, 255) } : {}
 }
 
 async function findResources(
@@ -165,7 +171,7 @@ function meant(resource: ResourceName): MeantLock {
   return { resource: addressOf(resource), shown: writeResource(resource) }
 }
 
-function addressOf({ space, path = [], name }: ResourceName): ResourceAddress {
+export function addressOf({ space, path = [], name }: ResourceName): ResourceAddress {
   const bytes = (one: string): Uint8Array => Buffer.from(one, 'latin1')
   return {
     space: bytes(space),

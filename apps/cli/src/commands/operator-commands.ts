@@ -5,6 +5,7 @@ import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
 import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
+import { wholeNumber } from '../io/whole-number.ts'
 import type { ReleaseFlags } from './release.ts'
 import type { TakeFlags } from './taken-locks.ts'
 import type { WatchFlags } from './watch.ts'
@@ -43,6 +44,7 @@ function onCluster(onExitCode: OnExitCode): On {
 export function addOperatorCommands(program: Command, onExitCode: OnExitCode): void {
   const on = onCluster(onExitCode)
   addViews(program, on)
+  addConsole(program, on)
   addActs(program, on)
 }
 
@@ -102,6 +104,18 @@ function addViews(program: Command, on: On): void {
     .action(async (flags: GlobalOptions & WatchFlags) => {
       const { watch } = await import('./watch.ts')
       await on(flags, (cluster, terminal) => watch(cluster, flags, terminal))
+    })
+}
+
+function addConsole(program: Command, on: On): void {
+  withAccess(program.command('console'))
+    .description('serve a page on this machine that shows members, waits, locks and sessions')
+    .option('--port <port>', '0 for a free one (default: 7600, or a free one)')
+    .action(async (flags: GlobalOptions & { readonly port?: string }) => {
+      const port =
+        flags.port === undefined ? undefined : wholeNumber('--port', flags.port, 0, 65_535)
+      const { serveConsole } = await import('./console.ts')
+      await on(flags, (cluster, terminal) => serveConsole(cluster, port, terminal))
     })
 }
 

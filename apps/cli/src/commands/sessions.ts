@@ -25,13 +25,16 @@ export async function sessions(cluster: Cluster, terminal: Terminal): Promise<nu
   return EXIT.unavailable
 }
 
-/** The sessions as a table. Those that wait come first, and then those with the most locks. */
 export function sessionTable(
   found: readonly SessionReport[],
-  terminal: Terminal,
+  terminal: Pick<Terminal, 'screen' | 'paint'>,
 ): readonly string[] {
-  const sorted = found.toSorted((a, b) => b.waiting - a.waiting || b.held - a.held)
-  return fitTable(COLUMNS, sorted, terminal)
+  return fitTable(COLUMNS, busiestFirst(found), terminal)
+}
+
+/** The sessions that wait come first, and then those with the most locks. */
+export function busiestFirst(found: readonly SessionReport[]): readonly SessionReport[] {
+  return found.toSorted((a, b) => b.waiting - a.waiting || b.held - a.held)
 }
 
 export function moreSessions(count: number): string {

@@ -1,9 +1,21 @@
 import { hostname } from 'node:os'
-import type { Cluster, NodeStatus } from '@holdfast/client'
+import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
+import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
+import { wrap } from '../io/fit-text.ts'
 import { adviceOf } from '../io/format-status.ts'
+import { commandOn } from '../io/lock-words.ts'
+import { formatMillis } from '../io/table.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
+import { findSessions } from './find-sessions.ts'
+import { blockerOf, circleWords, type Waits, waitsIfKnown } from './find-waits.ts'
 import { isGranting } from './members.ts'
+import { whose } from './show.ts'
+
+/** With a longer wait the command no longer says that all is well, in ms. */
+const LONG_MS = 5_000
+/** How many circles are told in words. */
+const CIRCLES_MAX = 3
 
 interface Use {
   /** How many programs are connected, without this command. Some have a second session, for backups of their locks. */
@@ -19,15 +31,24 @@ interface Use {
 export async function status(cluster: Cluster, terminal: Terminal): Promise<number> {
   const known = await cluster.status()
   // A node that grants nothing knows only its own sessions.
-  const use = known.trouble === undefined ? await useOf(cluster) : undefined
-  terminal.print(terminal.json ? toJson({ ...known, use }) : inWords(known, use, terminal.paint))
+  const sessions = known.trouble === undefined ? await findSessions(cluster) : undefined
+  const waits = sessions && (await waitsIfKnown(cluster, sessions))
+  const use = sessions && useOf(sessions)
+  const [oldestWait] = waits?.waits ?? []
+  const lines = [
+    ...verdictOf(known, waits, terminal.paint),
+    ...factsOf(known, use),
+    ...(waits === undefined ? [] : waitWords(waits, terminal)),
+  ]
+  const forPrograms = { ...known, use, oldestWait, circles: waits?.circles }
+  terminal.print(terminal.json ? toJson(forPrograms) : lines.join('\n'))
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
 
-async function useOf(cluster: Cluster): Promise<Use> {
+function useOf(sessions: readonly SessionReport[]): Use {
   const programs = new Set<string>()
   const use = { held: 0, waiting: 0 }
-  for await (const { node, session, program, held, waiting } of cluster.sessions()) {
+  for (const { node, session, program, held, waiting } of sessions) {
     const { host, pid } = program
     programs.add(pid === undefined ? `${node}/${session}` : `${host} ${pid}`)
     use.held += held
@@ -37,18 +58,55 @@ async function useOf(cluster: Cluster): Promise<Use> {
   return { programs: programs.size, ...use }
 }
 
-function inWords(known: NodeStatus, use: Use | undefined, paint: Paint): string {
+/** The advice on the nodes, or that they are well. */
+export function verdictOf(
+  known: NodeStatus,
+  waits: Waits | undefined,
+  paint: Paint,
+): readonly string[] {
   const advice = adviceOf(known, paint)
-  const { members, votes } = known
-  const heard = votes === undefined ? '' : `, ${votes.heard} of ${votes.total} votes heard`
-  const lines = [
-    ...(advice.length === 0 ? [paint.green('All is well.')] : advice),
-    `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`,
+  if (advice.length > 0) return advice
+  if (waits === undefined) return ['The nodes are well, but the waits are not known now.']
+  if (waits.circles.length > 0) return [paint.red('The nodes are well, but programs are stuck.')]
+  const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
+  return [
+    isLong
+      ? paint.yellow('The nodes are well, but a program has waited for long.')
+      : paint.green('All is well.'),
   ]
+}
+
+export function membersOf({ members, votes }: NodeStatus): string {
+  const heard = votes === undefined ? '' : `, ${votes.heard} of ${votes.total} votes heard`
+  return `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`
+}
+
+function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
+  const lines = [membersOf(known)]
+  if (use === undefined) return lines
+  lines.push(`Programs: ${use.programs}; locks held: ${use.held}, waited for: ${use.waiting}.`)
   if (known.limitedUser) lines.push(`User ${known.limitedUser} sees only some locks and programs.`)
-  if (use === undefined) return lines.join('\n')
-  const { programs, held, waiting } = use
-  lines.push(`Programs: ${programs}; locks held: ${held}, waited for: ${waiting}.`)
-  if (waiting > 0) lines.push('See who waits, and for whom: holdfast watch, holdfast why NAME')
-  return lines.join('\n')
+  return lines
+}
+
+/** Commands stay whole, so that they can be copied. */
+function waitWords(
+  { waits: [oldest], circles, isCut }: Waits,
+  { screen }: Terminal,
+): readonly string[] {
+  if (oldest === undefined) return []
+  const { call } = oldest
+  const blocker = blockerOf(oldest)
+  const sentences = [
+    `Oldest wait: ${formatMillis(call.forMs)}, for ${call.wanted} on ${writeResource(call.resource)}`,
+    `  ${whose(call)} waits${blocker === '' ? '' : ` for ${blocker}`}.`,
+    ...circles.slice(0, CIRCLES_MAX).map(circleWords),
+    ...(circles.length > CIRCLES_MAX ? [`There are ${circles.length} circles in all.`] : []),
+    ...(isCut ? ['Too many calls wait to read them all.'] : []),
+  ]
+  const { resource } = circles[0]?.[0]?.call ?? call
+  return [
+    ...sentences.flatMap((line) => wrap(line, screen)),
+    `See more: ${commandOn('why', resource)}`,
+  ]
 }

@@ -2,22 +2,28 @@ import {
   CallRefusedError,
   type Cluster,
   ConnectError,
-  type LockReport,
   type NodeStatus,
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
+import type { Wait } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { parseDuration } from '../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
+import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
+import { wrap } from '../io/fit-text.ts'
 import { formatStatus } from '../io/format-status.ts'
-import { formatMillis, formatTable } from '../io/table.ts'
+import { ENDLESS } from '../io/screen.ts'
+import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions } from './find-sessions.ts'
-import { sessionTable } from './sessions.ts'
+import { findSessions, sessionId } from './find-sessions.ts'
+import { blockerOf, circleWords, type Waits, waitsIfKnown } from './find-waits.ts'
+import { addressOf } from './named-lock.ts'
+import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
 import { whose } from './show.ts'
+import { membersOf, verdictOf } from './status.ts'
 
 export interface WatchFlags {
   readonly every: string
@@ -27,13 +33,17 @@ export interface WatchFlags {
 /** The state of the cluster at one moment. */
 interface Look {
   readonly status: NodeStatus
-  /** The requests that have waited longest. */
-  readonly waits: readonly LockReport[]
-  /** The sessions with the most locks. */
+  /** Absent while the waits are not known. */
+  readonly waits: Waits | undefined
   readonly sessions: readonly SessionReport[]
 }
 
-const ROWS_MAX = 10
+/** How many waits have their blockers and counts in JSON. */
+const DETAILED_MAX = 10
+/** The height of one look in a pipe. */
+const LINES = 24
+/** The sessions keep so many lines, however many calls wait. */
+const SESSION_LINES = 5
 /** Each look asks all members for their sessions, so a shorter pause would keep them busy. */
 const PAUSE_MS_MIN = 100
 const CLEAR = '\u001b[H\u001b[2J\u001b[3J'
@@ -50,7 +60,7 @@ export async function watch(
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
   const show = async (): Promise<number> => {
     const seen = await look(cluster)
-    terminal.print(terminal.json ? toJson(seen) : clear + inTables(seen, terminal))
+    terminal.print(terminal.json ? await inJson(cluster, seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
   }
   if (once) return await show()
@@ -73,34 +83,56 @@ function isOutage(error: unknown): error is Error {
 async function look(cluster: Cluster): Promise<Look> {
   const status = await cluster.status()
   const sessions = await findSessions(cluster)
-  const isWaiting = status.trouble === undefined && sessions.some(({ waiting }) => waiting > 0)
-  const locks = isWaiting ? await findLocks(cluster, { details: true }) : []
-  return {
-    status,
-    waits: locks
-      .filter(({ queue }) => queue !== 'granted')
-      .toSorted((a, b) => b.forMs - a.forMs)
-      .slice(0, ROWS_MAX),
-    sessions: sessions
-      .toSorted((a, b) => b.waiting - a.waiting || b.held - a.held)
-      .slice(0, ROWS_MAX),
-  }
+  const waits = status.trouble === undefined ? await waitsIfKnown(cluster, sessions) : undefined
+  return { status, waits, sessions }
 }
 
+/** The longest waits have their details. The details of all would cost a master too much. */
+async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Promise<string> {
+  const calls = (waits?.waits ?? []).map(({ call }) => call)
+  for (const [at, call] of calls.slice(0, DETAILED_MAX).entries()) {
+    const filter = { resource: addressOf(call.resource), session: sessionId(call), lock: call.lock }
+    const [detailed] = await findLocks(cluster, { ...filter, details: true })
+    if (detailed?.wanted !== undefined) calls[at] = detailed
+  }
+  return toJson({ status, waits: calls, sessions: busiestFirst(sessions), circles: waits?.circles })
+}
+
+const WAIT_COLUMNS: readonly Column<Wait>[] = [
+  {
+    heading: 'LONGEST WAITS',
+    cell: ({ call }) => writeResource(call.resource),
+    turn: 3,
+    widthMin: 16,
+    keepsEnd: true,
+  },
+  { heading: 'FOR', cell: ({ call }) => formatMillis(call.forMs) },
+  { heading: 'MODE', cell: ({ call }) => call.wanted ?? '' },
+  { heading: 'PROGRAM', cell: ({ call }) => whose(call), turn: 1, widthMin: 12 },
+  { heading: 'BLOCKED BY', cell: blockerOf, turn: 2, widthMin: 14 },
+]
+
+/** The waits come first. When the screen is too small, the end of the look is left out. */
 function inTables({ status, waits, sessions }: Look, terminal: Terminal): string {
   const { paint } = terminal
-  const headings = ['LONGEST WAITS', 'FOR', 'MODE', 'PROGRAM', 'HELD BY']
-  const rows = waits.map((lock) => [
-    writeResource(lock.resource),
-    formatMillis(lock.forMs),
-    lock.wanted ?? '',
-    whose(lock),
-    (lock.blockedBy ?? []).slice(0, 1).map(whose).join(''),
-  ])
-  const none = status.trouble ? 'The waits are not known now.' : 'No program waits for a lock.'
-  return [
-    formatStatus(status, paint),
-    rows.length === 0 ? none : formatTable(headings, rows, paint.bold),
-    sessionTable(sessions, terminal).join('\n'),
-  ].join('\n\n')
+  const isWide = terminal.screen === ENDLESS
+  const { columns, lines } = terminal.screen
+  const screen = isWide || Number.isFinite(lines) ? terminal.screen : { columns, lines: LINES }
+  const ofNodes = isWide
+    ? [formatStatus(status, paint)]
+    : [...verdictOf(status, waits, paint), membersOf(status)]
+  const circles = (waits?.circles ?? []).slice(0, isWide ? undefined : 2).map(circleWords)
+  const health = [...circles, ...ofNodes].flatMap((line) => wrap(line, screen))
+  // Two lines are empty, and the cursor needs one.
+  const room = screen.lines - health.length - 3
+  const none = waits === undefined ? 'The waits are not known now.' : 'No program waits for a lock.'
+  const all = waits?.waits.length ? fitTable(WAIT_COLUMNS, waits.waits, { screen, paint }) : [none]
+  const more = (count: number): string => `${count} more waits: holdfast watch --wide`
+  const ofWaits = cutTable(all, room - Math.min(SESSION_LINES, sessions.length + 1), more)
+  const ofSessions = cutTable(
+    sessionTable(sessions, { screen, paint }),
+    room - ofWaits.length,
+    moreSessions,
+  )
+  return [...ofWaits, '', ...health, '', ...ofSessions].slice(0, screen.lines - 1).join('\n')
 }

@@ -1,4 +1,5 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
+import { runsInside } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
 import { releaseCommand } from '../io/lock-words.ts'
@@ -8,7 +9,6 @@ import { findLocks } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
-import { runsInside } from './run/name.ts'
 import { whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */

@@ -8,13 +8,18 @@ export function typedName({ space, path = [], name }: LockReport['resource']): s
   return [...flag, ...[...path, name].map(writeName)].map(shellWord).join(' ')
 }
 
-/** The command that takes the resource from its holders. A name that looks like a flag must stand behind `--`. */
+/** The command that takes the resource from its holders. */
 export function releaseCommand(resource: LockReport['resource']): string {
+  return commandOn('release', resource, ' --force')
+}
+
+/** A command for the resource. A name that looks like a flag must stand behind `--`. */
+export function commandOn(command: string, resource: LockReport['resource'], flags = ''): string {
   const { space, path = [], name } = resource
   if (![...path, name].some((one) => one.startsWith('-')))
-    return `holdfast release ${typedName(resource)} --force`
+    return `holdfast ${command} ${typedName(resource)}${flags}`
   const names = typedName({ ...resource, space: 'default' })
-  return `holdfast release --force --space ${shellWord(writeName(space))} -- ${names}`
+  return `holdfast ${command}${flags} --space ${shellWord(writeName(space))} -- ${names}`
 }
 
 /** Quotes a word for the shell if it needs that. */

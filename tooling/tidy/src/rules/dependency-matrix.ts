@@ -81,9 +81,16 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     registry: ['zod', 'ws', '@msgpack/msgpack', 'prom-client', '@humanwhocodes/momoa'],
     testing: ['simulator'],
   },
+  'apps/console': {
+    workspace: ['client', 'session', 'lock-engine'],
+    subpathsOnly: { 'lock-engine': ['rules', 'script'] },
+    registry: ['lit-html', 'uplot', '@dagrejs/dagre'],
+    testing: ['node'],
+  },
   'apps/cli': {
     workspace: [
       'node',
+      'console',
       'client',
       'session',
       'lock-engine',

@@ -112,7 +112,8 @@ export class OperatorDesk {
     const tell = (status: NodeStatus): void => this.#tell(session, { kind: 'report', call, status })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
-    if (scope === 'cluster') addCounts(this.#context.status(now), ask, tell)
+    const wantsCounts = scope === 'cluster' && this.#context.desk.get(session)?.version === 2
+    if (wantsCounts) addCounts(this.#context.status(now), ask, tell)
     else tell(this.#context.status(now))
   }
 

@@ -1,0 +1,101 @@
+/** The page in the browser: asks its server each second, and shows the answers. */
+import { render } from 'lit-html'
+import type { Chain, LockList, Reading, State } from '../model/answers.ts'
+import { Charts } from './charts.ts'
+import { type Actions, layout, type Shown } from './layout.ts'
+import { chosenKey } from './parts.ts'
+
+const EVERY_MS = 1_000
+/** Each search costs the nodes a look at all names, so the page waits for a pause in the typing. */
+const TYPING_MS = 200
+
+const charts = new Charts()
+const shown: Shown = { search: '', key: chosenKey(), isPaused: false, isCutOff: false }
+let typing: ReturnType<typeof setTimeout> | undefined
+/** The link that has opened the chain. */
+let opener: Element | null = null
+
+const actions: Actions = {
+  search(text) {
+    clearTimeout(typing)
+    typing = setTimeout(() => {
+      shown.search = text
+      shown.locks = undefined
+      void refresh(readLocks)
+    }, TYPING_MS)
+  },
+  togglePause() {
+    shown.isPaused = !shown.isPaused
+    show()
+  },
+}
+
+function show(): void {
+  // A row that moves in its table loses the focus.
+  const focused = document.activeElement
+  render(layout(shown, actions, charts.element), document.body)
+  if (focused !== document.activeElement) focus(focused, { preventScroll: true })
+}
+
+function focus(element: Element | null, options?: FocusOptions): void {
+  if (element instanceof HTMLElement || element instanceof SVGElement) element.focus(options)
+}
+
+async function ask<Answer>(path: string, of = ''): Promise<Answer> {
+  const response = await fetch(`${path}?${new URLSearchParams({ of })}`)
+  if (!response.ok) throw new Error(await response.text())
+  return (await response.json()) as Answer
+}
+
+async function readState(): Promise<void> {
+  shown.state = await ask<State>('state')
+  charts.show(shown.state.history)
+}
+
+async function readLocks(): Promise<void> {
+  const { search } = shown
+  const locks = await ask<Reading<LockList>>('locks', search)
+  if (search === shown.search) shown.locks = locks
+}
+
+async function readChain(): Promise<void> {
+  const { key } = shown
+  const chain = key === undefined ? undefined : await ask<Reading<Chain>>('chain', key)
+  if (key === shown.key) shown.chain = chain
+}
+
+async function refresh(...reads: readonly (() => Promise<void>)[]): Promise<void> {
+  try {
+    for (const read of reads) await read().then(show)
+    shown.isCutOff = false
+  } catch {
+    shown.isCutOff = true
+  }
+  show()
+}
+
+addEventListener('hashchange', () => {
+  shown.key = chosenKey()
+  shown.chain = undefined
+  if (shown.key !== undefined && !document.activeElement?.closest('#chain'))
+    opener = document.activeElement
+  show()
+  focus(shown.key === undefined ? opener : document.querySelector('#chain'))
+  void refresh(readChain)
+})
+
+addEventListener('keydown', (event) => {
+  if (event.target instanceof HTMLInputElement || event.ctrlKey || event.metaKey) return
+  if (event.key === 'Escape' && shown.key !== undefined) location.hash = 'none'
+  if (event.key !== '/') return
+  event.preventDefault()
+  focus(document.querySelector('input'))
+})
+
+show()
+for (;;) {
+  const pause = new Promise((resolve) => setTimeout(resolve, EVERY_MS))
+  // A page that nobody sees costs the cluster nothing.
+  if (!shown.isPaused && !document.hidden) await refresh(readState, readChain, readLocks)
+  await pause
+}

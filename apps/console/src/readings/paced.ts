@@ -1,0 +1,70 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Reading } from '../model/answers.ts'
+
+export interface Pace {
+  readonly pauseMs: number
+  readonly pauseMsMax: number
+}
+
+/** After a query the console rests so many times as long as the query took, so that other clients hardly notice it. */
+const REST_FACTOR = 40
+/** A request waits this long for a query, and then gets the result before. A query waits for as long as no majority exists. */
+const PATIENCE_MS = 750
+
+/** A query that runs only when a page asks, and one at a time, however many pages are open. */
+export class Paced<Value> {
+  readonly #query: () => Promise<Value>
+  readonly #pace: Pace
+  #last: Omit<Reading<Value>, 'ageMs'> = {}
+  #endedAt = performance.now()
+  #dueAt = 0
+  #running: Promise<void> | undefined
+
+  constructor(query: () => Promise<Value>, pace: Pace) {
+    this.#query = query
+    this.#pace = pace
+  }
+
+  async read(): Promise<Reading<Value>> {
+    if (this.#running === undefined && performance.now() >= this.#dueAt) {
+      this.#running = this.#run()
+      await Promise.race([this.#running, delay(PATIENCE_MS, undefined, { ref: false })])
+    }
+    return { ...this.#last, ageMs: performance.now() - this.#endedAt }
+  }
+
+  async #run(): Promise<void> {
+    const { pauseMs, pauseMsMax } = this.#pace
+    const startedAt = performance.now()
+    this.#last = await this.#query().then(
+      (value) => ({ value }),
+      (error: unknown) => ({ fault: error instanceof Error ? error.message : String(error) }),
+    )
+    this.#endedAt = performance.now()
+    const restMs = 'value' in this.#last ? REST_FACTOR * (this.#endedAt - startedAt) : 0
+    this.#dueAt = startedAt + Math.max(pauseMs, Math.min(restMs, pauseMsMax))
+    this.#running = undefined
+  }
+}
+
+/** The queries for the last few texts, such as searches. */
+export class PacedByText<Value> {
+  readonly #query: (text: string) => Promise<Value>
+  readonly #pace: Pace
+  readonly #recent = new Map<string, Paced<Value>>()
+
+  constructor(query: (text: string) => Promise<Value>, pace: Pace) {
+    this.#query = query
+    this.#pace = pace
+  }
+
+  read(text: string): Promise<Reading<Value>> {
+    const paced = this.#recent.get(text) ?? new Paced(() => this.#query(text), this.#pace)
+    this.#recent.delete(text)
+    this.#recent.set(text, paced)
+    for (const old of [...this.#recent.keys()].slice(0, -TEXTS_MAX)) this.#recent.delete(old)
+    return paced.read()
+  }
+}
+
+const TEXTS_MAX = 8

@@ -1,0 +1,94 @@
+/**
+ * Finds programs that wait for each other. The nodes break no such circle of `acquire` calls, because another task of a program
+ * may still unlock. For the same reason a program that waits only for itself makes no circle here.
+ */
+import type { LockReport, SessionReport } from '@holdfast/client'
+import { runsInside } from './runs.ts'
+import { sessionOf, type Wait } from './waits.ts'
+
+/** A call, and the holder or the earlier call that it waits for. */
+export interface Step {
+  readonly call: LockReport
+  readonly blocker: LockReport
+}
+
+/** The blocker of each step waits for the next step, and that of the last one for the first. */
+export type Circle = readonly Step[]
+
+/** How long each wait of a circle should have lasted, in ms. Busy programs make younger circles, which end by themselves. */
+export const CIRCLE_MS = 1_000
+
+/** A waiting call, or the id of a session. */
+type Vertex = LockReport | string
+
+/** Circles that share no call and no holder. */
+export function findCircles(
+  waits: readonly Wait[],
+  sessions: readonly SessionReport[],
+): readonly Circle[] {
+  const graph = new WaitGraph(waits, sessions)
+  const calls = waits.map(({ call }) => call)
+  return [...cyclesOf<Vertex>(calls, (vertex) => graph.next(vertex))].map((cycle) =>
+    cycle.flatMap((call, at) => graph.stepOf(call, cycle[(at + 1) % cycle.length]) ?? []),
+  )
+}
+
+/** A call waits for the sessions of its holders, or for an earlier call. A session waits for its calls, and for those of its runs. */
+export class WaitGraph {
+  readonly #waits: ReadonlyMap<LockReport, Wait>
+  readonly #bySession: ReadonlyMap<string, readonly Wait[]>
+  readonly #sessions: ReadonlyMap<string, SessionReport>
+  readonly #nestedRuns: readonly SessionReport[]
+
+  constructor(waits: readonly Wait[], sessions: readonly SessionReport[]) {
+    this.#waits = new Map(waits.map((wait) => [wait.call, wait]))
+    this.#bySession = Map.groupBy(waits, ({ call }) => sessionOf(call))
+    this.#sessions = new Map(sessions.map((session) => [sessionOf(session), session]))
+    this.#nestedRuns = sessions.filter(({ program }) => program.name.includes(' under run '))
+  }
+
+  waitsOf(session: string): readonly Wait[] {
+    const program = this.#sessions.get(session)?.program
+    const inside = program === undefined ? [] : runsInside(program, this.#nestedRuns)
+    return [session, ...inside.map(sessionOf)].flatMap((id) => this.#bySession.get(id) ?? [])
+  }
+
+  next(vertex: Vertex): readonly Vertex[] {
+    if (typeof vertex === 'string') return this.waitsOf(vertex).map(({ call }) => call)
+    const { holders = [], behind } = this.#waits.get(vertex) ?? {}
+    const others = holders.filter(({ orphan }) => orphan !== true).map(sessionOf)
+    return behind === undefined ? others.filter((id) => id !== sessionOf(vertex)) : [behind]
+  }
+
+  /** `undefined` for the edge from a session to its call. */
+  stepOf(call: Vertex, next: Vertex | undefined): Step | undefined {
+    if (typeof call === 'string') return undefined
+    const { holders = [], behind } = this.#waits.get(call) ?? {}
+    const blocker = behind ?? holders.find((holder) => sessionOf(holder) === next)
+    return blocker && { call, blocker }
+  }
+}
+
+/** A search in depth, without recursion. Each vertex is in one cycle at most. */
+function* cyclesOf<V>(starts: readonly V[], next: (vertex: V) => readonly V[]): Iterable<V[]> {
+  /** The place on the path of each vertex that was reached; -1 when it has left the path. */
+  const places = new Map<V, number>()
+  const path: { readonly vertex: V; readonly edges: Iterator<V> }[] = []
+  const leaveFrom = (place: number): V[] => {
+    const left = path.splice(place).map(({ vertex }) => vertex)
+    for (const vertex of left) places.set(vertex, -1)
+    return left
+  }
+  for (const roots = starts.values(); ; ) {
+    const { done, value: vertex } = (path.at(-1)?.edges ?? roots).next()
+    if (done === true && path.length === 0) return
+    if (done === true) {
+      leaveFrom(-1)
+      continue
+    }
+    const place = places.get(vertex)
+    if (place === undefined)
+      places.set(vertex, path.push({ vertex, edges: next(vertex).values() }) - 1)
+    else if (place >= 0) yield leaveFrom(place)
+  }
+}

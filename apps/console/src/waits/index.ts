@@ -1,0 +1,6 @@
+/** Who waits for whom, from the locks of the contended resources. The command and the page share this. */
+export type { Circle, Step } from './circles.ts'
+export { CIRCLE_MS, findCircles } from './circles.ts'
+export { runsInside } from './runs.ts'
+export type { Wait } from './waits.ts'
+export { findWaits } from './waits.ts'

@@ -1,0 +1,65 @@
+/** Finds the blockers of each waiting call. A master could name them, but would read the whole queue for each call. */
+import type { LockReport, ResourceName } from '@holdfast/client'
+import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
+
+/** A request or a conversion that waits. */
+export interface Wait {
+  readonly call: LockReport
+  /** Up to 8 holders that conflict with the call. Those that wait themselves come first, and then the oldest. */
+  readonly holders: readonly LockReport[]
+  /** When no holder conflicts: the nearest earlier call that a holder blocks. */
+  readonly behind?: LockReport
+}
+
+const HOLDERS_MAX = 8
+
+/** The waits among these locks. The longest comes first. */
+export function findWaits(locks: readonly LockReport[]): readonly Wait[] {
+  const waiting = new Set(locks.filter(isWaiting).map(sessionOf))
+  const rank = (lock: LockReport): number => Number(waiting.has(sessionOf(lock)))
+  const waits = [...Map.groupBy(locks, ({ resource }) => keyOf(resource)).values()].flatMap((all) =>
+    waitsOn(
+      all.filter(isWaiting).sort(byPlace),
+      all.filter(({ granted }) => granted).sort((a, b) => rank(b) - rank(a) || b.forMs - a.forMs),
+    ),
+  )
+  return waits.sort((a, b) => b.call.forMs - a.call.forMs)
+}
+
+function waitsOn(queue: readonly LockReport[], granted: readonly LockReport[]): readonly Wait[] {
+  let behind: LockReport | undefined
+  return queue.map((call) => {
+    const holders: LockReport[] = []
+    for (const holder of granted) {
+      if (conflicts(holder, call) && holders.push(holder) === HOLDERS_MAX) break
+    }
+    if (holders.length === 0 && behind !== undefined) return { call, holders, behind }
+    if (holders.length > 0) behind = call
+    return { call, holders }
+  })
+}
+
+function conflicts(holder: LockReport, call: LockReport): boolean {
+  if (isCompatible(holder.granted ?? 'NL', call.wanted ?? 'NL')) return false
+  if (holder === call || (call.owner !== undefined && call.owner === holder.owner)) return false
+  return overlaps(holder.range, call.wantedRange)
+}
+
+/** Conversions come before requests. */
+function byPlace(a: LockReport, b: LockReport): number {
+  const order = Number(a.queue === 'waiting') - Number(b.queue === 'waiting')
+  return order || (a.position ?? 0) - (b.position ?? 0)
+}
+
+function isWaiting({ queue }: LockReport): boolean {
+  return queue !== 'granted'
+}
+
+export function sessionOf({ node, session }: Pick<LockReport, 'node' | 'session'>): string {
+  return `${node}/${session}`
+}
+
+/** One text for each resource, whatever bytes its names have. */
+export function keyOf({ space, path = [], name }: ResourceName): string {
+  return JSON.stringify([space, ...path, name])
+}

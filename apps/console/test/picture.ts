@@ -1,0 +1,68 @@
+/** Makes the picture of the README, from three real nodes and some programs. Arguments: another file, and `dark`. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { connect } from '@holdfast/client'
+import { createNode } from '@holdfast/node'
+import getPort from 'get-port'
+import { startConsole } from '../src/index.ts'
+import { launch } from './browser.ts'
+
+const [path = fileURLToPath(new URL('../../docs/console.png', import.meta.url)), scheme] =
+  process.argv.slice(2)
+// Programs tell their host, and the picture should not name this one.
+const os = process.getBuiltinModule('node:os')
+os.hostname = () => 'app-1'
+process.getBuiltinModule('node:module').syncBuiltinESMExports()
+
+const token = 'a-token-for-the-picture'
+const ports = [await getPort(), await getPort(), await getPort()]
+const all = ports.map((port, at) => ({ node: `n${at + 1}`, address: `ws://127.0.0.1:${port}` }))
+for (const [at, { node: name }] of all.entries()) {
+  const peers = all.toSpliced(at, 1)
+  const tokens = { clientToken: token, peerToken: `${token}-nodes` }
+  await createNode({ name, listen: { port: ports[at] }, peers, quickStart: true, ...tokens })
+}
+
+async function program(name: string, node: number) {
+  const cluster = await connect(all[node].address, { token, name, follow: false })
+  await cluster.ready()
+  return cluster
+}
+
+async function work(space) {
+  for (let turn = 0; ; turn += 1) {
+    await space.request(`cart/${turn % 3}`, () => delay(turn % 7))
+    await delay(30 + 25 * Math.sin(performance.now() / 2_500))
+  }
+}
+
+const billing = (await program('billing', 0)).lockspace('shop')
+const shipping = (await program('shipping', 1)).lockspace('shop')
+const reports = (await program('reports', 2)).lockspace('shop')
+const web = (await program('web', 2)).lockspace('shop')
+for (let lane = 0; lane < 6; lane += 1) void work(web)
+await billing.acquire('ledger')
+await shipping.acquire('stock')
+await reports.acquire('catalogue', { mode: 'PR' })
+
+const { address } = await startConsole({ cluster: await program('console', 0) })
+await using browser = await launch()
+const colorScheme = scheme === 'dark' ? 'dark' : 'light'
+const page = await browser.newPage({ viewport: { width: 1200, height: 700 }, colorScheme })
+page.on('pageerror', console.error).on('console', (message) => console.error(message.text()))
+await page.goto(address)
+for (const step of [
+  () => billing.acquire('stock'),
+  () => shipping.acquire('ledger'),
+  () => reports.acquire('ledger', { mode: 'PR' }),
+]) {
+  await delay(6_000)
+  void step()
+}
+await delay(12_000)
+await page.locator('#waits').getByRole('link', { name: 'shop/ledger' }).first().click()
+await page.locator('#chain .box.circle').first().waitFor()
+await page.locator('h1').click()
+await page.screenshot({ path, fullPage: true })
+await browser.close()
+process.exit(0)

@@ -55,7 +55,7 @@ describe('a wrong call ends refused, and costs nothing else', () => {
 describe('a wrong argument is named before a node is asked', () => {
   const address = 'ws://127.0.0.1:9'
   test.each([
-    [[], 'addresses are a text such as "localhost:7400"'],
+    [[null], 'addresses are a text such as "localhost:7400"'],
     [[7_400], 'addresses are a text'],
     [[new URL(address)], 'addresses are a text'],
     [[address, 'shop'], 'the options of connect must be an object'],

@@ -2,6 +2,8 @@
  * Runs pure machines on a real clock. Also keeps the channels to the peers, and the durable record. The package works
  * with any machine, because its caller carries out the outputs.
  */
+export type { ClientSettings, SettingsListener } from './client-settings.ts'
+export { CLIENT_VARIABLES, readClientSettings, tokenSourceOf } from './client-settings.ts'
 export type { Cancel, Clock, ClockReadings } from './clock.ts'
 export type { ClockGuard } from './clock-guard.ts'
 export { createClockGuard, UNNOTICED_MS_MAX } from './clock-guard.ts'

@@ -1,7 +1,6 @@
-import { stat } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
-import { readPath, readTokenFile } from '@holdfast/driver'
+import { tokenSourceOf } from '@holdfast/driver'
 import type { Access } from './access.ts'
 
 /** A command that only reads should soon tell the operator that no node answers. */
@@ -22,22 +21,13 @@ export function openCluster(
   })
 }
 
-export function dialOptionsOf({ cluster, token: first, tokenFile, ca }: Access): ConnectOptions {
-  const token =
-    first && tokenFile ? () => presentToken(tokenFile).then((now) => now ?? first) : first
+export function dialOptionsOf(access: Access): ConnectOptions {
+  const { cluster, ca } = access
+  const token = tokenSourceOf(access)
   return {
     cluster,
     ...(token === undefined ? {} : { token }),
     ...(ca === undefined ? {} : { tls: { ca } }),
-  }
-}
-
-/** `undefined` for a pipe, which gives its token only once, and for a file that is being replaced. */
-async function presentToken(path: string): Promise<string | undefined> {
-  try {
-    return (await stat(readPath(path))).isFile() ? await readTokenFile(path) : undefined
-  } catch {
-    return undefined
   }
 }
 

@@ -1,6 +1,5 @@
 /** Reads a file of variables. `parseEnv` of Node.js would skip a wrong line without a word, or join it to the next name. */
 import { encodingFault } from '@holdfast/primitives'
-import { usageError } from '../io/exit-code.ts'
 
 /** `NAME=value`, also after `export`, `set` or `$env:`. A value in quotes may have several lines. Or any other line. */
 const STATEMENT =
@@ -22,7 +21,7 @@ export function readSettings(
     if (rest !== '' && /\S$/.test(bare)) warn(`${place}: # begins a comment; put ${key} in quotes`)
     if (variables.has(key)) warn(`${key} is given again in ${place}; the last one counts`)
     const fault = key.startsWith('HOLDFAST_') ? encodingFault(value) : undefined
-    if (fault !== undefined) throw usageError(`${place} ${fault}`)
+    if (fault !== undefined) throw new TypeError(`${place} ${fault}`)
     variables.set(key, value)
   }
   return Object.fromEntries(variables)

@@ -1,0 +1,132 @@
+/** Reads how a program or the command reaches its cluster: from the environment, or else from the file of the machine. */
+import { stat } from 'node:fs/promises'
+import { readPlain, readVariables } from '@holdfast/primitives'
+import { readSettings } from './settings-file.ts'
+import { readPath, readPemFile, readTextFile, readTokenFile } from './text-file.ts'
+
+/** How a client reaches the cluster. */
+export interface ClientSettings {
+  /** The nodes, as they were typed. */
+  readonly address: string
+  readonly cluster: string
+  /** `undefined`: the client looks for the token that a node on this machine left for its user. */
+  readonly token: string | undefined
+  /** The file that has the token. A client that runs for long reads it again. */
+  readonly tokenFile?: string
+  /** The certificate of a private authority, in PEM. */
+  readonly ca?: string
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+/** Who hears of settings that count for nothing. */
+export interface SettingsListener {
+  warn(sentence: string): void
+  /** Gets all variables of the settings file, also the unknown ones. */
+  onFile?(path: string, variables: Environment): void
+}
+
+/** The variables for all users of a machine, also for those that get no environment, such as jobs of cron. */
+const MACHINE_FILE = '/etc/holdfast/client.env'
+
+/** The variables that choose a cluster. The file of the machine does not count when the caller sets one of them. */
+const CHOICES = [
+  'HOLDFAST_ADDRESS',
+  'HOLDFAST_CLUSTER',
+  'HOLDFAST_CLIENT_TOKEN',
+  'HOLDFAST_CLIENT_TOKEN_FILE',
+]
+
+/** The variables that a settings file may have. */
+export const CLIENT_VARIABLES: readonly string[] = [...CHOICES, 'HOLDFAST_TLS_CA']
+
+/** An empty variable counts as not set. Rejects with `TypeError` for a file that cannot be used. */
+export async function readClientSettings(
+  environment: Environment,
+  listener: SettingsListener,
+): Promise<ClientSettings> {
+  const given = readVariables(environment)
+  const all = { ...(await readMachineFile(given, listener)), ...given }
+  const { HOLDFAST_TLS_CA: authority, HOLDFAST_CLIENT_TOKEN: token } = all
+  const path = all['HOLDFAST_CLIENT_TOKEN_FILE']
+  const ofFile = path && (await readGiven('the token file', path, readTokenFile))
+  if (ofFile && token && ofFile !== token.trim()) {
+    listener.warn('HOLDFAST_CLIENT_TOKEN differs from HOLDFAST_CLIENT_TOKEN_FILE; the file counts')
+  }
+  const ca =
+    authority && (await readGiven('the certificate of the authority', authority, readPemFile))
+  return {
+    address: all['HOLDFAST_ADDRESS'] ?? 'localhost',
+    cluster: readPlain(all['HOLDFAST_CLUSTER'] ?? 'holdfast'),
+    token: ofFile ?? token?.trim(),
+    ...(path && { tokenFile: path }),
+    ...(ca && { ca }),
+  }
+}
+
+/** The token of the settings. For a file, a function that reads it again, so that the token may change. */
+export function tokenSourceOf({
+  token,
+  tokenFile,
+}: Pick<ClientSettings, 'token' | 'tokenFile'>): string | (() => Promise<string>) | undefined {
+  if (token === undefined || tokenFile === undefined) return token
+  return async () => {
+    try {
+      // A pipe gives its token only once.
+      return (await stat(readPath(tokenFile))).isFile() ? await readTokenFile(tokenFile) : token
+    } catch {
+      // The file is being replaced.
+      return token
+    }
+  }
+}
+
+async function readMachineFile(
+  given: Environment,
+  { warn, onFile }: SettingsListener,
+): Promise<Environment> {
+  const named = given['HOLDFAST_CLIENT_SETTINGS']
+  // A token is for its own cluster only, so the file and the caller never supply a half each.
+  if (CHOICES.some((name) => name in given)) {
+    const why = 'you gave an address, a token or a cluster'
+    if (named !== undefined) warn(`HOLDFAST_CLIENT_SETTINGS is not read: ${why}`)
+    return {}
+  }
+  if (named === undefined && !(await hasMachineFile(warn))) return {}
+  const path = named ?? MACHINE_FILE
+  const variables = readSettings(
+    path,
+    await readGiven('the settings file', path, readTextFile),
+    warn,
+  )
+  onFile?.(path, variables)
+  const own = readVariables(variables)
+  if (CLIENT_VARIABLES.every((name) => !(name in own)))
+    warn(`${path} has no setting, such as HOLDFAST_ADDRESS`)
+  return own
+}
+
+/** In a folder that the user may not enter, nobody can tell whether the file is there. */
+async function hasMachineFile(warn: SettingsListener['warn']): Promise<boolean> {
+  // On Windows any user can create that folder, and lead the commands of others to another node.
+  if (process.platform === 'win32') return false
+  try {
+    await stat(MACHINE_FILE)
+    return true
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    if (code !== 'ENOENT' && code !== 'ENOTDIR') warn(`the settings file is not read: ${message}`)
+    return false
+  }
+}
+
+/** `what` says what the file is, for the error. */
+async function readGiven(what: string, path: string, read: typeof readTextFile): Promise<string> {
+  try {
+    return await read(path)
+  } catch (cause) {
+    const detail = cause instanceof Error ? cause.message : String(cause)
+    const named = detail.includes(path.trim()) ? what : `${what} ${path}`
+    throw new TypeError(`${named} cannot be read: ${detail}`, { cause })
+  }
+}

@@ -1,8 +1,15 @@
+import { TIMING_WAN } from '@holdfast/membership'
 import { createMemoryNetwork } from '@holdfast/transport/memory'
 import { createNode, type Node, type NodeOptions } from '../src/index.ts'
 
 /** The first voters. They must start in this order, because the network numbers its addresses. */
 export const names = ['n1', 'n2', 'n3']
+
+/** Nobody loses a lock because this machine is busy. */
+export const patient: Pick<NodeOptions, 'timing' | 'limits'> = {
+  timing: { ...TIMING_WAN, promiseMs: 120_000 },
+  limits: { sessionLeaseMs: 120_000 },
+}
 
 /** Whole nodes of one cluster in this process, with frames between them as on a network. */
 export class MemoryNodes {
@@ -30,6 +37,11 @@ export class MemoryNodes {
   /** From now on the network loses all frames from and to that node, and no others. */
   cutOff(name: string | undefined): void {
     this.#network.setRule(({ from, to }) => (from.node === name || to.node === name ? [] : [0]))
+  }
+
+  /** From now on the frames of that node take so many ms. */
+  slowDown(name: string | undefined, ms: number): void {
+    this.#network.setRule(({ from }) => [from.node === name ? ms : 0])
   }
 
   async close(): Promise<void> {

@@ -6,6 +6,7 @@ import { coldRows } from './cold.ts'
 import { consoleRows } from './console.ts'
 import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
+import { fileRows } from './files.ts'
 import { memoryRows } from './memory.ts'
 import { remoteRows } from './remote.ts'
 import { rightsRows } from './rights.ts'
@@ -24,6 +25,7 @@ export const rows: readonly Row[] = [
   ...contendedRows,
   ...memoryRows,
   ...scaleRows,
+  ...fileRows,
   ...turnRows,
   ...burdenRows,
 ]

@@ -1,6 +1,8 @@
 // Compiles under `strict` with `skipLibCheck: false`.
 import { connect, type Lock } from '@holdfast/client'
+import { fileLocks } from '@holdfast/client/files'
 import { semaphore } from '@holdfast/client/recipes'
+import { testCluster } from '@holdfast/client/testing'
 import { webLocks } from '@holdfast/client/web-locks'
 import { createNode } from '@holdfast/node'
 
@@ -11,5 +13,6 @@ export async function takeAll(): Promise<bigint | undefined> {
   const lock: Lock = await space.acquire('name', { mode: 'EX' })
   await semaphore(space, 'places', { slots: 2 }).acquire()
   await webLocks(cluster).request('web-lock', ({ name }) => name)
+  await fileLocks(await testCluster()).open('file')
   return lock.token
 }

@@ -18,6 +18,8 @@ const ENTRIES = {
   client: '@holdfast/client',
   recipes: '@holdfast/client/recipes',
   'web-locks': '@holdfast/client/web-locks',
+  files: '@holdfast/client/files',
+  testing: '@holdfast/client/testing',
   node: '@holdfast/node',
 }
 

@@ -16,19 +16,23 @@ test.each(['import.mjs', 'require.cjs', 'blocked.mjs'])('%s takes locks', async 
   expect(await consumer.run(process.execPath, [file])).toBe('done\n')
 })
 
-test.each(['client', 'client/recipes', 'client/web-locks', 'node'])(
-  'a Node.js that cannot require @holdfast/%s is told that it is too old',
-  async (entry) => {
-    const program = `Object.defineProperty(process.versions, 'node', { value: '22.11.0' })
+test.each([
+  'client',
+  'client/recipes',
+  'client/web-locks',
+  'client/files',
+  'client/testing',
+  'node',
+])('a Node.js that cannot require @holdfast/%s is told that it is too old', async (entry) => {
+  const program = `Object.defineProperty(process.versions, 'node', { value: '22.11.0' })
       require('@holdfast/${entry}')`
-    const said = await consumer.run(process.execPath, [
-      '--no-experimental-require-module',
-      '--eval',
-      program,
-    ])
-    expect(said).toContain('Holdfast needs Node.js 22.12 or later, and this is 22.11.0')
-  },
-)
+  const said = await consumer.run(process.execPath, [
+    '--no-experimental-require-module',
+    '--eval',
+    program,
+  ])
+  expect(said).toContain('Holdfast needs Node.js 22.12 or later, and this is 22.11.0')
+})
 
 test('npx finds the command', async () => {
   expect(await consumer.run('npx', ['@holdfast/cli', '--version'])).toMatch(/^\d+\.\d+\.\d+\n$/)

@@ -1,6 +1,6 @@
 import { type Check, isShape } from '@holdfast/primitives'
-import { performance } from '@holdfast/transport/timers'
 import { isSignal, isTimeLeft } from './check-options.ts'
+import { limitClock } from './limit-clock.ts'
 
 /** Limits the whole time of a call that waits several times. */
 export interface WaitOptions {
@@ -21,10 +21,10 @@ export const TIME_IS_UP = 1
 
 /** Returns a function that gives the options for the next step of a call, with the remaining time. */
 export function deadline({ signal, timeoutMs }: WaitOptions): () => WaitOptions {
-  const start = performance.now()
+  const start = timeoutMs === undefined ? 0 : limitClock.now()
   const signals = signal === undefined ? {} : { signal }
   return () => {
     if (timeoutMs === undefined) return signals
-    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (performance.now() - start)) }
+    return { ...signals, timeoutMs: Math.max(TIME_IS_UP, timeoutMs - (limitClock.now() - start)) }
   }
 }

@@ -25,6 +25,10 @@ function hasCode(value: unknown, code: string): boolean {
   return value instanceof Error && 'code' in value && value.code === code
 }
 
+function isObject(value: unknown): value is Partial<Error> {
+  return typeof value === 'object' && value !== null
+}
+
 function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
   const words = detail ?? (reason === 'asked' ? 'this program has called `close`' : undefined)
   return words === undefined ? reason : `${reason} (${words})`
@@ -70,6 +74,19 @@ export class LockLostError extends LockError {
   /** True for a `LockLostError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is LockLostError {
     return hasCode(value, 'lock-lost')
+  }
+
+  /**
+   * The loss behind an error: the error itself, or one of its causes. Node.js wraps the reason of a signal in an
+   * `AbortError`, so use this where `lock.signal` was passed on. `undefined` when the error has another cause.
+   */
+  static find(error: unknown): LockLostError | undefined {
+    const seen = new Set<unknown>()
+    for (let next = error; isObject(next) && !seen.has(next); next = next.cause) {
+      if (LockLostError.is(next)) return next
+      seen.add(next)
+    }
+    return undefined
   }
 }
 

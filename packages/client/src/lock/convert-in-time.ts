@@ -9,9 +9,8 @@
 import { type Claim, givesUp } from '@holdfast/lock-engine/rules'
 import type { Instant } from '@holdfast/primitives'
 import type { LockMode, Outcome } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport'
-import { performance } from '@holdfast/transport/timers'
 import { LockInDoubtError } from '../base/errors.ts'
+import { limitClock } from '../base/limit-clock.ts'
 import { rangeOf } from '../base/name.ts'
 import { untilAbort } from '../base/on-abort.ts'
 import type { ConvertFlags, ConvertOptions } from './granted-lock-options.ts'
@@ -32,7 +31,7 @@ export async function convertInTime(
   mode: LockMode,
   { signal, ...flags }: ConvertFlags & Pick<ConvertOptions, 'signal'>,
 ): Promise<Completion | undefined> {
-  const endsAt = performance.now() + (flags.timeoutMs ?? Infinity) + CANCEL_AFTER_MS
+  const endsAt = limitClock.now() + (flags.timeoutMs ?? Infinity) + CANCEL_AFTER_MS
   for (const earlier of abandoned.get(lock) ?? []) {
     if ((await raceDeadline(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
@@ -47,7 +46,7 @@ export async function convertInTime(
     lock.pendingConversions === 1 && flags.value === undefined && !givesUp(from, { mode, range })
   // Later conversions wait from now on, because the undoing would take their grants back, too.
   const end = holdBackConversions(lock)
-  const late = await raceDeadline(performance.now() + ANSWER_MS, converting)
+  const late = await raceDeadline(limitClock.now() + ANSWER_MS, converting)
   if (late !== undefined) {
     end()
     const isTimedOut = late.outcome === 'cancelled' && signal?.aborted !== true
@@ -90,7 +89,7 @@ function raceDeadline<Value>(
   if (endsAt === Infinity && signal === undefined) return promise
   const limit = untilAbort([signal], (end) => {
     void promise.then(end)
-    return endsAt === Infinity ? () => undefined : waitByTimer(endsAt - performance.now(), end)
+    return endsAt === Infinity ? () => undefined : limitClock.wait(endsAt - limitClock.now(), end)
   })
   return Promise.race([promise, limit.then(() => undefined)])
 }

@@ -179,6 +179,7 @@ export class KeptLock implements KeptLockLink {
 /** The options that a kept lock may have. Any other option would have to hold for all its uses. */
 const KEEP_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'mode',
+  'label',
   'signal',
   'timeoutMs',
   'noQueue',

@@ -1,4 +1,5 @@
 /** A lock with every call that nodes know, as a program sees it. */
+import { defined } from '@holdfast/primitives'
 import type {
   CompletionEvent,
   LockCall,
@@ -65,4 +66,11 @@ export interface LockHandle {
 
 export function completionOf({ kind: of }: LockCall, event: CompletionEvent): Completion {
   return { ...event, of }
+}
+
+/** The completion of a grant, made from the present state of the lock. */
+export function grantOf(handle: LockHandle, mode: LockMode, token: bigint | undefined): Completion {
+  const { number: lock, value, range } = handle
+  const grant = { call: 0, lock, outcome: 'granted', of: 'request', mode } as const
+  return defined<Completion>({ ...grant, token, value, range })
 }

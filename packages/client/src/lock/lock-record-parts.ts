@@ -59,7 +59,7 @@ export function newerToken(
 /** A callback may fail because the lock was lost or unlocked meanwhile. That is no error of the callback. */
 export function runLockCallback(lock: { readonly home: Session }, callback: () => unknown): void {
   runCallbackSafely(callback, (error) => {
-    if (LockLostError.is(error) || LockUnlockedError.is(error)) return
+    if (LockLostError.find(error) !== undefined || LockUnlockedError.is(error)) return
     lock.home.onCallbackError(error)
   })
 }

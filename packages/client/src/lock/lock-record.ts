@@ -1,6 +1,5 @@
 /** The client's record of one lock: it makes the calls on the lock, and follows the node's events. */
 import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/rules'
-import { defined } from '@holdfast/primitives'
 import type { CompletionEvent, LockEnd } from '@holdfast/session'
 import {
   type LockCall,
@@ -17,7 +16,7 @@ import { ContextAbortController, inContext } from '../base/tell-callback.ts'
 import type { MovableLockListener, Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
-import { type Completion, completionOf, type LockHandle } from './lock-handle.ts'
+import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
 import type {
   Extras,
   FirstCall,
@@ -120,15 +119,8 @@ export class LockRecord implements LockHandle, MovableLockListener {
 
   get completion(): Promise<Completion> {
     const extras = this.#ensureExtras()
-    extras.completion ??= Promise.resolve(this.#grantCompletion())
+    extras.completion ??= Promise.resolve(grantOf(this, this.#mode, this.#token))
     return extras.completion
-  }
-
-  /** The completion of the grant, made from the present state of the lock. */
-  #grantCompletion(): Completion {
-    const { number: lock, value, range } = this
-    const grant = { call: 0, lock, outcome: 'granted', of: 'request', mode: this.#mode } as const
-    return defined<Completion>({ ...grant, token: this.#token, value, range })
   }
 
   /** The unlock that the program waits for. */
@@ -202,6 +194,12 @@ export class LockRecord implements LockHandle, MovableLockListener {
     // A program that has just stood still may ask here first. `held` looks at the clock.
     if (!this.held) this.abortSignal()
     return extras.controller.signal
+  }
+
+  /** Shares the signal of other locks, which is cheaper than an own one. Call this before `signal`. */
+  abortAtLoss(controller: AbortController): void {
+    this.#ensureExtras().controller = controller
+    this.abortSignal()
   }
 
   /**

@@ -10,11 +10,11 @@
 import { orphanNotReady } from '@holdfast/lock-engine/rules'
 
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertObject, assertSignal } from '../base/check-options.ts'
 import { LockDeniedError, LockTimeoutError } from '../base/errors.ts'
+import { limitClock } from '../base/limit-clock.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
@@ -93,7 +93,7 @@ async function askInTime(
   const passOn = (): void => limit.abort(signal?.reason)
   signal?.throwIfAborted()
   onAbort(signal, passOn)
-  const stop = waitByTimer(timeoutMs + TIMER_LAG_MS, () => endOverdue(context.keeper, endWait))
+  const stop = limitClock.wait(timeoutMs + TIMER_LAG_MS, () => endOverdue(context.keeper, endWait))
   try {
     const asked = { ...options, signal: limit.signal }
     // An adoption, or a call with `noQueue`, has no wait for the node to end.
@@ -263,7 +263,8 @@ class WaitingAcquire {
     } else if (outcome === 'denied' && wanted.kind === 'adopt') {
       reject(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
     } else if (outcome === 'timed-out' || namesHolder) {
-      const blocked = { ...lock.subject(), range: wanted.options.range, owner: lock.owner }
+      const { range, anyOrder } = wanted.options
+      const blocked = { ...lock.subject(), range, anyOrder, owner: lock.owner }
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
     } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))
   }

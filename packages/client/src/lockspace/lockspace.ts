@@ -3,6 +3,7 @@ import { assertCallback, assertObject } from '../base/check-options.ts'
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { newWithBackup, withBackup } from '../lock/back-up-first.ts'
+import { errorOfBody } from '../lock/body-error.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
@@ -48,7 +49,8 @@ export interface Lockspace {
   whoHas(name: Name, wanted?: Pick<AcquireOptions, 'mode' | 'range'>): Promise<string | undefined>
   /**
    * Runs `body` under the lock, and resolves with its result. The lock is released when `body` has ended.
-   * Rejects with the error of `body`, or with `LockLostError` when the lock was lost meanwhile.
+   * Rejects with the error of `body`, or with `LockLostError` when the lock was lost meanwhile. The loss also replaces an
+   * `AbortError` of `body`.
    */
   request<Result>(name: Name, body: LockBody<Result>): Promise<Result>
   /** The same, with options for the lock. */
@@ -148,9 +150,13 @@ export class NamedLockspace implements Lockspace {
       throw new TypeError('request needs a function to run under the lock, as its last argument')
     }
     await using lock = await this.acquire(name, options)
-    const result = await body(lock)
-    assertNotLost(lock)
-    return result
+    try {
+      const result = await body(lock)
+      assertNotLost(lock)
+      return result
+    } catch (error) {
+      throw errorOfBody(error, [lock])
+    }
   }
 
   acquireOrphan(name: Name, options: AcquireOrphanOptions = NO_OPTIONS): Promise<Lock> {

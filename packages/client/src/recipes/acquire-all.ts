@@ -9,11 +9,11 @@
 
 import { type Check, isShape, option } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session'
-import { waitByTimer } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
+import { limitClock } from '../base/limit-clock.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { abortWith, eitherSignal } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -122,7 +122,7 @@ async function tryAll(
   const over = new AbortController()
   const terms = { mode, signal: eitherSignal(signal, over.signal) }
   const open = new Set(names)
-  const stop = waitByTimer(timeoutMs + GRACE_MS, () => {
+  const stop = limitClock.wait(timeoutMs + GRACE_MS, () => {
     const [name = ''] = open
     const resource = resourceOf({ space: lockspace.name, name })
     const why = `no node has answered for ${open.size} of the locks`

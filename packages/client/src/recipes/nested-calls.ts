@@ -14,6 +14,7 @@ import type { WaitOptions } from '../base/deadline.ts'
 import { LockDeadlockError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { eitherSignal } from '../base/on-abort.ts'
+import { errorOfBody } from '../lock/body-error.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { assertNotLost, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
@@ -50,6 +51,8 @@ export async function runInsideRecipe<Result>(
   const running = { lockspace, locks }
   try {
     return await bodies.run([running, ...runningBodies()], body)
+  } catch (error) {
+    throw errorOfBody(error, locks)
   } finally {
     running.locks = []
   }

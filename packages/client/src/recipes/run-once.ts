@@ -9,11 +9,11 @@
  */
 
 import { isShape, option } from '@holdfast/primitives'
-import { waitByTimer } from '@holdfast/transport'
 import { performance, timeOfDay } from '@holdfast/transport/timers'
 import { assertOptions, assertWork, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockTimeoutError } from '../base/errors.ts'
+import { limitClock } from '../base/limit-clock.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import { eitherSignal, untilAbort } from '../base/on-abort.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -97,8 +97,8 @@ export async function runOnce(
   if (!takeOver) await mark.set(limits())
   lock.assertHeld()
   signal?.throwIfAborted()
-  const since = performance.now()
-  const leftMs = (): number => atLeastMs - (performance.now() - since)
+  const since = limitClock.now()
+  const leftMs = (): number => atLeastMs - (limitClock.now() - since)
   try {
     await runInsideRecipe(lockspace, [lock], () => job(lock))
     if (!lock.held) lock.signal.throwIfAborted()
@@ -107,7 +107,8 @@ export async function runOnce(
   } finally {
     // Either lock may survive the other one.
     for (const held of [lock, mark.lock ?? lock]) {
-      if (held.held) await untilAbort([held.signal, signal], (stop) => waitByTimer(leftMs(), stop))
+      if (!held.held || leftMs() <= 0) continue
+      await untilAbort([held.signal, signal], (stop) => limitClock.wait(leftMs(), stop))
     }
   }
   if (takeOver && lock.held) await lock.unlock({ value: JOB_DONE })

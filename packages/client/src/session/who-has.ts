@@ -1,20 +1,20 @@
 /** Describes the program that has a lock, for errors and logs. */
 import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
-import type { Millis } from '@holdfast/primitives'
-import { type LockReport, wordsOfProgram } from '@holdfast/session'
+import { defined, type Millis } from '@holdfast/primitives'
+import { type LockFilter, type LockReport, visible, wordsOfProgram } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { busyReason, LockDeniedError, type LockSubject, LockTimeoutError } from '../base/errors.ts'
 import { type RangeLike, rangeOf } from '../base/name.ts'
 import type { Session } from './session.ts'
 
-/** How many locks are read at first. Holders come first. */
-const FIRST_PAGE = 16
-/** How many pages are read for an error. */
+/** How many pages are read for an error. A master of an older release sends all locks of the resource. */
 const PAGES_MAX = 4
 /** The longest wait for the description, in ms. */
 const ANSWER_MS = 250
 /** How many such questions of one session may wait. The errors of further calls name no holder. */
 const QUESTIONS_MAX = 256
+
+const LAST_UNIT = 2n ** 64n - 1n
 
 /** A call that could not be granted in time. */
 interface BlockedCall extends LockSubject {
@@ -23,6 +23,13 @@ interface BlockedCall extends LockSubject {
   /** The number of the lock that was to be converted. */
   readonly own?: number
   readonly owner?: string | undefined
+  readonly anyOrder?: boolean | undefined
+}
+
+type SupposedRequest = NonNullable<LockFilter['inTheWayOf']>
+
+function requestOf({ mode, range, owner, anyOrder }: BlockedCall): SupposedRequest {
+  return defined<SupposedRequest>({ mode, range: range && rangeOf(range), owner, anyOrder })
 }
 
 /**
@@ -33,13 +40,14 @@ export async function whoHas(blocked: BlockedCall): Promise<string | undefined> 
   return textOfHolder(await locksFor(blocked, Number.POSITIVE_INFINITY), blocked)
 }
 
-/** Reads the locks on the resource, up to one that blocks the call or that waits itself. */
+/** Reads the locks in the way, up to one that blocks the call or that waits itself. */
 async function locksFor(blocked: BlockedCall, pagesMax: number): Promise<readonly LockReport[]> {
   const { session, resource } = blocked
-  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter: { resource } } as const
+  const filter = { resource, inTheWayOf: requestOf(blocked) }
+  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
   const isEnough = (lock: LockReport): boolean => lock.queue === 'waiting' || blocks(lock, blocked)
   const all: LockReport[] = []
-  let page = await session.ask({ ...query, limit: FIRST_PAGE })
+  let page = await session.ask(query)
   for (let pages = 1; ; pages += 1) {
     const { locks = [], next: after } = page
     all.push(...locks)
@@ -53,14 +61,14 @@ function textOfHolder(locks: readonly LockReport[], blocked: BlockedCall): strin
   const [first] = holders.toSorted((a, b) => b.forMs - a.forMs)
   if (first === undefined) return undefined
   const more = holders.length > 1 ? ', and by others' : ''
-  return `${first.granted} is held by ${textOfProgram(first)}${textOfRange(first.range)} for ${textOfDuration(first.forMs)}${more}`
+  return `${first.granted} is held by ${textOfProgram(first)}${textOfRange(first.range)} for ${textOfDuration(first.forMs)}${textOfLabel(first)}${more}`
 }
 
 /** A call that conflicts with no holder waits behind an earlier call. */
 function textOfWaiter(locks: readonly LockReport[], blocked: BlockedCall): string | undefined {
   const first = locks.find((lock) => lock.wanted !== undefined && !isOwn(lock, blocked))
-  if (first === undefined) return undefined
-  return `${textOfProgram(first)} is ahead in the queue, and waits for ${first.wanted}${textOfRange(first.wantedRange)}`
+  if (first === undefined || blocked.anyOrder === true) return undefined
+  return `${textOfProgram(first)} is ahead in the queue, and waits for ${first.wanted}${textOfRange(first.wantedRange)}${textOfLabel(first)}`
 }
 
 function isOwn(held: LockReport, { own, session }: BlockedCall): boolean {
@@ -68,14 +76,24 @@ function isOwn(held: LockReport, { own, session }: BlockedCall): boolean {
 }
 
 function blocks(held: LockReport, blocked: BlockedCall): boolean {
-  const { mode, range, owner } = blocked
-  if (isOwn(held, blocked) || (owner !== undefined && held.owner === owner)) return false
-  const isApart = range !== undefined && !overlaps(held.range, rangeOf(range))
-  return !isApart && !isCompatible(held.granted ?? 'NL', mode)
+  return !isOwn(held, blocked) && conflicts(held, requestOf(blocked))
+}
+
+/** True when what the lock holds conflicts with such a request. */
+export function conflicts(held: LockReport, { mode, range, owner }: SupposedRequest): boolean {
+  if (owner !== undefined && held.owner === owner) return false
+  return overlaps(held.range, range) && !isCompatible(held.granted ?? 'NL', mode)
+}
+
+function textOfLabel({ label }: LockReport): string {
+  return label === undefined ? '' : ` ("${visible(label)}")`
 }
 
 function textOfRange(range: LockReport['range']): string {
-  return range === undefined ? '' : ` in the range ${range.start}-${range.end}`
+  if (range === undefined) return ''
+  return range.end === LAST_UNIT
+    ? ` from ${range.start} on`
+    : ` in the range ${range.start}-${range.end}`
 }
 
 /** Marks the options of a call whose caller does not read the error, so that the client need not ask for the holder. */
@@ -92,18 +110,21 @@ export async function busyError(
   return new LockDeniedError(blocked, busyReason(holder))
 }
 
-/** The questions of each session that have no answer yet, by their resources. */
+/** The questions of each session that have no answer yet, by what they ask. */
 const questions = new WeakMap<Session, Map<string, Promise<readonly LockReport[]>>>()
 
-/** The locks on a resource; empty without a timely answer. Many calls may time out at once, so they share questions. */
+/** The locks in the way; empty without a timely answer. Many calls may time out at once, so they share questions. */
 function sharedList(blocked: BlockedCall): Promise<readonly LockReport[]> {
   const { session, resource } = blocked
   const open = questions.get(session) ?? new Map<string, Promise<readonly LockReport[]>>()
   questions.set(session, open)
-  const key = JSON.stringify([resource.space, resource.path, resource.name])
+  const { mode, range, anyOrder } = blocked
+  // Transactions that want all of a name share a question. An owner has many locks on one name only with ranges.
+  const owner = range && blocked.owner
+  const key = JSON.stringify([resource, mode, `${range?.start}-${range?.end}`, owner, anyOrder])
   const known = open.get(key)
   if (known !== undefined || open.size >= QUESTIONS_MAX) return known ?? Promise.resolve([])
-  const answer = locksFor(blocked, PAGES_MAX)
+  const answer = locksFor({ ...blocked, owner }, PAGES_MAX)
     .catch(() => [])
     .finally(() => open.delete(key))
   const list = Promise.race([answer, delay(ANSWER_MS, [], { ref: false })])

@@ -33,7 +33,7 @@ export type Outcome =
 
 /** Reasons of refusals, for programs. */
 export type RefusalCode =
-  /** The session, its user or the node has as many locks as it may have. */
+  /** The session, its user or the node has as many locks or queries as it may have. */
   | 'quota'
   /** The lock has locks below it. */
   | 'children'

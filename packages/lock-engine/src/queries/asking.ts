@@ -76,7 +76,7 @@ export class Asking {
     const member = wanted.isHere ? view.self : this.#memberFrom(wanted.after?.member ?? 0)
     if (isFull) {
       const reason = `this node makes ${limits.queriesMax} queries already: try again later`
-      this.#refuse({ session, call }, reason)
+      this.#engine.event(session, refusalOf(call, reason, 'quota'))
     } else if (member === undefined || (wanted.after && wanted.after.member !== member)) {
       this.#refuse({ session, call }, '`after` is not the `next` of a report')
     } else {

@@ -9,6 +9,8 @@ export interface Allowance {
   readonly typesOnly?: readonly string[]
   /** Of this package only these subpaths may be imported. */
   readonly subpathsOnly?: Readonly<Record<string, readonly string[]>>
+  /** The folder under `src` that may import more than these subpaths. */
+  readonly anySubpathIn?: string
   /** Packages from the registry. */
   readonly registry: readonly string[]
   /** Needed by the package's own tests, and by nothing that is published. */
@@ -73,6 +75,8 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/client': {
     workspace: ['primitives', 'transport', 'transport-ws', 'driver', 'session', 'lock-engine'],
     subpathsOnly: { 'lock-engine': ['rules'] },
+    // The kit for tests runs an engine. Other programs do not load it.
+    anySubpathIn: 'testing',
     registry: [],
   },
   'packages/simulator': { workspace: ['primitives'], registry: [] },
@@ -177,6 +181,7 @@ function judgeImport(given: ImportCase): string | undefined {
   if (![...inScope(allowance.workspace), ...allowance.registry].includes(name)) {
     return `imports ${specifier}, which ${folder} may not`
   }
+  if (allowance.anySubpathIn && path.startsWith(`${folder}/src/${allowance.anySubpathIn}/`)) return
   const subpaths = allowance.subpathsOnly?.[name.slice(scope.length)]
   if (subpaths !== undefined && !subpaths.includes(specifier.slice(name.length + 1))) {
     return `imports ${specifier}; of ${name} only these subpaths are open: ${subpaths.join(', ')}`

@@ -27,7 +27,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['keeper'],
     ['lockspace'],
     ['cluster'],
-    ['recipes', 'web-locks', 'deprecated-subpaths'],
+    ['recipes', 'web-locks', 'files', 'testing', 'deprecated-subpaths'],
   ],
   'apps/node/src': [
     ['machine'],

@@ -1,0 +1,27 @@
+/**
+ * The clock of the time limits that a program gives. Its time is real, also under fake timers, because the nodes count the
+ * same limits. While a cluster for tests is open, it is the program's own time.
+ */
+import type { Instant } from '@holdfast/primitives'
+import { type Wait, waitByTimer } from '@holdfast/transport'
+import { performance } from '@holdfast/transport/timers'
+
+interface LimitClock {
+  now(): Instant
+  readonly wait: Wait
+}
+
+const realClock: LimitClock = { now: () => performance.now(), wait: waitByTimer }
+/** The clocks of the open clusters for tests. The newest counts. */
+const borrowed: LimitClock[] = []
+
+export const limitClock: LimitClock = {
+  now: () => (borrowed.at(-1) ?? realClock).now(),
+  wait: (ms, task) => (borrowed.at(-1) ?? realClock).wait(ms, task),
+}
+
+/** Returns the function that ends the use of that clock. */
+export function useLimitClock(clock: LimitClock): () => void {
+  borrowed.push(clock)
+  return () => void borrowed.splice(borrowed.indexOf(clock), 1)
+}

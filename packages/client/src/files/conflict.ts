@@ -1,0 +1,84 @@
+/** Finds a lock of another owner that conflicts with a range. Takes no lock, so it disturbs nobody. */
+import type { LockReport } from '@holdfast/session'
+import { delay } from '@holdfast/transport/timers'
+import { abortable } from '../base/abortable.ts'
+import type { WaitOptions } from '../base/deadline.ts'
+import { CallRefusedError, LockTimeoutError } from '../base/errors.ts'
+import { limitClock } from '../base/limit-clock.ts'
+import { type ResourceAddress, resourceOf } from '../base/name.ts'
+import { eitherSignal } from '../base/on-abort.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import { conflicts } from '../session/who-has.ts'
+import { engineModes, lockedRangeOf, type Span } from './byte-range.ts'
+import type { FileLockConflict } from './open-file.ts'
+
+/** The pause before the client asks again, in ms. */
+const PAUSE_MS = 20
+/** A node that is well has so many more ms for its answer, as in `acquire`. */
+const LAG_MS = 250
+
+interface Question {
+  readonly resource: ResourceAddress
+  readonly span: Span
+  readonly owner: string
+}
+
+export async function findConflict(
+  cluster: Pick<Cluster, 'locks'>,
+  question: Question,
+  { signal: given, timeoutMs }: WaitOptions,
+): Promise<FileLockConflict | undefined> {
+  const over = new AbortController()
+  const signal = timeoutMs === undefined ? given : eitherSignal(given, over.signal)
+  const end = (): void => {
+    const subject = {
+      resource: resourceOf(question.resource),
+      mode: engineModes[question.span.mode],
+    }
+    over.abort(new LockTimeoutError(subject, 'no node could tell who has the range'))
+  }
+  const stop = timeoutMs === undefined ? undefined : limitClock.wait(timeoutMs + LAG_MS, end)
+  try {
+    for (;;) {
+      const holder = await abortable(ask(cluster, question), signal)
+      if (holder !== 'later') return holder && conflictOf(holder)
+      await abortable(delay(PAUSE_MS), signal)
+    }
+  } finally {
+    stop?.()
+  }
+}
+
+/** The conflicting lock that starts first. `later`: the answer may lack locks, or the node makes too many queries. */
+async function ask(
+  cluster: Pick<Cluster, 'locks'>,
+  { resource, span: { mode, start, end }, owner }: Question,
+): Promise<LockReport | undefined | 'later'> {
+  const inTheWayOf = { mode: engineModes[mode], range: { start, end }, owner, anyOrder: true }
+  let first: LockReport | undefined
+  let isPartial = false
+  const onPartial = (): void => {
+    isPartial = true
+  }
+  try {
+    for await (const lock of cluster.locks({ filter: { resource, inTheWayOf }, onPartial })) {
+      const isEarlier = first === undefined || startOf(lock) < startOf(first)
+      if (isEarlier && conflicts(lock, inTheWayOf)) first = lock
+    }
+  } catch (error) {
+    const refusal = CallRefusedError.is(error) ? error.refusal : undefined
+    if (refusal === 'quota' || refusal === 'changed') return 'later'
+    throw error
+  }
+  return first ?? (isPartial ? 'later' : undefined)
+}
+
+function startOf({ range }: LockReport): bigint {
+  return range?.start ?? 0n
+}
+
+/** An ordinary lock on the name may have any mode. */
+function conflictOf({ granted, range, owner, label, program }: LockReport): FileLockConflict {
+  const mode = granted === 'PR' || granted === 'CR' ? 'read' : 'write'
+  return { ...lockedRangeOf(mode, range), owner, label, program }
+}

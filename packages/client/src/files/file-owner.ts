@@ -1,0 +1,210 @@
+/**
+ * An open file: it checks the calls, and makes the changes of its pieces one after the other.
+ *
+ * A call that waits for another owner must not hold up the other calls. So it waits with a request of its own for exactly
+ * its range, and takes its turn after the grant. All requests have `anyOrder`, so a waiter blocks nobody.
+ */
+import { randomBytes } from 'node:crypto'
+import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives'
+import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { deadline, type WaitOptions } from '../base/deadline.ts'
+import { LockDeniedError, textOfResource } from '../base/errors.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import { eitherSignal, onAbort } from '../base/on-abort.ts'
+import { ContextAbortController } from '../base/tell-callback.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
+import { WITHOUT_HOLDER } from '../session/who-has.ts'
+import {
+  type ByteRange,
+  engineModes,
+  type FileLockMode,
+  type LockedRange,
+  lockedRangeOf,
+  readRange,
+  type Span,
+} from './byte-range.ts'
+import { findConflict } from './conflict.ts'
+import {
+  FileClosedError,
+  type FileLockConflict,
+  type FileLockGrant,
+  type FileLockOptions,
+  type OpenFile,
+} from './open-file.ts'
+import { Pieces, type Token } from './pieces.ts'
+
+/** `readRange` judges offsets. */
+const offset = ((_) => true) as Check<number | bigint>
+const offsets = { start: offset, length: offset }
+const isRange = isShape<ByteRange>({}, offsets)
+const isLockOptions = isShape<FileLockOptions>(
+  { mode: isWord<FileLockMode>({ read: true, write: true }) },
+  { ...offsets, signal: isSignal, timeoutMs: isTimeLeft },
+)
+
+/** The file that an owner has opened. */
+export interface FileAddress {
+  readonly cluster: Pick<Cluster, 'lockspace' | 'locks'>
+  readonly space: string
+  readonly name: Name
+  readonly label: string | undefined
+}
+
+export class FileOwner implements OpenFile {
+  readonly owner: string = `file-${randomBytes(12).toString('base64url')}`
+  readonly #file: FileAddress
+  readonly #space: Lockspace
+  readonly #loss = new ContextAbortController()
+  /** Aborts at a loss and at `close`, with the error for all further calls. */
+  readonly #end = new AbortController()
+  readonly #pieces = new Pieces((span, limits) => this.#request(span, limits, true), this.#loss)
+  /** Resolves when the last change has ended. `undefined` while none runs. */
+  #lastChange: Promise<void> | undefined
+  #closing: Promise<void> | undefined
+
+  constructor(file: FileAddress) {
+    this.#file = file
+    this.#space = file.cluster.lockspace(file.space)
+    onAbort(this.#loss.signal, () => this.#end.abort(this.#loss.signal.reason))
+    // Otherwise each call would add and remove a listener of Node.js.
+    onAbort(this.#end.signal, () => undefined)
+  }
+
+  get held(): readonly LockedRange[] {
+    this.#pieces.checkTrust()
+    if (this.#end.signal.aborted) return []
+    return this.#pieces.all().map((piece) => lockedRangeOf(piece.mode, piece))
+  }
+
+  get signal(): AbortSignal {
+    this.#pieces.checkTrust()
+    return this.#loss.signal
+  }
+
+  async lock(options: FileLockOptions): Promise<FileLockGrant> {
+    const span = this.#read(options, '`lock`')
+    const timeLeft = deadline(options)
+    const grant = this.#mayConvert(span) && (await this.#change(span, timeLeft()).catch(ifBusy))
+    return grant || (await this.#add(span, await this.#request(span, timeLeft(), false)))
+  }
+
+  async tryLock(options: FileLockOptions): Promise<FileLockGrant | undefined> {
+    const span = this.#read(options, '`tryLock`')
+    const limits = deadline(options)()
+    if (this.#mayConvert(span)) return await this.#change(span, limits).catch(ifBusy)
+    const lock = await this.#request(span, limits, true).catch(ifBusy)
+    return lock && (await this.#add(span, lock))
+  }
+
+  async unlock(range: ByteRange = {}): Promise<void> {
+    assertOptions(isRange, range, '`unlock`')
+    const unlocked = readRange(range)
+    await this.#inTurn(() => {
+      this.#assertUsable()
+      return this.#pieces.unlock(unlocked)
+    })
+  }
+
+  async test(options: FileLockOptions): Promise<FileLockConflict | undefined> {
+    const { cluster, space, name } = this.#file
+    const span = this.#read(options, '`test`')
+    const limits = {
+      ...deadline(options)(),
+      signal: eitherSignal(options.signal, this.#end.signal),
+    }
+    return await findConflict(
+      cluster,
+      { resource: { space, name }, span, owner: this.owner },
+      limits,
+    )
+  }
+
+  close(): Promise<void> {
+    this.#end.abort(new FileClosedError(textOfResource(resourceOf(this.#file))))
+    this.#closing ??= this.#inTurn(() => this.#pieces.clear())
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #read(options: FileLockOptions, call: string): Span {
+    assertOptions(isLockOptions, options, call)
+    const { start, end } = readRange(options)
+    this.#assertUsable()
+    options.signal?.throwIfAborted()
+    return { mode: options.mode, start, end }
+  }
+
+  #assertUsable(): void {
+    this.#pieces.checkTrust()
+    this.#end.signal.throwIfAborted()
+  }
+
+  #request(span: Span, { signal, timeoutMs }: WaitOptions, noQueue: boolean): Promise<Lock> {
+    const { name, label } = this.#file
+    const options: Draft<AcquireOptions> & { readonly [WITHOUT_HOLDER]: true } = {
+      mode: engineModes[span.mode],
+      range: span,
+      owner: this.owner,
+      anyOrder: true,
+      noQueue,
+      notify: false,
+      signal: eitherSignal(signal, this.#end.signal),
+      [WITHOUT_HOLDER]: true,
+    }
+    if (label !== undefined) options.label = label
+    if (timeoutMs !== undefined) options.timeoutMs = timeoutMs
+    return this.#space.acquire(name, options)
+  }
+
+  /** Converting a piece spares a round trip. But no limit could end the wait for a turn, so the call must have its turn now. */
+  #mayConvert(span: Span): boolean {
+    return this.#lastChange === undefined && this.#pieces.touch(span)
+  }
+
+  #change(span: Span, limits: WaitOptions): Promise<FileLockGrant> {
+    return this.#inTurn(async () => this.#grantOf(span, await this.#pieces.lock(span, limits)))
+  }
+
+  #add(span: Span, lock: Lock): Promise<FileLockGrant> {
+    return this.#inTurn(async () => {
+      if (!this.#end.signal.aborted) {
+        return this.#grantOf(span, await this.#pieces.add({ ...span, lock }))
+      }
+      await lock[Symbol.asyncDispose]()
+      throw this.#end.signal.reason
+    })
+  }
+
+  /** Throws when the file has ended during the call. */
+  #grantOf(span: Span, token: Token): FileLockGrant {
+    this.#assertUsable()
+    return { ...lockedRangeOf(span.mode, span), token }
+  }
+
+  async #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+    const before = this.#lastChange
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#lastChange = promise
+    try {
+      if (before !== undefined) await before
+      return await change()
+    } catch (error) {
+      // After a loss a step may fail in many ways.
+      this.#assertUsable()
+      throw error
+    } finally {
+      if (this.#lastChange === promise) this.#lastChange = undefined
+      resolve()
+    }
+  }
+}
+
+function ifBusy(error: unknown): undefined {
+  if (!LockDeniedError.is(error)) throw error
+}

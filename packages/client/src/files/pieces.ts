@@ -1,0 +1,175 @@
+/**
+ * The engine's locks of one open file. They have one owner, so they may overlap for a moment. A change has two steps:
+ *
+ * 1. **Take** all that the owner shall have: by a request, or by a conversion that gives nothing up. Only this step can be
+ *    refused, and then nothing has changed.
+ * 2. **Give back** the rest, by unlocks and by conversions that only give up.
+ *
+ * Most changes need only one of them. The second must await the answer to the first: after the death of a node, the
+ * cluster protects only what the program has heard of. So no byte that the owner keeps is ever free in between.
+ */
+import type { LockRange } from '@holdfast/session'
+import type { WaitOptions } from '../base/deadline.ts'
+import { LockTimeoutError } from '../base/errors.ts'
+import { outcomeError } from '../base/outcome-error.ts'
+import { convertInTime } from '../lock/convert-in-time.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { LockRecord } from '../lock/lock-record.ts'
+import { engineModes, type FileLockMode, type Span } from './byte-range.ts'
+import { onlyGains, type Plan, planChange } from './plan.ts'
+import { SortedRanges } from './sorted-ranges.ts'
+
+/** One lock of the engine, with the range and the mode that the owner has by it. */
+export interface Piece extends Span {
+  readonly lock: Lock
+}
+
+/** The fencing token of a range; `undefined` for reading. */
+export type Token = bigint | undefined
+
+/** Asks for a further lock of the owner. Rejects with `LockDeniedError` instead of waiting. */
+type Request = (span: Span, limits: WaitOptions) => Promise<Lock>
+
+/** The caller awaits each change before it begins the next. */
+export class Pieces {
+  readonly #sorted = new SortedRanges<Piece>()
+  readonly #request: Request
+  readonly #loss: AbortController
+
+  /** `loss` aborts when any piece is lost. */
+  constructor(request: Request, loss: AbortController) {
+    this.#request = request
+    this.#loss = loss
+  }
+
+  all(): readonly Piece[] {
+    return this.#sorted.all()
+  }
+
+  touch(range: LockRange): boolean {
+    return this.#sorted.around(range).length > 0
+  }
+
+  /** Looks at the clock, so that `loss` has aborted if the time of trust is over. */
+  checkTrust(): void {
+    void this.#sorted.first?.lock.held
+  }
+
+  /** Locks the range. Rejects with `LockDeniedError` when another owner is in the way. */
+  async lock(span: Span, limits: WaitOptions): Promise<Token> {
+    const plan = this.#plan(span, span.mode)
+    const { merged = span, covered } = plan
+    const reused = covered.find((piece) => onlyGains(piece, merged) || isAt(piece, merged))
+    if (reused === undefined) return await this.#finish(plan, this.#take(merged, limits), limits)
+    const gains = onlyGains(reused, merged) && !onlyGains(merged, reused)
+    if (gains) await convert(reused, merged, limits)
+    await this.#giveBack(plan, [{ ...merged, lock: reused.lock }])
+    return reused.lock.token
+  }
+
+  /** Locks the range of a lock that the owner was granted. Unlocks it when that fails. */
+  add(granted: Piece): Promise<Token> {
+    const plan = this.#plan(granted, granted.mode)
+    return this.#finish(plan, widen(granted, plan.merged ?? granted), {})
+  }
+
+  async unlock(range: LockRange): Promise<void> {
+    const plan = this.#plan(range, undefined)
+    await this.#giveBack(plan, plan.tail === undefined ? [] : [await this.#take(plan.tail, {})])
+  }
+
+  /** Unlocks all pieces, lost or not. */
+  async clear(): Promise<void> {
+    const all = this.all()
+    for (const piece of all.toReversed()) this.#sorted.delete(piece)
+    await Promise.all(all.map(({ lock }) => lock[Symbol.asyncDispose]()))
+  }
+
+  #plan(range: LockRange, mode: FileLockMode | undefined): Plan<Piece> {
+    return planChange(this.#sorted.around(range), range, mode)
+  }
+
+  /** The rest of a change whose merged range gets a new lock. */
+  async #finish(plan: Plan<Piece>, main: Promise<Piece>, limits: WaitOptions): Promise<Token> {
+    const { tail } = plan
+    const taken = tail ? await allOrNone([main, this.#take(tail, limits)]) : [await main]
+    await this.#giveBack(plan, taken)
+    return taken[0]?.lock.token
+  }
+
+  async #take(span: Span, limits: WaitOptions): Promise<Piece> {
+    return { ...span, lock: await this.#request(span, limits) }
+  }
+
+  /** The second step. `taken`: the new pieces. The first one may have the lock of a covered piece. */
+  #giveBack({ covered, cut }: Plan<Piece>, taken: readonly Piece[]): Promise<unknown> | undefined {
+    const [main] = taken
+    const calls: Promise<void>[] = []
+    for (const piece of covered) this.#sorted.delete(piece)
+    for (const { piece, kept } of cut) {
+      this.#sorted.delete(piece)
+      this.#sorted.add({ ...kept, lock: piece.lock })
+    }
+    for (const piece of taken) this.#sorted.add(piece)
+    for (const { lock } of taken) recordOf(lock).abortAtLoss(this.#loss)
+    for (const piece of covered) {
+      if (piece.lock !== main?.lock) calls.push(piece.lock.unlock())
+      else if (!onlyGains(piece, main)) calls.push(convert(piece, main))
+    }
+    for (const { piece, kept } of cut) calls.push(convert(piece, kept))
+    return calls.length > 1 ? settleAll(calls) : calls[0]
+  }
+}
+
+/** Converts without waiting for other owners. Resolves when the master has carried the conversion out. */
+async function convert(piece: Piece, to: Span, limits: WaitOptions = {}): Promise<void> {
+  const record = recordOf(piece.lock)
+  const subject = { resource: record.resource, mode: engineModes[to.mode] }
+  const completion = await convertInTime(record, subject.mode, {
+    ...limits,
+    range: to,
+    noQueue: true,
+    // The master answers a conversion to a lower mode only when it changes the value block, which files do not use.
+    invalidate: piece.mode === 'write' && to.mode === 'read',
+  })
+  if (completion?.outcome === 'granted') return
+  limits.signal?.throwIfAborted()
+  if (completion === undefined) throw new LockTimeoutError(subject, 'its node has not answered')
+  throw outcomeError(subject, completion, record.home.ended)
+}
+
+/** Extends a new lock over bytes that the owner has, so no other owner is in the way. Unlocks it when that fails. */
+async function widen(fresh: Piece, to: Span): Promise<Piece> {
+  try {
+    if (!isAt(fresh, to)) await convert(fresh, to)
+    return { ...to, lock: fresh.lock }
+  } catch (error) {
+    await fresh.lock[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+/** Unlocks the other pieces when one cannot be had. */
+async function allOrNone(taking: readonly Promise<Piece>[]): Promise<readonly Piece[]> {
+  const ends = await Promise.allSettled(taking)
+  const taken = ends.flatMap((end) => (end.status === 'fulfilled' ? [end.value] : []))
+  const failure = ends.find((end) => end.status === 'rejected')
+  if (failure === undefined) return taken
+  await Promise.all(taken.map(({ lock }) => lock[Symbol.asyncDispose]()))
+  throw failure.reason
+}
+
+/** Rejects only when all calls have ended, so that the next change finds none of them pending. */
+async function settleAll(calls: readonly Promise<void>[]): Promise<void> {
+  for (const call of await Promise.allSettled(calls)) {
+    if (call.status === 'rejected') throw call.reason
+  }
+}
+
+function isAt(one: LockRange, other: LockRange): boolean {
+  return one.start === other.start && one.end === other.end
+}
+
+function recordOf(lock: Lock): LockRecord {
+  return lock.handle as LockRecord
+}

@@ -1,0 +1,75 @@
+import type { LockRange } from '@holdfast/session'
+
+/** A change moves the items of one chunk, and so costs about the same for any number of items. */
+const CHUNK_MAX = 256
+
+/** Ranges that do not overlap, in the order of their starts. */
+export class SortedRanges<Item extends LockRange> {
+  /** No chunk is empty. */
+  readonly #chunks: Item[][] = []
+
+  get first(): Item | undefined {
+    return this.#chunks[0]?.[0]
+  }
+
+  all(): readonly Item[] {
+    return this.#chunks.flat()
+  }
+
+  /** The items that overlap the range, or lie directly before or behind it. */
+  around({ start, end }: LockRange): readonly Item[] {
+    const [from, to] = [start - 1n, end + 1n]
+    const found: Item[] = []
+    for (let at = this.#chunkFor(from); at < this.#chunks.length; at += 1) {
+      const chunk = this.#chunks[at] as Item[]
+      for (let place = placeIn(chunk, from); place < chunk.length; place += 1) {
+        const item = chunk[place] as Item
+        if (item.start > to) return found
+        found.push(item)
+      }
+    }
+    return found
+  }
+
+  /** The item must overlap no other. */
+  add(item: Item): void {
+    const at = this.#chunkFor(item.start)
+    const chunk = this.#chunks[at]
+    if (chunk === undefined) {
+      this.#chunks.push([item])
+      return
+    }
+    chunk.splice(placeIn(chunk, item.start), 0, item)
+    if (chunk.length > CHUNK_MAX) this.#chunks.splice(at + 1, 0, chunk.splice(CHUNK_MAX / 2))
+  }
+
+  /** The item must be there. */
+  delete(item: Item): void {
+    const at = this.#chunkFor(item.start)
+    const chunk = this.#chunks[at] as Item[]
+    chunk.splice(placeIn(chunk, item.start), 1)
+    if (chunk.length === 0) this.#chunks.splice(at, 1)
+  }
+
+  /** The first chunk that reaches the place, or else the last one. */
+  #chunkFor(place: bigint): number {
+    const chunks = this.#chunks
+    return firstOf(chunks.length - 1, (at) => ((chunks[at] as Item[]).at(-1) as Item).end >= place)
+  }
+}
+
+/** The first item that reaches the place. */
+function placeIn(chunk: readonly LockRange[], place: bigint): number {
+  return firstOf(chunk.length, (at) => (chunk[at] as LockRange).end >= place)
+}
+
+/** A binary search below `count`. Returns `count` when the test is never true. */
+function firstOf(count: number, test: (at: number) => boolean): number {
+  let [low, high] = [0, count]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (test(middle)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

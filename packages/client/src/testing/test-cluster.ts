@@ -1,0 +1,80 @@
+import { setImmediate } from '@holdfast/transport/timers'
+import { textOfResource } from '../base/errors.ts'
+import { useLimitClock } from '../base/limit-clock.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import { type Cluster, createCluster } from '../cluster/cluster.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import type { ClusterOptions } from '../session/cluster-options.ts'
+import { TestNode } from './test-node.ts'
+import { waitAsProgram } from './time-limits.ts'
+
+/** A `Cluster` for the code under test, and the means to put it into trouble. `close` ends all its programs. */
+export interface TestCluster extends Cluster {
+  /**
+   * Lets another program hold the name, by default in EX. Unlock the result to end that. Rejects with `LockDeniedError` when a
+   * conflicting lock is held already.
+   */
+  makeBusy(lockspace: Name, name: Name, options?: BusyOptions): Promise<Lock>
+  /**
+   * Takes the name from all programs that hold it. Resolves when their signals have aborted, and others can have the name.
+   * Rejects when no program holds it.
+   */
+  makeLost(lockspace: Name, name: Name): Promise<void>
+  /** Connects a further program to the same locks. */
+  connect(options?: TestProgramOptions): Promise<Cluster>
+}
+
+/** What the other program holds. */
+export interface BusyOptions extends Pick<AcquireOptions, 'mode' | 'range' | 'label'> {}
+
+/** The options of a program in a test. */
+export interface TestProgramOptions extends Pick<ClusterOptions, 'name' | 'onCallbackError'> {}
+
+/**
+ * Starts a lock manager in this process, without a port or a file. Until its `close`, each `timeoutMs` of this process follows the
+ * global timers, so fake timers advance it.
+ */
+export async function testCluster(options: TestProgramOptions = {}): Promise<TestCluster> {
+  const node = new TestNode()
+  const closers: (() => unknown)[] = []
+  const connect = async (given: TestProgramOptions = {}): Promise<Cluster> => {
+    const clock = { now: () => 0, jumps: () => 0 }
+    const program = await createCluster({ ...given, clock, openPort: async () => node.openPort() })
+    closers.push(program.close.bind(program))
+    return program
+  }
+  const [cluster, rival] = await Promise.all([
+    connect(options),
+    connect({ name: 'another program' }),
+  ])
+  closers.push(useLimitClock({ now: () => globalThis.performance.now(), wait: waitAsProgram }))
+  return Object.assign(cluster, {
+    connect,
+    makeBusy: (space: Name, name: Name, wanted: BusyOptions = {}) =>
+      rival.lockspace(space).acquire(name, { ...wanted, noQueue: true }),
+    makeLost: (space: Name, name: Name) => takeAway(node, rival, { space, name }),
+    async close(): Promise<void> {
+      await Promise.all(closers.splice(0).map((close) => close()))
+    },
+  })
+}
+
+async function takeAway(
+  node: TestNode,
+  asker: Cluster,
+  resource: { readonly space: Name; readonly name: Name },
+): Promise<void> {
+  const held = new Map<string, number[]>()
+  for await (const { session, lock, granted, orphan } of asker.locks({ filter: { resource } })) {
+    if (granted === undefined || orphan === true) continue
+    if (held.get(session)?.push(lock) === undefined) held.set(session, [lock])
+  }
+  if (held.size === 0) {
+    throw new Error(
+      `no program holds ${textOfResource(resourceOf(resource))}: await its grant first`,
+    )
+  }
+  for (const [session, locks] of held) node.revoke(Number(session), locks)
+  await new Promise((resolve) => setImmediate(resolve))
+}

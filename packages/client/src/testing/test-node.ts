@@ -1,0 +1,160 @@
+/**
+ * A node for tests: the real lock engine, alone in its cluster, behind ports within the process. It has no lease that could
+ * run out, so a slow test or a breakpoint loses no lock.
+ */
+import { createLockEngine, type EngineCall, type EngineInput } from '@holdfast/lock-engine'
+import {
+  type LockReport,
+  type NodeStatus,
+  type Program,
+  REVOKED_MAX,
+  refusalOf,
+  type SessionCall,
+  type SessionEvent,
+  type SessionPort,
+  type SessionPortEvents,
+} from '@holdfast/session'
+import {
+  clearTimeout,
+  performance,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from '@holdfast/transport/timers'
+import { TimeLimits } from './time-limits.ts'
+
+const NODE = 'test'
+/** The clock of the sessions stands still, so any length will do. */
+const LEASE_MS = 60_000
+/** Events come without a turn of the event loop, so that fake timers need no real time. But a program that polls must not stop all others. */
+const DELIVERIES_MAX = 1_000
+
+const STATUS: NodeStatus = {
+  node: NODE,
+  state: 'member',
+  epoch: 1,
+  active: true,
+  members: [{ node: NODE, id: 1, joined: 1, address: 'this process', votes: 1, state: 'member' }],
+}
+
+interface Line {
+  readonly events: SessionPortEvents
+  readonly limits: TimeLimits
+}
+
+export class TestNode {
+  readonly #engine = createLockEngine()
+  readonly #lines = new Map<number, Line>()
+  /** The programs of all sessions so far, because orphans name theirs. */
+  readonly #programs = new Map<number, Program>()
+  readonly #outbox: [session: number, SessionEvent][] = []
+  /** How often events went out since the last turn of the event loop. */
+  #deliveries = 0
+  #sessions = 0
+  #timer: NodeJS.Timeout | undefined
+
+  constructor() {
+    const now = performance.now()
+    const members = [{ id: 1, name: NODE, joined: 1, eligible: true, weight: 1 }]
+    this.#engine.install({ epoch: 1, lastActive: 0, self: 1, members, notes: [] }, now)
+    this.#engine.resume()
+    this.#engine.activate(now)
+    this.#engine.open(now)
+  }
+
+  openPort(): SessionPort {
+    this.#sessions += 1
+    const session = this.#sessions
+    const limits = new TimeLimits((call) => this.#put({ kind: 'call', session, call }))
+    this.#put({ kind: 'session-opened', session, label: `session ${session}` })
+    return {
+      receive: (events) => {
+        this.#lines.set(session, { events, limits })
+        const name = `${NODE}/${session}`
+        this.#tell(session, { kind: 'opened', session: name, leaseMs: LEASE_MS, node: NODE })
+      },
+      send: (call) => this.#take(session, limits.begin(call)),
+      close: () => this.#end(session),
+    }
+  }
+
+  /** Takes locks from their program, as an operator does. The engine frees them when the program has heard that. */
+  revoke(session: number, locks: readonly number[]): void {
+    for (let from = 0; from < locks.length; from += REVOKED_MAX) {
+      const some = locks.slice(from, from + REVOKED_MAX)
+      this.#tell(session, { kind: 'revoking', locks: some, detail: 'taken by the test' })
+    }
+  }
+
+  #take(session: number, call: SessionCall): void {
+    if (call.kind === 'ping') this.#tell(session, { ...call, kind: 'pong', authorityMs: LEASE_MS })
+    else if (call.kind === 'introduce') this.#programs.set(session, { name: call.name })
+    else if (call.kind === 'close') this.#end(session)
+    else if (call.kind === 'give-up')
+      this.#put({ kind: 'locks-revoked', session, locks: call.locks })
+    else if (call.kind === 'query' && call.what === 'status') {
+      this.#tell(session, { kind: 'report', call: call.call, status: STATUS })
+    } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })
+    else if (call.kind !== 'ticket') {
+      this.#tell(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
+    }
+  }
+
+  #end(session: number): void {
+    this.#lines.get(session)?.limits.stop()
+    if (this.#lines.delete(session)) this.#put({ kind: 'session-closed', session })
+  }
+
+  /** Runs the engine until it has nothing to do now. Its own deadlines, as for the deadlock search, are in real time. */
+  #put(input: EngineInput): void {
+    const engine = this.#engine
+    engine.handle(input, performance.now())
+    while ((engine.deadline() ?? Infinity) <= performance.now()) {
+      engine.handle({ kind: 'tick' }, performance.now())
+    }
+    for (const output of engine.drain()) {
+      if (output.kind === 'event') this.#tell(output.session, output.event)
+    }
+    clearTimeout(this.#timer)
+    const deadline = engine.deadline()
+    if (deadline === undefined || this.#lines.size === 0) return
+    const inMs = Math.max(0, deadline - performance.now())
+    this.#timer = setTimeout(() => this.#put({ kind: 'tick' }), inMs)
+    // Only a waiting call can be in a deadlock, and the test awaits its end.
+    if (![...this.#lines.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()
+  }
+
+  /** No event may come during `send`. */
+  #tell(session: number, event: SessionEvent): void {
+    const told = this.#lines.get(session)?.limits.end(this.#withPrograms(event))
+    if (told === undefined || this.#outbox.push([session, told]) > 1) return
+    if (this.#deliveries === 0) setImmediate(() => this.#onTurn())
+    this.#deliveries += 1
+    if (this.#deliveries <= DELIVERIES_MAX) queueMicrotask(() => this.#deliver())
+  }
+
+  #onTurn(): void {
+    this.#deliveries = 0
+    this.#deliver()
+  }
+
+  #deliver(): void {
+    for (const [session, event] of this.#outbox.splice(0)) {
+      this.#lines.get(session)?.events.onEvents([event])
+    }
+  }
+
+  #withPrograms(event: SessionEvent): SessionEvent {
+    if (event.kind !== 'report' || event.locks === undefined) return event
+    const named = (lock: LockReport): LockReport => {
+      const program = this.#programs.get(Number(lock.session))
+      return program === undefined ? lock : { ...lock, program }
+    }
+    return { ...event, locks: event.locks.map(named) }
+  }
+}
+
+function isForEngine(call: SessionCall): call is SessionCall & EngineCall {
+  if (call.kind === 'query') return call.what === 'locks'
+  return 'lock' in call || ['purge', 'open-space', 'leave-space'].includes(call.kind)
+}

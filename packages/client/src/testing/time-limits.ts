@@ -1,0 +1,63 @@
+/** Ends waiting calls by the timers of the program, which a test may fake. The engine would count real time. */
+import type { Millis } from '@holdfast/primitives'
+import type { LockCall, SessionCall, SessionEvent } from '@holdfast/session'
+
+/** The longest time of a timer in Node.js. */
+const TIMER_MS_MAX = 2 ** 31 - 1
+/** The number of each cancel that this file makes. No session counts so far. */
+const OWN_CALL = Number.MAX_SAFE_INTEGER
+
+/** Waits with the present global timers. A longer time than they can count never ends. */
+export function waitAsProgram(ms: Millis, task: () => void): () => void {
+  // The test may switch its fakes on or off before the wait ends.
+  const { setTimeout, clearTimeout } = globalThis
+  const timer = ms > TIMER_MS_MAX ? undefined : setTimeout(task, Math.ceil(ms))
+  return () => clearTimeout(timer)
+}
+
+/** The time limits of one session. */
+export class TimeLimits {
+  readonly #put: (cancel: LockCall) => void
+  /** For each request or conversion without an answer, the function that stops its timer. */
+  readonly #waiting = new Map<number, (() => void) | undefined>()
+  #overdue: number | undefined
+
+  /** `put` carries the call out, and gives its events to `end` before it returns. */
+  constructor(put: (cancel: LockCall) => void) {
+    this.#put = put
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0
+  }
+
+  /** Returns the call for the engine. */
+  begin(call: SessionCall): SessionCall {
+    if (call.kind !== 'request' && call.kind !== 'convert') return call
+    const { timeoutMs = 0, ...unlimited } = call
+    const stop = timeoutMs > 0 ? waitAsProgram(timeoutMs, () => this.#expire(call)) : undefined
+    this.#waiting.set(call.call, stop)
+    // The engine refuses a wrong limit.
+    return stop === undefined ? call : unlimited
+  }
+
+  /** Returns the event for the program, if there is one. */
+  end(event: SessionEvent): SessionEvent | undefined {
+    if (event.kind !== 'completion') return event
+    if (event.call === OWN_CALL) return undefined
+    this.#waiting.get(event.call)?.()
+    this.#waiting.delete(event.call)
+    const isOverdue = event.call === this.#overdue && event.outcome === 'cancelled'
+    return isOverdue ? { ...event, outcome: 'timed-out' } : event
+  }
+
+  stop(): void {
+    for (const stop of this.#waiting.values()) stop?.()
+    this.#waiting.clear()
+  }
+
+  #expire({ call, lock }: LockCall): void {
+    this.#overdue = call
+    this.#put({ kind: 'cancel', call: OWN_CALL, lock })
+  }
+}

@@ -49,7 +49,7 @@ describe('tables', () => {
     expect(sessions.at(-1)).toBe('10 more sessions: holdfast sessions --wide')
     const watched = await onScreen('watch', '--once')
     expectToFit(watched)
-    expect(watched[1]).toMatch(/^billing\/.*00000 .* EX +billing-wo.* billing-wo/)
+    expect(watched[1]).toMatch(/^billing\/.*00000 .* EX +billing…\S+ +billing…/)
     expect(watched.at(-1)).toMatch(/^\d+ more sessions/)
     const all = await onScreen('watch', '--once', '--wide')
     expect(all.filter((line) => line.includes(POD))).toHaveLength(31)

@@ -1,7 +1,13 @@
 import type { LockName, LockReport } from '@holdfast/client'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import type { Column } from '../io/fit-table.ts'
-import { writeModes, writeProgram, writeQueue, writeRanges } from '../io/lock-words.ts'
+import {
+  writeBriefly,
+  writeModes,
+  writeProgram,
+  writeQueue,
+  writeRanges,
+} from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 
 /** How many locks one cell names. */
@@ -25,7 +31,14 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
   { heading: 'MODE', cell: writeModes },
   { heading: 'LOCK', cell: idOf, turn: 4 },
   { heading: 'SINCE', cell: ({ forMs }) => formatMillis(forMs) },
-  { heading: 'PROGRAM', cell: writeProgram, turn: 3, widthMin: 12 },
+  {
+    heading: 'PROGRAM',
+    cell: writeProgram,
+    brief: writeBriefly,
+    keepsEnd: true,
+    turn: 3,
+    widthMin: 12,
+  },
   { heading: 'TOKEN', cell: ({ token }) => String(token ?? ''), isExtra: true },
   { heading: 'OWNER', cell: ({ owner = '' }) => writeBytes(Buffer.from(owner)), isExtra: true },
   { heading: 'PRIORITY', cell: ({ priority }) => String(priority ?? ''), isExtra: true },

@@ -66,7 +66,8 @@ export function verdictOf(
 ): readonly string[] {
   const advice = adviceOf(known, paint)
   if (advice.length > 0) return advice
-  if (waits === undefined) return ['The nodes are well, but the waits are not known now.']
+  if (waits === undefined)
+    return [paint.yellow('The cluster changes, or a member does not answer. Ask again.')]
   if (waits.circles.length > 0) return [paint.red('The nodes are well, but programs are stuck.')]
   const isLong = (waits.waits[0]?.call.forMs ?? 0) >= LONG_MS
   return [

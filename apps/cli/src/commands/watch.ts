@@ -13,6 +13,7 @@ import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
 import { wrap } from '../io/fit-text.ts'
 import { formatStatus } from '../io/format-status.ts'
+import { writeBriefly } from '../io/lock-words.ts'
 import { ENDLESS } from '../io/screen.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
@@ -98,6 +99,8 @@ async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Prom
   return toJson({ status, waits: calls, sessions: busiestFirst(sessions), circles: waits?.circles })
 }
 
+const OF_PROGRAM = { widthMin: 14, keepsEnd: true }
+
 const WAIT_COLUMNS: readonly Column<Wait>[] = [
   {
     heading: 'LONGEST WAITS',
@@ -108,8 +111,20 @@ const WAIT_COLUMNS: readonly Column<Wait>[] = [
   },
   { heading: 'FOR', cell: ({ call }) => formatMillis(call.forMs) },
   { heading: 'MODE', cell: ({ call }) => call.wanted ?? '' },
-  { heading: 'PROGRAM', cell: ({ call }) => whose(call), turn: 1, widthMin: 12 },
-  { heading: 'BLOCKED BY', cell: blockerOf, turn: 2, widthMin: 14 },
+  {
+    heading: 'PROGRAM',
+    cell: ({ call }) => whose(call),
+    brief: ({ call }) => writeBriefly(call),
+    ...OF_PROGRAM,
+    turn: 1,
+  },
+  {
+    heading: 'BLOCKED BY',
+    cell: blockerOf,
+    brief: ({ holders, behind }) => writeBriefly(holders[0] ?? behind ?? {}),
+    ...OF_PROGRAM,
+    turn: 2,
+  },
 ]
 
 /** The waits come first. When the screen is too small, the end of the look is left out. */

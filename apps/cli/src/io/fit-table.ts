@@ -14,12 +14,15 @@ export interface Column<Row> {
   readonly widthMin?: number
   /** True when the end of a cell tells as much as its beginning, as with the names of locks and hosts. */
   readonly keepsEnd?: boolean
+  /** What a cell says when its column has given way. */
+  readonly brief?: (row: Row) => string
   /** True for a column that only `--wide` shows. */
   readonly isExtra?: boolean
 }
 
 interface Filled<Row> extends Column<Row> {
   readonly cells: readonly string[]
+  readonly wholeWidth: number
   width: number
 }
 
@@ -38,8 +41,11 @@ export function fitTable<Row>(
   const filled = wanted.map((column) => fill(column, rows))
   const used = filled.filter(({ cells }) => rows.length === 0 || cells.some((cell) => cell !== ''))
   const kept = narrow(used, screen.columns)
-  const shown = rows.map((_, row) =>
-    kept.map(({ cells, width, keepsEnd }) => shorten(cells[row] ?? '', width, keepsEnd ? 0.5 : 0)),
+  const shown = rows.map((row, at) =>
+    kept.map(({ cells, width, wholeWidth, brief, keepsEnd }) => {
+      const text = width < wholeWidth && brief !== undefined ? brief(row) : (cells[at] ?? '')
+      return shorten(text, width, keepsEnd ? 0.5 : 0)
+    }),
   )
   const whole = kept[0]?.cells ?? []
   const standsAlone = (row: number): boolean =>
@@ -55,8 +61,11 @@ export function fitTable<Row>(
 
 function fill<Row>(column: Column<Row>, rows: readonly Row[]): Filled<Row> {
   const cells = rows.map(column.cell)
-  const width = cells.reduce((most, cell) => Math.max(most, stringWidth(cell)), 0)
-  return { ...column, cells, width: Math.max(width, column.heading.length) }
+  const width = cells.reduce(
+    (most, cell) => Math.max(most, stringWidth(cell)),
+    column.heading.length,
+  )
+  return { ...column, cells, wholeWidth: width, width }
 }
 
 /** Drops the columns that have to go, and then shortens the others no more than needed. */

@@ -24,7 +24,7 @@ function within(letters: readonly string[], width: number): readonly string[] {
   return over < 0 ? letters : letters.slice(0, over)
 }
 
-/** Breaks a line between its words. Further lines are indented. */
+/** Breaks a line between its words. Further lines are indented, and a word that fits no line is shortened. */
 export function wrap(line: string, { columns }: Screen): readonly string[] {
   const lines: string[] = []
   for (const word of line.split(/(?<=\S) /)) {
@@ -33,5 +33,5 @@ export function wrap(line: string, { columns }: Screen): readonly string[] {
     else if (stringWidth(longer) <= columns) lines[lines.length - 1] = longer
     else lines.push(`  ${word}`)
   }
-  return lines
+  return lines.map((one) => shorten(one, columns, 0.5))
 }

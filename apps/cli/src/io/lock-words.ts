@@ -1,6 +1,6 @@
 import type { LockReport } from '@holdfast/client'
 import { writeName } from '@holdfast/lock-engine/script'
-import { wordsOfProgram } from '@holdfast/session'
+import { visible, wordsOfProgram } from '@holdfast/session'
 
 /** A resource as the words of a command: `a`, or `--space orders a b` for the resource b below a. */
 export function typedName({ space, path = [], name }: LockReport['resource']): string {
@@ -46,4 +46,9 @@ export function writeQueue({ queue, position }: LockReport): string {
 /** `billing-7 on host-3 (pid 412)`. Empty when the program is unknown. */
 export function writeProgram({ program }: Pick<LockReport, 'program'>): string {
   return program === undefined ? '' : wordsOfProgram(program)
+}
+
+/** `billing-7@host-3`, for a narrow column. */
+export function writeBriefly({ program }: Pick<LockReport, 'program'>): string {
+  return visible([program?.name, program?.host].filter((part) => part !== undefined).join('@'))
 }

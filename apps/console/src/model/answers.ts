@@ -7,6 +7,8 @@ export interface Reading<Value> {
   readonly fault?: string
   /** The time since the query ended. */
   readonly ageMs: number
+  /** How long the next query has waited for its answer; 0 when none runs. */
+  readonly pendingMs: number
 }
 
 export interface State {

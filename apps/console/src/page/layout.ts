@@ -60,9 +60,9 @@ function titleOfLocks(use: Use | undefined): string {
 /** Why the page cannot tell what is true now. */
 function outageOf({ state, isCutOff }: Shown): string | undefined {
   if (isCutOff) return 'The console does not answer. Start it again, and open its new address.'
-  const { value, fault, ageMs = 0 } = state?.health ?? {}
+  const { value, fault, pendingMs = 0 } = state?.health ?? {}
   if (fault !== undefined) return `No node answers: ${fault}`
-  if (ageMs > FRESH_MS) return `${value?.node ?? 'The node'} does not answer.`
+  if (pendingMs > FRESH_MS) return `${value?.node ?? 'The node'} does not answer.`
   return value?.trouble && `Nothing is granted here: ${value.trouble}`
 }
 

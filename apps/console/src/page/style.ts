@@ -1,7 +1,7 @@
 /** The style sheet of the page. It is a module, because the compiler's output is all that gets published. */
 export const STYLE = `
 :root {
-  color-scheme: light dark;
+  color-scheme: light dark; scroll-padding-top: 70px;
   --back: #f4f5f7; --panel: #ffffff; --text: #1c2128; --dim: #59636e; --line: #dde1e6;
   --accent: #0b5cd5; --tint: #0b5cd51a; --good: #1a7f37; --warn: #9a6700; --bad: #c4232d;
 }
@@ -13,7 +13,7 @@ export const STYLE = `
 }
 * { box-sizing: border-box; }
 body {
-  max-width: 1600px; margin: 0 auto; padding: 14px 18px;
+  max-width: 1600px; margin: 0 auto; padding: 0 18px 14px;
   background: var(--back); color: var(--text); font: 14px/1.4 system-ui, sans-serif;
 }
 a { color: var(--accent); }
@@ -23,10 +23,14 @@ button, input {
   background: var(--panel); color: inherit; font: inherit;
 }
 input { width: 55%; }
+::placeholder { color: var(--dim); }
 h1 { margin: 0; font-size: 19px; }
 h2 { margin: 0; font-size: 14px; }
 
-header { display: flex; gap: 18px; align-items: baseline; margin-bottom: 12px; }
+header {
+  position: sticky; top: 0; z-index: 1; padding: 12px 0; background: var(--back);
+  display: flex; gap: 18px; align-items: baseline;
+}
 .verdict { flex: 1; font-weight: 600; overflow-wrap: anywhere; }
 .state::before { content: "●"; margin-right: 6px; color: var(--dim); }
 .good::before { color: var(--good); }
@@ -75,7 +79,7 @@ svg text { fill: var(--text); }
 .lock rect { fill: var(--tint); stroke: var(--accent); }
 .lock text { font-weight: 400; }
 .arrow polyline { fill: none; stroke: var(--dim); stroke-linejoin: round; }
-.arrow text { fill: var(--dim); }
+.arrow text { fill: var(--dim); stroke: var(--panel); stroke-width: 4; paint-order: stroke; }
 #head { fill: var(--dim); }
 #circle-head, .arrow.circle text { fill: var(--bad); }
 .circle rect, .arrow.circle polyline { stroke: var(--bad); stroke-width: 2.5; }

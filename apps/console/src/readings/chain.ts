@@ -14,8 +14,8 @@ const BOXES_MAX = 40
 /** `locks` are those of the resource. They show its holders when no call waits. */
 export function chainOf(resource: ResourceName, locks: readonly LockReport[], look: Look): Chain {
   const drawing = new Drawing(look)
-  const waits = look.waits.filter(({ call }) => keyOf(call.resource) === keyOf(resource))
-  drawing.addLock(resource)
+  const key = drawing.addLock(resource)
+  const waits = look.waits.filter(({ call }) => keyOf(call.resource) === key)
   if (waits.length > 0) drawing.follow(waits)
   else drawing.followHolders(locks.filter(({ granted }) => granted !== undefined))
   return { name: linkOf(resource).name, ...drawing.finish() }

@@ -7,7 +7,7 @@ export interface Pace {
 }
 
 /** After a query the console rests so many times as long as the query took, so that other clients hardly notice it. */
-const REST_FACTOR = 40
+const REST_FACTOR = 30
 /** A request waits this long for a query, and then gets the result before. A query waits for as long as no majority exists. */
 const PATIENCE_MS = 750
 
@@ -15,9 +15,12 @@ const PATIENCE_MS = 750
 export class Paced<Value> {
   readonly #query: () => Promise<Value>
   readonly #pace: Pace
-  #last: Omit<Reading<Value>, 'ageMs'> = {}
+  #last: Pick<Reading<Value>, 'value' | 'fault'> = {}
   #endedAt = performance.now()
+  #startedAt = 0
   #dueAt = 0
+  /** How long the last queries took. The quickest counts, because the others may have waited for something else. */
+  #tookMs: readonly number[] = [0, 0, 0]
   #running: Promise<void> | undefined
 
   constructor(query: () => Promise<Value>, pace: Pace) {
@@ -30,19 +33,22 @@ export class Paced<Value> {
       this.#running = this.#run()
       await Promise.race([this.#running, delay(PATIENCE_MS, undefined, { ref: false })])
     }
-    return { ...this.#last, ageMs: performance.now() - this.#endedAt }
+    const now = performance.now()
+    const pendingMs = this.#running === undefined ? 0 : now - this.#startedAt
+    return { ...this.#last, ageMs: now - this.#endedAt, pendingMs }
   }
 
   async #run(): Promise<void> {
     const { pauseMs, pauseMsMax } = this.#pace
-    const startedAt = performance.now()
+    this.#startedAt = performance.now()
     this.#last = await this.#query().then(
       (value) => ({ value }),
       (error: unknown) => ({ fault: error instanceof Error ? error.message : String(error) }),
     )
     this.#endedAt = performance.now()
-    const restMs = 'value' in this.#last ? REST_FACTOR * (this.#endedAt - startedAt) : 0
-    this.#dueAt = startedAt + Math.max(pauseMs, Math.min(restMs, pauseMsMax))
+    this.#tookMs = [...this.#tookMs.slice(1), this.#endedAt - this.#startedAt]
+    const restMs = 'value' in this.#last ? REST_FACTOR * Math.min(...this.#tookMs) : 0
+    this.#dueAt = this.#endedAt + Math.max(pauseMs, Math.min(restMs, pauseMsMax))
     this.#running = undefined
   }
 }

@@ -9,9 +9,9 @@ import { Paced, PacedByText } from './paced.ts'
 import { type Look, look } from './use.ts'
 
 /** A page asks each second, so these pauses are a little shorter. */
-const STEADY = { pauseMs: 900, pauseMsMax: 900 }
-const BY_COST = { pauseMs: 900, pauseMsMax: 15_000 }
-const LISTS = { pauseMs: 1_900, pauseMsMax: 60_000 }
+const STEADY = { pauseMs: 700, pauseMsMax: 700 }
+const BY_COST = { pauseMs: 700, pauseMsMax: 30_000 }
+const LISTS = { pauseMs: 1_700, pauseMsMax: 60_000 }
 
 export class Readings {
   readonly #cluster: Cluster

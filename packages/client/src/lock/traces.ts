@@ -80,7 +80,14 @@ export function traceAcquire<Lock extends { readonly handle: LockHandle }>(
     trace.outcome = isAborted ? 'cancelled' : (OUTCOMES[code] ?? 'failed')
     throw error
   }
-  return acquiring.tracePromise(() => call().then(onGranted, onError), trace)
+  const traced = (): Promise<Lock> => {
+    try {
+      return call().then(onGranted, onError)
+    } catch (error) {
+      return onError(error)
+    }
+  }
+  return acquiring.tracePromise(traced, trace)
 }
 
 /** Publishes the wait of a lock that was just enqueued. */

@@ -1,8 +1,10 @@
-/** What an open console costs another client of its node. No browser runs, because that would only compete for processors. */
-
+/**
+ * What an open console costs another client of its node. The machine's speed varies by more than the bound, so one client takes
+ * short turns at two equal nodes. No browser runs. The console's own process delays both sides, so the row tells its share.
+ */
 import { connect } from '@holdfast/client'
-import { type Compared, compared, inMs, medians, WARM_UP_MS } from '../measure/compare.ts'
-import { runLanes } from '../measure/lanes.ts'
+import { compared, inMs, WARM_UP_MS } from '../measure/compare.ts'
+import { type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
 import { startSide } from '../sides/start-side.ts'
@@ -13,15 +15,15 @@ const LOCKS = 100_000
 const WAITS = 100
 /** Only one lock has this in its name, so each search reads all names. */
 const SEARCH = `order/${LOCKS - 1}`
-const ROUNDS = 9
-/** The page repeats its rarest request within this time. */
-const ROUND_MS_MIN = 2_000
+const TURN_MS = 10
+/** The page repeats a search only every few seconds, so this row runs so many times as long as others. */
+const LONGER = 8
 
 export const consoleRows: readonly Row[] = [
   {
     name: 'console',
     what: 'an open console, 100,000 locks, 100 waits and a search: mean latency of another client',
-    against: 'the same while no page is open',
+    against: 'the same at a node without a console',
     atMost: 1.1,
     measure,
   },
@@ -29,29 +31,40 @@ export const consoleRows: readonly Row[] = [
 
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using stack = new AsyncDisposableStack()
+  const [watched, plain] = [await startLoaded(stack), await startLoaded(stack)]
+  const page = stack.use(startSide('console', watched.address, SEARCH))
+  await page.hear()
+  await inTurns([watched.pair, plain.pair], 2 * WARM_UP_MS)
+  const cpuBefore = await page.cpuMs()
+  const [ours = 0, theirs = 0] = await inTurns([watched.pair, plain.pair], LONGER * forMs)
+  const share = (100 * ((await page.cpuMs()) - cpuBefore)) / (LONGER * forMs)
+  page.say('tell')
+  const answers = await page.hear()
+  if (!answers.includes(`bench/${SEARCH}`) || !answers.includes('"arrows"')) {
+    throw new Error(`the page did not get its answers: ${answers.slice(-200)}`)
+  }
+  const { ratio, detail } = inMs(compared(ours, theirs))
+  return { ratio, detail: `${detail}; the console took ${share.toFixed(1)} % of a processor` }
+}
+
+async function startLoaded(stack: AsyncDisposableStack): Promise<{ address: string; pair: Pair }> {
   const address = await stack.use(startSide('node')).hear()
   const open = async () => stack.use(await connect(address, { token: CLIENT_TOKEN }))
   await holdMany(LOCKS, await openSessions(LOCKS, open))
   const waiter = (await open()).lockspace('bench')
   for (let at = 0; at < WAITS; at += 1) waiter.acquire(`order/${at}`).catch(() => undefined)
-  const pair = unlocking((await open()).lockspace('other'))
-  const page = stack.use(startSide('console', address, SEARCH))
-  await page.hear()
-  // The mean has the pauses that queries cause. The median would hide them.
-  const meanMs = async (ms: number): Promise<number> =>
-    1_000 / (await runLanes(pair, 1, ms)).pairsPerSecond
-  const withPage = async (ms: number): Promise<number> => {
-    page.say('open')
-    const mean = await meanMs(ms)
-    page.say('close')
-    const answers = await page.hear()
-    if (answers.includes(`bench/${SEARCH}`) && answers.includes('"arrows"')) return mean
-    throw new Error(`the page did not get its answers: ${answers.slice(-200)}`)
+  return { address, pair: unlocking((await open()).lockspace('other')) }
+}
+
+/** The mean time of each pair, ms. A median would hide the pauses that queries cause. */
+async function inTurns(pairs: readonly Pair[], forMs: number): Promise<readonly number[]> {
+  const sides = pairs.map((pair) => ({ pair, count: 0, ms: 0 }))
+  for (const end = performance.now() + forMs; performance.now() < end; ) {
+    for (const side of sides) {
+      const ran = await runLanes(side.pair, 1, TURN_MS)
+      side.count += ran.pairs
+      side.ms += (1_000 * ran.pairs) / ran.pairsPerSecond
+    }
   }
-  await withPage(2 * WARM_UP_MS)
-  const roundMs = Math.max(ROUND_MS_MIN, forMs / 2)
-  const rounds: Compared[] = []
-  while (rounds.length < ROUNDS)
-    rounds.push(compared(await withPage(roundMs), await meanMs(roundMs)))
-  return inMs(medians(rounds))
+  return sides.map(({ count, ms }) => ms / count)
 }

@@ -1,5 +1,5 @@
 /**
- * A console, and the requests of its page with a search and a chain. One message opens the page, and the next closes it.
+ * A console, and the requests of its page with a search and a chain. At a message it tells the last answers.
  * Arguments: the address of a node, and the search.
  */
 import { setTimeout as delay } from 'node:timers/promises'
@@ -13,14 +13,12 @@ const { address } = await startConsole({ cluster: await connect(node, { token: C
 const paths = ['state', 'chain?of=["bench","order/0"]', `locks?of=${search}`]
 let answers = ''
 
+void hear().then(() => tell(answers))
 tell('ready')
 for (;;) {
-  await hear()
-  const closed = hear()
-  for (let pause = delay(0); (await Promise.race([closed, pause])) === undefined; ) {
-    pause = delay(1_000)
-    answers = ''
-    for (const path of paths) answers += await (await fetch(address + path)).text()
-  }
-  tell(answers)
+  const pause = delay(1_000)
+  let texts = ''
+  for (const path of paths) texts += await (await fetch(address + path)).text()
+  answers = texts
+  await pause
 }

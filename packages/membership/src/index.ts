@@ -15,13 +15,16 @@ export type { Ballot } from './model/ballot.ts'
 export { parseMessage } from './model/check-message.ts'
 export type { DurableRecord } from './model/durable-record.ts'
 export type { MembershipFact } from './model/facts.ts'
-export type { MembershipInput } from './model/inputs.ts'
+export type { MembershipInput, RegisterAnswer } from './model/inputs.ts'
 export type { MembershipMessage } from './model/messages.ts'
-export type { MembershipOptions } from './model/options.ts'
-export type { MembershipOutput } from './model/outputs.ts'
+export type { MembershipOptions, StoreOptions } from './model/options.ts'
+export type { MembershipOutput, RegisterRequest } from './model/outputs.ts'
 export type { Electorate } from './model/quorum.ts'
 export { isQuorum } from './model/quorum.ts'
 export { formatRefusal } from './model/record-formats.ts'
+export type { SharedRecord } from './model/shared-record.ts'
+export { sharedRecordRefusal } from './model/shared-record.ts'
+export type { StoreTiming } from './model/store-timing.ts'
 export type { MembershipTiming } from './model/timing.ts'
 export {
   checkTiming,
@@ -33,7 +36,16 @@ export {
   waitMs,
 } from './model/timing.ts'
 export { TIMINGS } from './model/timing-words.ts'
-export type { Ghost, ProcessId, View, ViewMember, ViewNote, ViewVoter } from './model/view.ts'
+export type {
+  Ghost,
+  ProcessId,
+  StoreTerms,
+  View,
+  ViewMember,
+  ViewNote,
+  ViewVoter,
+} from './model/view.ts'
 export { isNewcomer } from './model/view.ts'
+export type { StoreStatus } from './rules/agreement.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, MembershipStatus, Seat } from './rules/status.ts'

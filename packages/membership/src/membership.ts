@@ -4,6 +4,7 @@
  *   `model/`       views, messages, options and their checks
  *   `rules/`       the rules of heartbeats, leases, admission and activation
  *   `by-voters/`   agreement on views by voters with disks
+ *   `by-store/`    agreement on views by one record in a store
  *
  * `rules/agreement.ts` is the seam below the common rules. A change of view goes through these of them:
  *
@@ -21,6 +22,7 @@ import {
   type Machine,
   type Millis,
 } from '@holdfast/primitives'
+import { startByStore } from './by-store/by-store.ts'
 import { startByVoters } from './by-voters/start.ts'
 import { type DeprecatedMembership, withSettled } from './model/deprecated.ts'
 import type { MembershipInput } from './model/inputs.ts'
@@ -158,7 +160,7 @@ class MembershipMachine implements Membership {
 }
 
 function startState(options: MembershipOptions, now: Instant): State {
-  return startByVoters(options, now)
+  return options.store === undefined ? startByVoters(options, now) : startByStore(options, now)
 }
 
 /** The state to report before the first input. It must not use the random numbers of the machine itself. */
@@ -223,6 +225,7 @@ function take(state: State, input: MembershipInput): void {
       break
     case 'clock-jumped':
       onClockJumped(state)
+      state.agreement.take(state, input)
       break
     case 'unreachable':
       state.members.condemn(input.node)

@@ -44,6 +44,7 @@ export const byVoters: Agreement<VoterState> = {
   hears: (state, node) =>
     node === state.self.node ? isVoter(state) : !state.voters.isSuspect(node),
   role: (state) => state.role.current.kind,
+  contacts: ({ options }) => [...options.seeds, ...options.genesis].map(({ node }) => node),
   plan,
   votersAfter: electorate,
   propose: proposeAfterRollCall,

@@ -70,9 +70,12 @@ const introduction = {
 const bodies: Shapes<MessageBody> = {
   heartbeat: [
     { sequence: isUint(), active: isEpoch, suspects: arePeers, lateness: isUint(LATENESS_MAX) },
-    { leading: isBallot },
+    { leading: isBallot, outstanding, hasNoStore: isFlag },
   ],
-  support: [{ supported: isIncarnation, echo: isUint(), active: isEpoch }, {}],
+  support: [
+    { supported: isIncarnation, echo: isUint(), active: isEpoch },
+    { writeAgeMs: isLength },
+  ],
   'pre-vote': [{ ballot: isBallot }, { isUrgent: isFlag }],
   'pre-vote-granted': [{ ballot: isBallot }, {}],
   prepare: [{ ballot: isBallot }, { founding: isText(64) }],

@@ -30,8 +30,17 @@ import {
   WEIGHT_MAX,
 } from './limits.ts'
 import type { AcceptedView } from './messages.ts'
+import { checkStoreTiming } from './store-timing.ts'
 import { checkTiming, LENGTH_MAX, type MembershipTiming, RHO_MAX } from './timing.ts'
-import type { FormerTiming, Ghost, View, ViewMember, ViewNote, ViewVoter } from './view.ts'
+import type {
+  FormerTiming,
+  Ghost,
+  StoreTerms,
+  View,
+  ViewMember,
+  ViewNote,
+  ViewVoter,
+} from './view.ts'
 
 /** Accepts what `check` accepts, if it also keeps the rule. */
 function keeping<Value>(check: Check<Value>, rule: (value: Value) => boolean): Check<Value> {
@@ -73,7 +82,7 @@ const isMember = hasShape<ViewMember>(
     speaks: isProtocol,
     leaving: isFlag,
   },
-  { storageId: isId, drained: isFlag },
+  { storageId: isId, drained: isFlag, since: isEpoch },
 )
 
 const isVoter = hasShape<ViewVoter>(
@@ -81,7 +90,23 @@ const isVoter = hasShape<ViewVoter>(
   {},
 )
 
-const isGhost = hasShape<Ghost>({ node: isNodeName, incarnation: isIncarnation }, {})
+const isGhost = hasShape<Ghost>(
+  { node: isNodeName, incarnation: isIncarnation },
+  { epoch: isEpoch, isReplaced: isFlag },
+)
+
+const isStoreTerms = keeping(
+  hasShape<StoreTerms>(
+    {
+      outageMs: isNumber,
+      aloneMs: isNumber,
+      widest: isUint(MEMBERS_MAX),
+      longestMs: isUpTo(2 * LENGTH_MAX),
+    },
+    {},
+  ),
+  (terms: StoreTerms) => checkStoreTiming(terms).length === 0,
+)
 
 const isName = hasShape<View['names'][number]>(
   { node: isNodeName, id: isCount() },
@@ -163,9 +188,14 @@ export const isView: Check<View> = keeping(
       replaces: isListOf(isId, REPLACED_MAX),
       reason: isText(REASON_LENGTH_MAX),
     },
-    { votersMax: isCount(VOTERS_MAX), tieBreaker: isNodeName, former: isFormer },
+    {
+      votersMax: isCount(VOTERS_MAX),
+      tieBreaker: isNodeName,
+      former: isFormer,
+      store: isStoreTerms,
+    },
   ),
-  (view: View) => view.voters.length > 0 && hasItsNotes(view),
+  (view: View) => view.voters.length > 0 === (view.store === undefined) && hasItsNotes(view),
 )
 
 export const isAccepted: Check<AcceptedView> = hasShape<AcceptedView>(

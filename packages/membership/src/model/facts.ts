@@ -17,6 +17,13 @@ export type MembershipFact =
   /** A write takes so long that this process does not lead. `disk-answers` reports the end of that. */
   | { readonly kind: 'disk-hangs' }
   | { readonly kind: 'disk-answers' }
+  /** A request to the store has failed. `store-answers` reports the end of that. */
+  | { readonly kind: 'store-away'; readonly reason: string }
+  | { readonly kind: 'store-answers' }
+  /** The store had lost the record, or had an old one. This process has put the present view back. */
+  | { readonly kind: 'record-put-back' }
+  /** These nodes do not answer, and may still act for `remainingMs`. Repeated while the wait lasts. */
+  | { readonly kind: 'awaits'; readonly nodes: readonly NodeName[]; readonly remainingMs: Millis }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }
   /** A process asks for admission, but a live member or witness has its name. */

@@ -1,8 +1,19 @@
 import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { ProcessId } from './view.ts'
 
+/** The answer to a `RegisterRequest`. A request may also stay without an answer. */
+export type RegisterAnswer = { readonly kind: 'register-answer'; readonly request: number } & (
+  | /** The store has replaced the record, and no crash or failover can undo that. */
+  { readonly outcome: 'swapped' }
+  /** The result of a read, or of the read after a swap that met another stamp. It may be old. `undefined`: no record. */
+  | { readonly outcome: 'found'; readonly record: unknown }
+  /** The request has failed. A swap may have happened, or may still happen. */
+  | { readonly outcome: 'unknown'; readonly reason: string }
+)
+
 /** What the caller tells the machine. */
 export type MembershipInput =
+  | RegisterAnswer
   | { readonly kind: 'tick' }
   /** A message of an authenticated peer. The machine checks the message itself. */
   | { readonly kind: 'received'; readonly from: ProcessId; readonly message: unknown }

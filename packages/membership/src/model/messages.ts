@@ -61,6 +61,10 @@ export type MessageBody =
       readonly suspects: readonly NodeName[]
       /** The sender's lateness score: 0 when it runs on time, up to 8 when it often runs late. */
       readonly lateness: number
+      /** With a store, while the sender's view is not active: its promises to the ghosts of that view. */
+      readonly outstanding?: Outstanding
+      /** True while the sender's requests to the store fail. */
+      readonly hasNoStore?: boolean
     }
   /** The voter supports the sender of that heartbeat for `promiseMs` from now. */
   | {
@@ -69,6 +73,8 @@ export type MessageBody =
       readonly supported: Incarnation
       readonly echo: number
       readonly active: Epoch
+      /** With a store: the time since the start of the newest acknowledged write that the sender knows of. */
+      readonly writeAgeMs?: Millis
     }
   | {
       readonly kind: 'pre-vote'

@@ -1,10 +1,20 @@
 import type { Incarnation, Millis, NodeName, Random } from '@holdfast/primitives'
+import type { StoreTiming } from './store-timing.ts'
 import type { MembershipTiming } from './timing.ts'
 
 /** The oldest and the newest version of the protocol that a process speaks: see `protocol.ts`. */
 export interface Protocols {
   readonly oldest: number
   readonly newest: number
+}
+
+/** The options of agreement by a store. The lengths of the oldest member hold for the whole cluster. */
+export interface StoreOptions extends Partial<StoreTiming> {
+  /**
+   * True when a process starts only after the last one with its name has ended. The process then takes that one's seat
+   * at once. Two live processes with one exclusive name may both act. Default false.
+   */
+  readonly exclusiveName?: boolean
 }
 
 /** What a node knows of the cluster at its start. */
@@ -23,6 +33,11 @@ export interface MembershipOptions {
      */
     readonly weight?: number
   }
+  /**
+   * Present when a store decides the views instead of voters. The machine then puts out `register-request`, and stores
+   * nothing on a disk. Give no `genesis`, `seeds` or votes. `listenMs` is then the wait for a lost record, by default 4 s.
+   */
+  readonly store?: StoreOptions
   /**
    * The first voters, the same list on each of them. All of them decide epoch 1, so two halves of the list
    * cannot found two clusters. A node outside the list only joins.

@@ -1,11 +1,23 @@
-import type { Epoch, Incarnation, NodeName } from '@holdfast/primitives'
+import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { DurableRecord } from './durable-record.ts'
 import type { MembershipFact } from './facts.ts'
 import type { MembershipMessage } from './messages.ts'
+import type { SharedRecord } from './shared-record.ts'
 import type { View } from './view.ts'
+
+/** A request to the *register*: the place of the cluster's record in a store. Answer it with a `RegisterAnswer`. */
+export interface RegisterRequest {
+  readonly kind: 'register-request'
+  readonly request: number
+  /** After this time the machine ignores the answer. */
+  readonly withinMs: Millis
+  /** Write `next` if the record has the stamp `expected`, or is absent for `undefined`. Without `swap`, only read. */
+  readonly swap?: { readonly expected: string | undefined; readonly next: SharedRecord }
+}
 
 /** What the caller has to do for the machine, or may log. */
 export type MembershipOutput =
+  | RegisterRequest
   | {
       readonly kind: 'send'
       /** `address` is the node's name when its address is not known. */

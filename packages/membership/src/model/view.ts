@@ -2,6 +2,7 @@
 
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import type { DeprecatedView } from './deprecated.ts'
+import type { StoreTiming } from './store-timing.ts'
 import type { MembershipTiming } from './timing.ts'
 
 /** A node in an agreed view. */
@@ -28,6 +29,8 @@ export interface ViewMember {
   readonly leaving: boolean
   /** True while an operator keeps new work from the member. */
   readonly drained?: boolean
+  /** With a store, when the member took over the seat of its name: the epoch since which that seat is filled. */
+  readonly since?: Epoch
 }
 
 /**
@@ -44,6 +47,18 @@ export interface ViewVoter {
 export interface Ghost {
   readonly node: NodeName
   readonly incarnation: Incarnation
+  /** With a store: the epoch of the view that evicted it. One process may be evicted twice. */
+  readonly epoch?: Epoch
+  /** With a store: true when the next process with its exclusive name has taken its seat. */
+  readonly isReplaced?: boolean
+}
+
+/** The part of a view that only agreement by a store has. "Earlier views" are those from `lastActive` on. */
+export interface StoreTerms extends StoreTiming {
+  /** The number of members of the largest earlier view. */
+  readonly widest: number
+  /** The longest outage time of an earlier view; 0 when the writer has waited that long already. */
+  readonly longestMs: Millis
 }
 
 /**
@@ -82,7 +97,10 @@ export interface View extends DeprecatedView {
    */
   readonly lastActive: Epoch
   readonly members: readonly ViewMember[]
+  /** Empty when a store decides the views. */
   readonly voters: readonly ViewVoter[]
+  /** Present when a store decides the views. */
+  readonly store?: StoreTerms
   /** How many voters the cluster chooses at most. Absent: `VOTERS_DEFAULT`. */
   readonly votersMax?: number
   /**

@@ -73,7 +73,7 @@ function whomToAsk(state: State): readonly NodeName[] {
   // A hint counts for one question only, because the named leader may have given up the lead.
   if (hint !== undefined) return [hint]
   const known = view === undefined ? [] : peersOf(view, state.self.node)
-  const listed = [...state.options.seeds, ...state.options.genesis].map(({ node }) => node)
+  const listed = state.agreement.contacts(state)
   // A restarted voter may itself become the leader, and then admits itself.
   return [...new Set([...known, ...listed, state.self.node])]
 }

@@ -1,5 +1,5 @@
 import type { Instant, Millis } from '@holdfast/primitives'
-import { isSameTiming, waitMs } from '../model/timing.ts'
+import { isSameTiming, type MembershipTiming, waitMs } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-words.ts'
 import type { View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
@@ -60,9 +60,13 @@ export function nextTiming(
 export function compareGivenTiming(state: State): void {
   if (state.life.hasMetLeader || state.leader === undefined) return
   state.life.hasMetLeader = true
+  haltUnlessGiven(state, state.timing)
+}
+
+export function haltUnlessGiven(state: State, timing: MembershipTiming): void {
   const given = state.options.timing
-  if (given === undefined || isSameTiming(given, state.timing)) return
-  const [mine, agreed] = [nameTiming(given), nameTiming(state.timing)]
+  if (given === undefined || isSameTiming(given, timing)) return
+  const [mine, agreed] = [nameTiming(given), nameTiming(timing)]
   halt(
     state,
     `this node was given the timing ${mine}, but its cluster has agreed on ${agreed}: start the node ` +

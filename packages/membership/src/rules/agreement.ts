@@ -1,4 +1,4 @@
-import type { NodeName } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { MembershipInput } from '../model/inputs.ts'
 import type { MembershipMessage, MessageOf } from '../model/messages.ts'
 import type { Electorate } from '../model/quorum.ts'
@@ -15,10 +15,23 @@ export type TimerName =
   | 'leave'
   | 'lease'
   | 'disk'
+  | 'register'
+
+/** The store, as this process sees it. */
+export interface StoreStatus {
+  /** The time since the newest write that this member knows of. */
+  readonly writeAgeMs: Millis | undefined
+  /** When the write is this old, the member stops. */
+  readonly outageMs: Millis
+  /** Why the last request of this process has failed. */
+  readonly failure: string | undefined
+  /** The silent nodes that may still act, and for how long. Without nodes: the wait before a cluster is founded. */
+  readonly wait: { readonly nodes: readonly NodeName[]; readonly remainingMs: Millis } | undefined
+}
 
 /** What one way to agree adds to a heartbeat. */
 export interface HeartbeatPart {
-  readonly fields: Pick<MessageOf<'heartbeat'>, 'leading'>
+  readonly fields: Pick<MessageOf<'heartbeat'>, 'leading' | 'outstanding' | 'hasNoStore'>
   /** Nodes outside the view that get the heartbeat, too. */
   readonly alsoTo: readonly NodeName[]
 }
@@ -34,6 +47,11 @@ export interface Agreement<Own> {
   hears(state: Own, node: NodeName): boolean
   /** Only a `leader` plans views, and admits other processes. */
   role(state: Own): 'follower' | 'pre-candidate' | 'candidate' | 'leader'
+
+  /** The nodes that this process asks for admission, beside those of its newest view. */
+  contacts(state: Own): readonly NodeName[]
+  /** What only a store has to tell. */
+  status?(state: Own, now: Instant): StoreStatus
 
   /** The view that this process would propose now; `undefined` when there is nothing to change, or another process leads. */
   plan(state: Own, base: View): View | undefined
@@ -57,7 +75,7 @@ export interface Agreement<Own> {
   onNamesake(state: Own, from: ProcessId, message: MembershipMessage): void
   /** Gets each message of the own cluster, after the common rules. */
   receive(state: Own, from: ProcessId, message: MembershipMessage): void
-  /** Gets the inputs that the common rules do not know, and all inputs after the end of the process. */
+  /** Gets the inputs that the common rules do not know, `clock-jumped`, and all inputs after the end of the process. */
   take(state: Own, input: MembershipInput): void
   onTimer(state: Own, timer: TimerName): void
   /** Called after each input. */

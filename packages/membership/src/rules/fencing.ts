@@ -17,7 +17,8 @@ export function fenceGhosts(state: State, ghosts: readonly Ghost[]): void {
   const keys = new Set(ghosts.map(processKey))
   for (const key of state.waits.fencings.keys())
     if (!keys.has(key)) state.waits.fencings.delete(key)
-  for (const ghost of ghosts) {
+  for (const { node, incarnation } of ghosts) {
+    const ghost = { node, incarnation }
     const key = processKey(ghost)
     if (state.waits.fencings.has(key)) continue
     state.waits.fencings.set(key, { ghost, state: 'asked', failures: 0, askAgainAt: 0 })

@@ -84,7 +84,7 @@ function takeSeat(state: State, view: View): void {
   if (state.life.joined !== undefined) {
     const isSameSeat = isListed && seat.joined === state.life.joined
     if (!isSameSeat) {
-      leave(state, view)
+      loseSeat(state, `view ${view.epoch}: ${view.reason}`)
       return
     }
   }
@@ -95,8 +95,8 @@ function takeSeat(state: State, view: View): void {
   if (state.activeEpoch === view.epoch) tellActivated(state)
 }
 
-function leave(state: State, view: View): void {
-  const reason = `view ${view.epoch}: ${view.reason}`
+/** Ends this process, because the cluster goes on without it. */
+export function loseSeat(state: State, reason: string): void {
   state.out.emit(state.life.saidGoodbye ? { kind: 'left' } : { kind: 'evicted', reason })
   end(state)
 }

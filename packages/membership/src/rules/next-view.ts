@@ -25,6 +25,8 @@ export interface Change {
   readonly evict: ReadonlyMap<NodeName, string>
   /** Members that said goodbye. They do not act any more, so no view waits for them. */
   readonly goodbye: ReadonlySet<NodeName>
+  /** A further reason for a view, which only the way to agree knows. */
+  readonly reason?: string | undefined
 }
 
 /**
@@ -38,7 +40,7 @@ export function nextView(state: State, base: View, change: Change): View | undef
   const isActive = state.activeEpoch >= base.epoch
   const hasRemovals = change.evict.size > 0 || change.goodbye.size > 0
   if (!isActive && !hasRemovals) return undefined
-  const reasons: string[] = []
+  const reasons = change.reason === undefined ? [] : [change.reason]
   const stay = remaining(state, base, change, reasons)
   // All views in a row of inactive ones have the same value. The lock layer relies on that.
   const lastActive = isActive ? base.epoch : base.lastActive

@@ -71,7 +71,7 @@ export function explainQuorum(state: State): QuorumReport {
         electorate,
         live.filter((name) => name !== node),
       ),
-      silentMs: state.voters.silentMs(node, state.now),
+      silentMs: (state.options.store ? state.members : state.voters).silentMs(node, state.now),
     })),
     tieBreaker,
     votersMax: (state.memory.view ?? state.options).votersMax ?? VOTERS_DEFAULT,

@@ -67,6 +67,10 @@ function faultOf(state: State, from: ProcessId, message: MembershipMessage): str
   if (isOwnName && from.incarnation !== state.self.incarnation) return 'has the name of this node'
   const isFounded = message.clusterId !== undefined
   if (isFounded !== message.epoch > 0) return 'has an epoch without a cluster id, or the reverse'
+  const hasStore = state.options.store !== undefined
+  if ('view' in message && (message.view.store !== undefined) !== hasStore) {
+    return hasStore ? 'of a cluster with voters' : 'of a cluster that agrees through a store'
+  }
   // The members of a cluster propose the first view of the cluster that replaces it.
   const isOwnView = !('view' in message) || message.view.clusterId === message.clusterId
   if (isFounded && !isOwnView && message.kind !== 'propose') {

@@ -186,4 +186,5 @@ const TIMERS: readonly TimerName[] = [
   'lease',
   'disk',
   'fence',
+  'register',
 ]

@@ -1,9 +1,10 @@
 import type { Epoch, Incarnation, Millis, NodeId, NodeName } from '@holdfast/primitives'
 import type { DeprecatedStatus } from '../model/deprecated.ts'
+import { votesOf } from '../model/quorum.ts'
 import { isSameProcess } from '../model/view.ts'
 import { unheard } from './admission.ts'
-import type { State } from './state.ts'
-import { isSelfMember } from './state.ts'
+import type { StoreStatus } from './agreement.ts'
+import { electorateOf, isSelfMember, type State } from './state.ts'
 
 /** Whether this node belongs to the view. `ended`: it never will again, and has to start anew. */
 export type Seat = 'outside' | 'joining' | 'member' | 'leaving' | 'ended'
@@ -44,6 +45,8 @@ export interface MembershipStatus extends DeprecatedStatus {
   readonly unheard: readonly NodeName[]
   /** The processes that have asked this one for admission. */
   readonly asking: readonly Place[]
+  /** Present when a store decides the views. */
+  readonly store?: StoreStatus
 }
 
 /** One start of a process, and the address at which others reach it. */
@@ -55,7 +58,10 @@ export interface Place {
 
 export function statusOf(state: State, now: number): MembershipStatus {
   const { view } = state.memory
+  const store = state.agreement.status?.(state, now)
+  const voting = electorateOf(state)
   return {
+    ...(store && { store }),
     self: { ...state.self, address: state.options.self.address },
     seat: seatOf(state),
     clusterId: view?.clusterId,
@@ -73,7 +79,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
       incarnation: member.incarnation,
       joined: member.joined,
       address: member.address,
-      votes: view?.voters.find(({ node }) => node === member.node)?.votes ?? 0,
+      votes: votesOf(voting, member.node),
       isLeaving: member.leaving,
       isDrained: member.drained === true,
       isSelf: isSameProcess(member, state.self),

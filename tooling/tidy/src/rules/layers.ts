@@ -18,7 +18,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['inspect'],
     ['engine', 'script'],
   ],
-  'packages/membership/src': [['model'], ['rules'], ['by-voters']],
+  'packages/membership/src': [['model'], ['rules'], ['by-voters', 'by-store']],
   'packages/client/src': [
     ['base'],
     ['connection'],

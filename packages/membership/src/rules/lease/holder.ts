@@ -41,6 +41,10 @@ export interface LeaseHolder {
   onInstall(electorateChanged: boolean, timing: MembershipTiming): void
   /** Ends the lease. Echoes of heartbeats that were sent before count no more. */
   void(): void
+  /** Lets no lease run past this instant. Default: no limit. */
+  limit(ceiling: Instant): void
+  /** When the heartbeat with this number was sent; `undefined` when its echoes count no more. */
+  sentAt(sequence: number): Instant | undefined
   /** How long the last echo of each voter took. */
   readonly roundTrips: ReadonlyMap<NodeName, Millis>
   /** The instant at which the lease ends; `undefined` when there is none. */
@@ -54,6 +58,7 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
   const supportedSince = new Map<NodeName, Instant>()
   const roundTrips = new Map<NodeName, Millis>()
   let until: Instant | undefined
+  let ceiling = Number.POSITIVE_INFINITY
 
   return {
     roundTrips,
@@ -98,8 +103,12 @@ export function createLeaseHolder(first: MembershipTiming): LeaseHolder {
       supportedSince.clear()
       until = undefined
     },
+    limit(instant) {
+      ceiling = instant
+    },
+    sentAt: (sequence) => sends.get(sequence),
     get until() {
-      return until
+      return until === undefined ? undefined : Math.min(until, ceiling)
     },
   }
 }

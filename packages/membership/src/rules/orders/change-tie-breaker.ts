@@ -17,12 +17,14 @@ export const changeTieBreaker: OrderReader = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   if (node === NOBODY) {
     return {
+      isAboutVoters: true,
       isDone: (view) => view.tieBreaker === undefined,
       faultOf: () => undefined,
       carryOut: withoutTieBreaker,
     }
   }
   return {
+    isAboutVoters: true,
     isDone: (view) => view.tieBreaker === node && votesOf(view, node) > 0,
     faultOf(view) {
       const member = memberOf(view, node)

@@ -10,6 +10,7 @@ export const changeVotersMax: OrderReader = ([count = '', ...rest]) => {
   const votersMax = Number(count)
   const isAllowed = votersMax >= 1 && votersMax <= VOTERS_MAX
   return {
+    isAboutVoters: true,
     isDone: (view) =>
       (view.votersMax ?? VOTERS_DEFAULT) === votersMax && view.voters.length <= votersMax,
     faultOf: () =>

@@ -5,6 +5,8 @@ import type { View } from '../../model/view.ts'
  * view alone. So all nodes come to the same result, and a repeated order changes nothing more.
  */
 export interface Order {
+  /** True for an order that has no meaning where a store decides the views. */
+  readonly isAboutVoters?: true
   /** Why the order makes no sense in the view in which it is given, although that view fulfils it. */
   mistakeIn?(view: View): string | undefined
   /** True when the view fulfils the order. */

@@ -33,6 +33,7 @@ function carriedOut(state: State, view: View, text: string): View | undefined {
   if (order.faultOf(view) !== undefined) return undefined
   const next = order.carryOut(view)
   if (next === view) return undefined
+  if (view.voters.length === 0) return next
   const heard = next.voters.map(({ node }) => node).filter((node) => !state.voters.isSuspect(node))
   return isQuorum(next, heard) ? next : undefined
 }

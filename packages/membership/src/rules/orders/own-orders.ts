@@ -26,6 +26,9 @@ export function onOrder(state: State, number: number, text: string): void {
 function orderFault(state: State, text: string): string | undefined {
   const order = readOrder(text)
   if (typeof order === 'string') return order
+  if (order.isAboutVoters && state.options.store !== undefined) {
+    return 'this cluster agrees through a store: it has no voters, and forgets a dead node by itself'
+  }
   if (!isSelfMember(state)) return 'this node is no member of the cluster now: ask another one'
   if (!state.condition.isQuorate) {
     return 'this node hears no quorum, and the cluster changes nothing without one'

@@ -8,6 +8,7 @@ import type { OrderReader } from './order.ts'
 export const removeNode: OrderReader = ([node, ...rest]) => {
   if (!isNodeName(node) || rest.length > 0) return undefined
   return {
+    isAboutVoters: true,
     mistakeIn(view) {
       const isKnown = view.tieBreaker === node || namesOf(view).has(node)
       return isKnown ? undefined : `the cluster knows no node ${node}`

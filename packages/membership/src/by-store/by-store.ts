@@ -1,0 +1,148 @@
+/**
+ * Agreement by a store. The store holds one record with the newest view. A process decides the next view with a
+ * *swap*: it replaces the record, if that has not changed. One member also writes when nothing changes (a *beat*).
+ *
+ * A member acts while more than half of its view supports it, and while the last write is recent enough.
+ *
+ *   `line.ts`, `plan.ts`          who leads, and which view it writes
+ *   `requests.ts`, `answers.ts`   the reads and swaps
+ *   `outage.ts`                   how long members go on without the store
+ *   `ghosts.ts`                   when evicted members have stopped
+ *   `entry.ts`                    how a process gets in when no member answers
+ */
+import type { Instant, NodeName } from '@holdfast/primitives'
+import type { MembershipMessage } from '../model/messages.ts'
+import type { MembershipOptions } from '../model/options.ts'
+import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
+import { isMember, memberOf, type ProcessId, type View } from '../model/view.ts'
+import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
+import { hearsQuorum, review } from '../rules/review.ts'
+import { beginUnless, commonState } from '../rules/start.ts'
+import { isSelfMember, isWitness } from '../rules/state.ts'
+import { giveUpRequest, onAnswer } from './answers.ts'
+import { forgetCluster } from './entry.ts'
+import { awaitGhosts, noteInstalled, promisesToGhosts, watchGhosts } from './ghosts.ts'
+import { chooseLeader, lineOf, noteStoreOf } from './line.ts'
+import {
+  forgetWrites,
+  isSupporter,
+  learnWriteAge,
+  shortenOutage,
+  supportWithAge,
+} from './outage.ts'
+import { plan, propose } from './plan.ts'
+import { askStore } from './requests.ts'
+import type { StoreState } from './store-state.ts'
+import { storeStatus, tellWait } from './waiting.ts'
+export function startByStore(options: MembershipOptions, now: Instant): StoreState {
+  const memory = { storageId: undefined, promised: undefined, accepted: undefined, view: undefined }
+  const state: StoreState = Object.assign(commonState(options, memory, undefined, now), {
+    agreement: byStore,
+    given: storeTimingOf(options.store ?? {}),
+    register: {
+      requests: 0,
+      open: undefined,
+      askedAt: now,
+      notBefore: now,
+      found: undefined,
+      behindSince: undefined,
+      failure: undefined,
+      proposal: undefined,
+    },
+    outage: { writtenAt: undefined, ceiling: now },
+    line: { withoutStore: new Set<NodeName>(), outnumberedSince: undefined, rollCallAt: undefined },
+    ghosts: {
+      seenAt: new Map(),
+      promisedUntil: new Map(),
+      active: { epoch: 0, since: now },
+      toldAt: Number.NEGATIVE_INFINITY,
+    },
+  })
+  forgetWrites(state)
+  const faults = checkStoreTiming(state.given)
+  if (options.genesis.length > 0 || isWitness(state))
+    faults.push('a cluster with a store has no voters')
+  beginUnless(state, faults)
+  return state
+}
+
+const byStore: Agreement<StoreState> = {
+  electorate: ({ memory }) => ({
+    voters: (memory.view?.members ?? []).map(({ node }) => ({ node, votes: 1 })),
+  }),
+  hears: (state, node) =>
+    node === state.self.node ? isSelfMember(state) : !state.members.isSuspect(node),
+  role: (state) =>
+    isSelfMember(state) && state.leader?.node === state.self.node ? 'leader' : 'follower',
+  contacts: ({ register }) => (register.found?.record?.view.members ?? []).map(({ node }) => node),
+  status: storeStatus,
+  plan,
+  votersAfter: () => [],
+  propose,
+  // A process without a view takes one only from the cluster that it has found in the store.
+  mayInstall: (state, view) => view.clusterId === state.agreement.clusterId(state),
+  adopt,
+  settle: chooseLeader,
+  heartbeatPart,
+  isSupporter,
+  clusterId: ({ memory, register }) => (memory.view ?? register.found?.record?.view)?.clusterId,
+  // The record decides between two clusters of one name.
+  onNamesake: () => undefined,
+  receive,
+  take(state, input) {
+    if (state.life.ended) return
+    if (input.kind === 'register-answer') onAnswer(state, input)
+    if (input.kind === 'clock-jumped') forgetWrites(state)
+  },
+  onTimer(state, timer) {
+    if (timer === 'register') giveUpRequest(state)
+  },
+  watch(state) {
+    const { view } = state.memory
+    if (view !== undefined && lineOf(state, view).length === 0) forgetCluster(state)
+    else if (view !== undefined) {
+      if (hearsQuorum(state)) state.line.outnumberedSince = undefined
+      chooseLeader(state, view)
+      awaitGhosts(state, view)
+      review(state)
+    }
+    askStore(state)
+    tellWait(state)
+  },
+}
+
+function adopt(state: StoreState, before: View | undefined, view: View): void {
+  const { line, register } = state
+  state.lease.onInstall(true, view.timing)
+  shortenOutage(state, view)
+  watchGhosts(state, view)
+  register.proposal = undefined
+  register.behindSince = undefined
+  line.outnumberedSince = undefined
+  line.rollCallAt = undefined
+  for (const node of line.withoutStore)
+    if (memberOf(view, node) === undefined) line.withoutStore.delete(node)
+  // Names come and go without end here, and would fill the address book.
+  for (const node of state.peers.addresses.keys()) {
+    if ((memberOf(view, node) ?? memberOf(before, node)) === undefined)
+      state.peers.addresses.delete(node)
+  }
+}
+
+function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
+  const fields = {
+    ...(state.waits.activation !== undefined && { outstanding: promisesToGhosts(state, view) }),
+    ...(state.register.failure !== undefined && { hasNoStore: true }),
+  }
+  return { fields, alsoTo: [] }
+}
+
+function receive(state: StoreState, from: ProcessId, message: MembershipMessage): void {
+  if (message.kind === 'support') learnWriteAge(state, from, message)
+  if (message.kind !== 'heartbeat') return
+  supportWithAge(state, from, message)
+  const { view } = state.memory
+  if (message.epoch !== view?.epoch || !isMember(view, from)) return
+  noteStoreOf(state, from, message)
+  if (message.outstanding !== undefined) noteInstalled(state, view, from, message.outstanding)
+}

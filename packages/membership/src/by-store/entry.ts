@@ -1,0 +1,155 @@
+/**
+ * How a process gets in when no member can admit it.
+ *
+ *     the store has                                      the process
+ *     no record, for two beats                           founds the cluster
+ *     a view without members                             goes on with it at once
+ *     members, and one stamp for the whole outage time   evicts them all: the swap proves that none of them has written
+ *     a member with its own exclusive name               takes that seat at once
+ */
+
+import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
+import { GHOSTS_MAX } from '../model/limits.ts'
+import type { SharedRecord } from '../model/shared-record.ts'
+import { beatMs } from '../model/store-timing.ts'
+import { waitMs } from '../model/timing.ts'
+import {
+  byNode,
+  type Ghost,
+  isMember,
+  isSameProcess,
+  memberOf,
+  type View,
+  type ViewMember,
+} from '../model/view.ts'
+import { eraNow } from '../rules/era.ts'
+import { protocolsOf } from '../rules/protocol.ts'
+import { weightOf } from '../rules/state.ts'
+import { outageOf, outwaitMs } from './outage.ts'
+import { withTerms } from './plan.ts'
+import { type Found, type StoreState, termsOf } from './store-state.ts'
+/** When this process may write a view with itself over the record. */
+export function entryAt(state: StoreState, { record, since }: Found): Instant {
+  if (record === undefined) {
+    // A cluster that runs puts a deleted record back within a beat. And the clients of a dead one stop within a promise.
+    const { given, timing, options } = state
+    return (
+      since + (options.listenMs ?? Math.max(2 * beatMs(given), waitMs(timing, timing.promiseMs)))
+    )
+  }
+  const { view, active } = record
+  if (isVacant(view) || ownSeat(state, view) !== undefined) return since
+  // Until the view is active, a member or a ghost may act in an earlier view.
+  const earlierMs = active >= view.epoch ? 0 : termsOf(view).longestMs
+  return since + outwaitMs(view, Math.max(outageOf(view), earlierMs))
+}
+
+/** True for the view that the last member leaves behind when it stops in order. */
+export function isVacant({ members, ghosts }: View): boolean {
+  return members.length + ghosts.length === 0
+}
+
+function ownSeat({ options, self }: StoreState, view: View): ViewMember | undefined {
+  return options.store?.exclusiveName === true ? memberOf(view, self.node) : undefined
+}
+
+/** The view that this process writes at `entryAt`. */
+export function entryView(state: StoreState, record: SharedRecord | undefined): View {
+  const base = record?.view ?? viewBeforeFirst(state)
+  const isActive = (record?.active ?? 0) >= base.epoch
+  const epoch = base.epoch + 1
+  const next: View = {
+    ...base,
+    epoch,
+    // The record may be from a backup, so the fencing tokens leap to the time of day.
+    founded: Math.max(base.founded, eraNow(state) - epoch),
+    lastActive: isActive ? base.epoch : base.lastActive,
+    ghosts: isActive ? [] : base.ghosts,
+    notes: isActive ? [] : base.notes,
+  }
+  const seat = ownSeat(state, base)
+  return seat === undefined ? alone(state, base, next) : onSeat(state, base, next, seat)
+}
+
+function alone(state: StoreState, base: View, next: View): View {
+  const { node } = state.self
+  const known = base.names.find((name) => name.node === node)
+  const id = known?.id ?? base.lastId + 1
+  const self = asMember(state, id, next.epoch)
+  const evicted = base.members.map(({ node, incarnation }) => ({
+    node,
+    incarnation,
+    epoch: next.epoch,
+  }))
+  const carried = next.ghosts.filter((ghost) => !isMember(base, ghost))
+  const view = withTerms(state, base, {
+    ...next,
+    members: [self],
+    protocol: self.speaks,
+    timing: (isVacant(base) ? state.options.timing : undefined) ?? base.timing,
+    // The ghosts have stopped. The view lists them for the fence, and for the layer above.
+    ghosts: [...evicted, ...carried].slice(0, GHOSTS_MAX / 2).sort(byNode),
+    names: known === undefined ? [...base.names, { node, id }].sort(byNode) : base.names,
+    lastId: Math.max(base.lastId, id),
+    notes: [],
+    reason: isVacant(base) ? `${node} began` : `${node} took over: no member wrote to the store`,
+  })
+  return { ...view, store: { ...termsOf(view), longestMs: 0 } }
+}
+
+/** Evicts nobody, and the seat keeps its age. The wait for the predecessor covers those before it. */
+function onSeat(state: StoreState, base: View, next: View, seat: ViewMember): View {
+  const { node, incarnation, id, since = seat.joined } = seat
+  const self = { ...asMember(state, id, next.epoch), since }
+  const isCovered = (ghost: Ghost): boolean =>
+    isSameProcess(ghost, seat) || (ghost.node === node && ghost.isReplaced === true)
+  const predecessor = { node, incarnation, epoch: next.epoch, isReplaced: true }
+  return withTerms(state, base, {
+    ...next,
+    members: base.members.map((member) => (member === seat ? self : member)),
+    ghosts: [...next.ghosts.filter((ghost) => !isCovered(ghost)), predecessor].sort(byNode),
+    reason: `${node} started again`,
+  })
+}
+
+function asMember(state: StoreState, id: NodeId, joined: Epoch): ViewMember {
+  const { options, self } = state
+  const place = { ...self, id, joined, address: options.self.address }
+  return {
+    ...place,
+    votes: 0,
+    weight: weightOf(options),
+    speaks: protocolsOf(state).newest,
+    leaving: false,
+  }
+}
+
+function viewBeforeFirst({ random, timing, given }: StoreState): View {
+  return {
+    clusterId: random.hex16() + random.hex16(),
+    epoch: 0,
+    founded: 0,
+    lastActive: 0,
+    members: [],
+    voters: [],
+    store: { ...given, widest: 0, longestMs: 0 },
+    protocol: 1,
+    timing,
+    ghosts: [],
+    names: [],
+    lastId: 0,
+    notes: [],
+    replaces: [],
+    reason: '',
+  }
+}
+
+/** Drops the view of a process that has never been a member. The store tells it again which cluster to ask. */
+export function forgetCluster(state: StoreState): void {
+  state.memory.view = undefined
+  state.activeEpoch = 0
+  state.leader = undefined
+  state.ghosts.active = { epoch: 0, since: state.now }
+  state.life.joining?.heard.clear()
+  state.members.watch([], state.now)
+}

@@ -1,0 +1,58 @@
+/** Who leads: the first member in line that can. A wrong choice costs time, never safety, because each write is a swap. */
+import type { Instant } from '@holdfast/primitives'
+import type { MessageOf } from '../model/messages.ts'
+import { beatMs } from '../model/store-timing.ts'
+import { isSameProcess, type ProcessId, type View, type ViewMember } from '../model/view.ts'
+import { isLeader } from '../rules/state.ts'
+import { type StoreState, termsOf } from './store-state.ts'
+/** The members that this process hears, the oldest first. */
+export function lineOf(state: StoreState, view: View): readonly ViewMember[] {
+  return view.members
+    .filter(({ node }) => !state.members.isSuspect(node))
+    .sort((a, b) => a.joined - b.joined || a.id - b.id)
+}
+
+export function chooseLeader(state: StoreState, view: View): void {
+  const line = lineOf(state, view).filter((member) => !isDeaf(state, view, member))
+  const leader = (line.find((member) => hasStore(state, member)) ?? line[0])?.node
+  if (leader === state.leader?.node) return
+  state.leader = leader === undefined ? undefined : { node: leader }
+  state.evidence.badLinks.clear()
+  state.out.observe({ kind: 'leader-changed', leader })
+}
+
+function hasStore({ self, register, line }: StoreState, member: ViewMember): boolean {
+  return isSameProcess(member, self)
+    ? register.failure === undefined
+    : !line.withoutStore.has(member.node)
+}
+
+/**
+ * True for another member that suspects more than half of the view, although this process hears those. That member is
+ * about to evict them, and would be left alone.
+ */
+export function isDeaf(state: StoreState, view: View, member: ViewMember): boolean {
+  if (isSameProcess(member, state.self)) return false
+  const suspects = state.evidence.reports.get(member.node)?.suspects ?? []
+  return 2 * suspects.filter((node) => !state.members.isSuspect(node)).length > view.members.length
+}
+
+export function noteStoreOf(
+  state: StoreState,
+  from: ProcessId,
+  message: MessageOf<'heartbeat'>,
+): void {
+  if (message.hasNoStore === true) state.line.withoutStore.add(from.node)
+  else state.line.withoutStore.delete(from.node)
+}
+
+/** When this member writes although nothing has changed. The others try it too when they hear of no write. */
+export function beatAt(state: StoreState, view: View): Instant {
+  const { register, outage, timing } = state
+  const beat = beatMs(termsOf(view))
+  const place = lineOf(state, view).findIndex(({ node }) => node === state.self.node)
+  const patienceMs = Math.max(3 * beat, beat + 3 * timing.heartbeatMs) + place * timing.retryMs
+  const dueAt = (outage.writtenAt ?? state.life.startedAt) + (isLeader(state) ? beat : patienceMs)
+  // Only a write of its own shows this process that it has the store again.
+  return register.failure === undefined ? dueAt : Math.min(dueAt, register.askedAt + beat)
+}

@@ -1,0 +1,78 @@
+/** What the leader writes next, and when. Most rules here only spare the survivors the slow wait of `ghosts.ts`. */
+import type { NodeName } from '@holdfast/primitives'
+import { beatMs, requestMs } from '../model/store-timing.ts'
+import { type Ghost, isMember, type View } from '../model/view.ts'
+import { membersToEvict } from '../rules/evidence.ts'
+import { nextView } from '../rules/next-view.ts'
+import { goodbyes } from '../rules/review.ts'
+import { isLeader } from '../rules/state.ts'
+import { keepsHalf } from './ghosts.ts'
+import { isDeaf } from './line.ts'
+import { outageOf } from './outage.ts'
+import { hasLease, type StoreState, storeTiming, termsOf } from './store-state.ts'
+export function plan(state: StoreState, base: View): View | undefined {
+  if (!isLeader(state) || state.register.proposal !== undefined) return undefined
+  const evict = new Map(membersToEvict(state, base))
+  for (const member of base.members) {
+    if (isDeaf(state, base, member)) evict.set(member.node, 'hears too few of the others')
+  }
+  const goodbye = new Set(mayGo(state, base, evict.size > 0))
+  const { outageMs, aloneMs } = termsOf(base)
+  const isGiven = outageMs === state.given.outageMs && aloneMs === state.given.aloneMs
+  const reason = isGiven ? undefined : 'outage time changed'
+  const next = nextView(state, base, { evict, goodbye, reason })
+  if (next === undefined) return undefined
+  const isFresh = (ghost: Ghost): boolean => evict.has(ghost.node) && isMember(base, ghost)
+  const ghosts = next.ghosts.map((ghost) =>
+    isFresh(ghost) ? { ...ghost, epoch: next.epoch } : ghost,
+  )
+  return withTerms(state, base, { ...next, ghosts })
+}
+
+/** Adds the store's part to the view after `base`. The view forgets departed names, so that the record stays small. */
+export function withTerms(state: StoreState, base: View, next: View): View {
+  const carried = next.lastActive < base.epoch ? termsOf(base) : { widest: 0, longestMs: 0 }
+  const widest = Math.max(carried.widest, base.members.length)
+  const longestMs = Math.max(carried.longestMs, outageOf(base))
+  const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
+  const names = next.names.filter(({ node }) => needed.has(node))
+  return { ...next, names, store: { ...state.given, widest, longestMs } }
+}
+
+/**
+ * The members that said goodbye and may go now. Each one that goes is a supporter less that can report its promises.
+ * So they stay until all others have answered since, and until the ghosts are over.
+ */
+function mayGo(state: StoreState, view: View, evicts: boolean): readonly NodeName[] {
+  const { line, members, now } = state
+  const leaving = goodbyes(state, view)
+  if (leaving.length === 0) return leaving
+  if (line.rollCallAt === undefined) state.timers.set('heartbeat', now)
+  line.rollCallAt ??= now
+  const sinceMs = now - line.rollCallAt
+  const haveAnswered = view.members.every(
+    ({ node }) => leaving.includes(node) || members.silentMs(node, now) <= sinceMs,
+  )
+  const isHarmless = state.activeEpoch >= view.epoch ? haveAnswered && !evicts : !keepsHalf(view)
+  return leaving.filter((node) => isHarmless || members.isSuspect(node))
+}
+
+export function propose(state: StoreState, base: View, next: View): void {
+  const evicted = next.ghosts.filter(({ epoch }) => epoch === next.epoch)
+  if (2 * evicted.length > base.members.length && mustYield(state)) return
+  state.register.proposal = next
+  state.out.observe({ kind: 'proposed', epoch: next.epoch, reason: next.reason })
+}
+
+/**
+ * True while the smaller side of a split lets the larger one write first. With a lease it waits only a moment, to keep
+ * its locks. Without one it also gives the others time to notice that the store is back.
+ */
+function mustYield(state: StoreState): boolean {
+  const { line, register, timing, now } = state
+  if (register.failure !== undefined) return true
+  line.outnumberedSince ??= now
+  const lengths = storeTiming(state)
+  const headStartMs = hasLease(state) ? 3 * timing.retryMs : requestMs(lengths) + beatMs(lengths)
+  return now - line.outnumberedSince < headStartMs
+}

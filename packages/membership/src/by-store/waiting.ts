@@ -1,0 +1,69 @@
+/** Tells operators how the store is doing, and whom this process waits for. */
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { beatMs } from '../model/store-timing.ts'
+import type { ProcessId } from '../model/view.ts'
+import type { StoreStatus } from '../rules/agreement.ts'
+import { isSelfMember } from '../rules/state.ts'
+import { entryAt } from './entry.ts'
+import { outageOf } from './outage.ts'
+import { type StoreState, termsOf } from './store-state.ts'
+
+/** The time between two reports of one wait. */
+const TELL_MS: Millis = 10_000
+
+export function storeStatus(state: StoreState, now: Instant): StoreStatus {
+  const { memory, outage, register, given } = state
+  const wait = waitOf(state)
+  return {
+    writeAgeMs: outage.writtenAt === undefined ? undefined : Math.max(0, now - outage.writtenAt),
+    outageMs: memory.view === undefined ? given.outageMs : outageOf(memory.view),
+    failure: register.failure?.reason,
+    wait: wait && { nodes: wait.nodes, remainingMs: Math.max(0, wait.until - now) },
+  }
+}
+
+/** Reports a wait that is longer than the usual one for a dead member. */
+export function tellWait(state: StoreState): void {
+  const { ghosts, register, timing, now } = state
+  const wait = now - ghosts.toldAt < TELL_MS ? undefined : waitOf(state)
+  if (wait === undefined || wait.until - now <= 1.5 * timing.promiseMs || wait.nodes.length === 0)
+    return
+  const hasJustAsked =
+    !isSelfMember(state) && now - (register.found?.since ?? now) < timing.suspectMs
+  if (hasJustAsked) return
+  ghosts.toldAt = now
+  state.out.observe({ kind: 'awaits', nodes: wait.nodes, remainingMs: wait.until - now })
+}
+
+interface Wait {
+  readonly nodes: readonly NodeName[]
+  readonly until: Instant
+}
+
+function waitOf(state: StoreState): Wait | undefined {
+  const { view } = state.memory
+  if (view === undefined || !isSelfMember(state)) return waitToEnter(state)
+  const ends = [...(state.waits.activation?.ghostsUntil.values() ?? [])]
+  return ends.length === 0 ? undefined : { nodes: namesIn(view.ghosts), until: Math.max(...ends) }
+}
+
+/** `undefined` while a member shows a sign of life. */
+function waitToEnter(state: StoreState): Wait | undefined {
+  const { memory, register, now } = state
+  const { found } = register
+  if (found === undefined) return undefined
+  const until = entryAt(state, found)
+  if (found.record === undefined) return { nodes: [], until }
+  const { view } = found.record
+  const hearsMember = memory.view !== undefined
+  const seesWrites = found.isChange && now - found.since < 2 * beatMs(termsOf(view))
+  if (hearsMember || seesWrites) return undefined
+  return {
+    nodes: namesIn([...view.members, ...(view.epoch > found.record.active ? view.ghosts : [])]),
+    until,
+  }
+}
+
+function namesIn(processes: readonly ProcessId[]): readonly NodeName[] {
+  return [...new Set(processes.map(({ node }) => node))]
+}

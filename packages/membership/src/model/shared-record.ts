@@ -1,0 +1,37 @@
+import { type Epoch, hasShape, isOneOf } from '@holdfast/primitives'
+import { isEpoch, isId, isView } from './check-view.ts'
+import type { View } from './view.ts'
+/** The format that this release writes. A new optional field keeps the number, and any other change takes the next. */
+export const SHARED_FORMAT = 1
+
+/** The one record that a cluster keeps in a store. It is plain JSON. */
+export interface SharedRecord {
+  readonly format: 1
+  /** Random, and new with each write. A swap compares it. */
+  readonly stamp: string
+  /** The newest epoch that the writer knew to be active. */
+  readonly active: Epoch
+  readonly view: View
+}
+
+const isShared = hasShape<SharedRecord>(
+  { format: isOneOf([SHARED_FORMAT]), stamp: isId, active: isEpoch, view: isView },
+  {},
+)
+
+/** Why this release cannot use what a store has returned, in words for the operator. `undefined` when it can. */
+export function sharedRecordRefusal(value: unknown): string | undefined {
+  if (value === undefined) return undefined
+  if (isShared(value) && (value as SharedRecord).view.store !== undefined) return undefined
+  const { format } = Object(value) as { readonly format?: unknown }
+  if (typeof format === 'number' && format !== SHARED_FORMAT) {
+    return (
+      `the record in the store has format ${format}, and this release reads format ${SHARED_FORMAT}: ` +
+      'run the release that wrote it, or give this cluster another name'
+    )
+  }
+  return (
+    'the record in the store is damaged, or is not of Holdfast: ' +
+    'give this cluster another name, or stop all its nodes and delete the record'
+  )
+}

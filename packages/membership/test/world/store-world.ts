@@ -1,0 +1,120 @@
+import {
+  createMembership,
+  type Membership,
+  type MembershipOptions,
+  type MembershipOutput,
+  type SharedRecord,
+} from '@holdfast/membership'
+import { createRandom } from '@holdfast/primitives'
+
+interface Process {
+  readonly node: string
+  readonly incarnation: string
+  readonly machine: Membership
+  readonly outputs: MembershipOutput[]
+  /** True once it had a lease and has lost it. */
+  hasStopped: boolean
+}
+
+const STEP_MS = 10
+
+/** Machines on one store, with the timing of production. Messages and answers take one step. The swarm has the races. */
+export class StoreWorld {
+  now = 0
+  record: SharedRecord | undefined
+  writes = 0
+  /** Which nodes the store does not answer. */
+  isAway: (node: string) => boolean = () => false
+  isCut: (from: string, to: string) => boolean = () => false
+  readonly #running = new Map<string, Process>()
+  readonly #random = createRandom('store world')
+
+  start(node: string, options: Partial<MembershipOptions> = {}): Process {
+    const incarnation = this.#random.hex16()
+    const machine = createMembership({
+      cluster: 'test',
+      self: { node, incarnation, address: node, votes: 0 },
+      genesis: [],
+      seeds: [],
+      store: {},
+      random: createRandom(incarnation),
+      ...options,
+    })
+    const process = { node, incarnation, machine, outputs: [], hasStopped: false }
+    this.#running.set(node, process)
+    return process
+  }
+
+  at(node: string): Process {
+    return this.#running.get(node) as Process
+  }
+
+  crash(...nodes: string[]): void {
+    for (const node of nodes) this.#running.delete(node)
+  }
+
+  leave(...nodes: string[]): void {
+    for (const { machine } of nodes.map((node) => this.at(node))) {
+      machine.handle({ kind: 'leave' }, this.now)
+      machine.handle({ kind: 'handed-over' }, this.now)
+    }
+  }
+
+  /** The seconds until exactly these nodes are the members of an active view; Infinity after five minutes. */
+  secondsUntil(...nodes: string[]): number {
+    const from = this.now
+    const serves = ({ machine }: Process) =>
+      machine.mayTakeOver(this.now) &&
+      String(machine.view?.members.map(({ node }) => node)) === String(nodes)
+    while (!nodes.every((node) => serves(this.at(node)))) {
+      if (this.now - from > 300_000) return Number.POSITIVE_INFINITY
+      this.run(STEP_MS)
+    }
+    return (this.now - from) / 1_000
+  }
+
+  run(forMs: number): void {
+    for (const until = this.now + forMs; this.now < until; ) {
+      this.now += STEP_MS
+      const turns = [...this.#running.values()].map((process) => {
+        if ((process.machine.deadline() ?? Number.POSITIVE_INFINITY) <= this.now)
+          process.machine.handle({ kind: 'tick' }, this.now)
+        return [process, process.machine.drain()] as const
+      })
+      for (const [process, outputs] of turns)
+        for (const output of outputs) this.#carryOut(process, output)
+    }
+  }
+
+  #carryOut(process: Process, output: MembershipOutput): void {
+    const { node, incarnation, machine } = process
+    if (output.kind === 'send') {
+      const input = {
+        kind: 'received',
+        from: { node, incarnation },
+        message: output.message,
+      } as const
+      if (!this.isCut(node, output.to.node))
+        this.#running.get(output.to.node)?.machine.handle(input, this.now)
+    } else if (output.kind !== 'register-request') {
+      process.outputs.push(output)
+      process.hasStopped ||= output.kind === 'observed' && output.fact.kind === 'lease-lost'
+    } else if (!this.isAway(node)) {
+      const { request, swap } = output
+      const isSwapped = swap !== undefined && swap.expected === this.record?.stamp
+      if (isSwapped) this.record = swap.next
+      this.writes += Number(isSwapped)
+      const outcome = isSwapped ? { outcome: 'swapped' } : { outcome: 'found', record: this.record }
+      machine.handle({ kind: 'register-answer', request, ...outcome }, this.now)
+    }
+  }
+}
+
+/** A cluster of these nodes that has been quiet for a while. The first one leads. */
+export function settled(names: string, options: Partial<MembershipOptions> = {}): StoreWorld {
+  const world = new StoreWorld()
+  for (const node of names) world.start(node, options)
+  world.secondsUntil(...names)
+  world.run(6_000)
+  return world
+}

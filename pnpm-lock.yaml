@@ -176,9 +176,21 @@ importers:
         specifier: 'catalog:'
         version: 8.3.0
     devDependencies:
+      '@holdfast/store-etcd':
+        specifier: workspace:*
+        version: link:../../packages/store-etcd
+      '@holdfast/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
+      '@holdfast/store-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/store-sqlite
       '@types/cross-spawn':
         specifier: 'catalog:'
         version: 6.0.6
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
 
   apps/console:
     dependencies:
@@ -270,6 +282,9 @@ importers:
       '@holdfast/session':
         specifier: workspace:*
         version: link:../../packages/session
+      '@holdfast/store':
+        specifier: workspace:*
+        version: link:../../packages/store
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../../packages/transport
@@ -286,6 +301,15 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
+      '@holdfast/store-etcd':
+        specifier: workspace:*
+        version: link:../../packages/store-etcd
+      '@holdfast/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
+      '@holdfast/store-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/store-sqlite
       get-port:
         specifier: 'catalog:'
         version: 7.2.0
@@ -319,6 +343,34 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../transport
+
+  packages/join-cluster:
+    dependencies:
+      '@holdfast/driver':
+        specifier: workspace:*
+        version: link:../driver
+      '@holdfast/membership':
+        specifier: workspace:*
+        version: link:../membership
+      '@holdfast/primitives':
+        specifier: workspace:*
+        version: link:../primitives
+      '@holdfast/store':
+        specifier: workspace:*
+        version: link:../store
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
+      '@holdfast/transport-ws':
+        specifier: workspace:*
+        version: link:../transport-ws
+    devDependencies:
+      '@holdfast/store-sqlite':
+        specifier: workspace:*
+        version: link:../store-sqlite
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
 
   packages/lock-engine:
     dependencies:
@@ -365,6 +417,51 @@ importers:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../primitives
+
+  packages/store:
+    dependencies:
+      '@holdfast/membership':
+        specifier: workspace:*
+        version: link:../membership
+    devDependencies:
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/store-etcd:
+    dependencies:
+      '@holdfast/store':
+        specifier: workspace:*
+        version: link:../store
+    devDependencies:
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
+
+  packages/store-postgres:
+    dependencies:
+      '@holdfast/store':
+        specifier: workspace:*
+        version: link:../store
+    devDependencies:
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
+      get-port:
+        specifier: 'catalog:'
+        version: 7.2.0
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
+
+  packages/store-sqlite:
+    dependencies:
+      '@holdfast/store':
+        specifier: workspace:*
+        version: link:../store
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
 
   packages/transport:
     dependencies:
@@ -415,6 +512,9 @@ importers:
       '@holdfast/session':
         specifier: workspace:*
         version: link:../../packages/session
+      '@holdfast/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
       '@msgpack/msgpack':
         specifier: 'catalog:'
         version: 3.1.3

@@ -29,7 +29,7 @@ export default defineConfig({
   root,
   // Tests run on the sources. The condition stands in both places because Vitest resolves what the
   // tests import under `ssr`.
-  ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'import', 'default'] } },
+  ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
     projects: [

@@ -29,11 +29,12 @@ const everyPackage = [
   'transport-ws',
   'driver',
   'client',
+  'store',
 ]
 
 /**
- * Who may depend on whom. Arrows point towards stability; only apps choose an adapter, and the one
- * exception is written down here: `client` opens a WebSocket for its `connect(url)`.
+ * Who may depend on whom. Arrows point towards stability; only apps choose an adapter, and the two
+ * exceptions are written down here: `client` opens a WebSocket for its `connect(url)`, and so does `join-cluster`.
  */
 export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/primitives': { workspace: [], registry: [] },
@@ -79,11 +80,29 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     anySubpathIn: 'testing',
     registry: [],
   },
+  'packages/store': { workspace: ['membership'], registry: [], peers: { vitest: 'conformance' } },
+  'packages/store-postgres': { workspace: ['store'], registry: [], peers: { pg: 'driver' } },
+  'packages/store-etcd': { workspace: ['store'], registry: [] },
+  'packages/store-sqlite': {
+    workspace: ['store', 'transport'],
+    subpathsOnly: { transport: ['timers'] },
+    registry: [],
+  },
+  'packages/join-cluster': {
+    workspace: ['primitives', 'membership', 'store', 'transport', 'transport-ws', 'driver'],
+    registry: [],
+    testing: ['store-sqlite'],
+  },
   'packages/simulator': { workspace: ['primitives'], registry: [] },
   'apps/node': {
     workspace: everyPackage,
     registry: ['zod', 'ws', '@msgpack/msgpack', 'prom-client', '@humanwhocodes/momoa'],
-    testing: ['simulator'],
+    testing: ['simulator', 'store-etcd', 'store-postgres', 'store-sqlite'],
+    peers: {
+      '@holdfast/store-etcd': 'daemon',
+      '@holdfast/store-postgres': 'daemon',
+      '@holdfast/store-sqlite': 'daemon',
+    },
   },
   'apps/console': {
     workspace: ['client', 'session', 'lock-engine'],
@@ -104,6 +123,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'primitives',
     ],
     subpathsOnly: { 'lock-engine': ['script'] },
+    testing: ['store-etcd', 'store-postgres', 'store-sqlite'],
     // Completion for four shells is a craft of its own, and so are the quotes of cmd.exe.
     registry: ['commander', '@bomb.sh/tab', 'cross-spawn', 'picocolors', 'string-width'],
   },

@@ -1,0 +1,126 @@
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describeStore } from '@holdfast/store/conformance'
+import { etcd } from '@holdfast/store-etcd'
+import getPort from 'get-port'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { recordOf } from '../examples/alone.ts'
+
+const hasEtcd = spawnSync('etcd', ['--version']).status === 0
+const patient = () => AbortSignal.timeout(60_000)
+
+describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)', async () => {
+  const [host, closed] = [`127.0.0.1:${await getPort()}`, `127.0.0.1:${await getPort()}`]
+  const urlOf = (login = 'app:p%40ss-w0rd@', prefix = '') =>
+    `etcd://${login}${closed},${host}/${prefix}`
+  let folder: string
+  let server: ReturnType<typeof spawn>
+
+  const call = async (path: string, body = {}) => {
+    const response = await fetch(`http://${host}/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    })
+    expect(response.status).toBe(200)
+    return response.json()
+  }
+  const start = async () => {
+    const urls = [
+      '--listen-client-urls',
+      `http://${host}`,
+      '--advertise-client-urls',
+      `http://${host}`,
+    ]
+    const rest = ['--listen-peer-urls', 'http://127.0.0.1:0', '--bcrypt-cost', '4']
+    server = spawn('etcd', ['--data-dir', folder, ...urls, ...rest], { stdio: 'ignore' })
+    await expect.poll(() => fetch(`http://${host}/health`).then(({ ok }) => ok)).toBe(true)
+  }
+  const kill = () => server.kill('SIGKILL') && once(server, 'exit')
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-'))
+  })
+  afterAll(async () => {
+    await kill()
+    rmSync(folder, { recursive: true })
+  })
+
+  test('without users: a beat leaves the text alone, and a login is refused', async () => {
+    await start()
+    const store = etcd(urlOf('', 'open'))
+    await store.swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())
+    await store.swap('shop', 'a', { stamp: 'b', text: '{}' }, patient())
+    await store.close()
+    const { kvs } = await call('v3/kv/range', { key: btoa('open/shop/record') })
+    expect(kvs).toMatchObject([{ version: '1' }])
+    expect(await recordOf(urlOf('', 'open'), 'shop')).toEqual({ stamp: 'b', text: '{}' })
+    await expect(recordOf(urlOf(), 'shop')).rejects.toThrow('authentication is not enabled')
+  })
+
+  test('with users: a wrong login and missing rights get a sentence', async () => {
+    for (const [name, password] of [
+      ['root', 'root'],
+      ['app', 'p@ss-w0rd'],
+    ]) {
+      await call('v3/auth/user/add', { name, password })
+      await call('v3/auth/role/add', { name })
+      await call('v3/auth/user/grant', { user: name, role: name })
+    }
+    for (const [permType, prefix] of [
+      ['READWRITE', 'holdfast'],
+      ['READ', 'open'],
+    ]) {
+      await call('v3/auth/role/grant', {
+        name: 'app',
+        perm: { permType, key: btoa(`${prefix}/`), range_end: btoa(`${prefix}0`) },
+      })
+    }
+    await call('v3/auth/enable')
+    for (const [url, sentence] of [
+      [urlOf('app:wrong-w0rd@'), 'check the user and the password'],
+      [urlOf(''), 'check the user and the password'],
+      [urlOf(undefined, 'open'), 'grant the user readwrite'],
+    ]) {
+      const error = await recordOf(url, 'shop').catch((thrown) => thrown)
+      expect(error).toMatchObject({
+        name: 'StoreSetupError',
+        message: expect.stringContaining(sentence),
+      })
+      expect(error.message).not.toContain('w0rd')
+    }
+  })
+
+  describeStore('etcd, whose first server is down', {
+    open: () => etcd(urlOf()),
+    password: 'w0rd',
+    async crash() {
+      await kill()
+      await start()
+    },
+    async freeze() {
+      server.kill('SIGSTOP')
+      return () => server.kill('SIGCONT')
+    },
+  })
+})
+
+test.each([
+  'etcd://ann:12/secret@e1',
+  'etcd://ann:secret%@e1',
+  'etcd://ann:secret@',
+  'etcd://ann:secret@e1:port',
+  'etcd://e1?password=secret',
+  'etcds://ann:secret@e1?ca=no-such-file',
+])('the URL %s is refused without its password', (url) =>
+  expect(() => etcd(url)).toThrow(/^(?!.*secret)/),
+)
+
+test('a URL is shown with its defaults, and without its password', () => {
+  expect(etcd('etcd://ann:se@cret@[::1],e2:12379')).toMatchObject({
+    description: 'etcd://[::1]:2379,e2:12379/holdfast',
+    host: '::1',
+  })
+})

@@ -1,0 +1,140 @@
+import { describeStore } from '@holdfast/store/conformance'
+import { postgres } from '@holdfast/store-postgres'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { recordOf } from '../examples/alone.ts'
+import { hasPostgres, PASSWORD, startServer } from './server.ts'
+
+const patient = () => AbortSignal.timeout(60_000)
+
+describe.skipIf(!hasPostgres)('with a server (skipped where PostgreSQL is not installed)', () => {
+  let server: Awaited<ReturnType<typeof startServer>>
+  beforeAll(async () => {
+    server = await startServer()
+  })
+  afterAll(() => server.stop())
+
+  /** Waits until new connections have the setting. */
+  async function configure(setting: string, value: string) {
+    await server.sql(`ALTER SYSTEM SET ${setting} = '${value}'`)
+    await server.sql('SELECT pg_reload_conf()')
+    await expect.poll(() => server.sql(`SHOW ${setting}`)).toEqual([{ [setting]: value }])
+  }
+
+  async function loseStandby() {
+    await configure('synchronous_standby_names', 'absent')
+    // The checkpointer reads the setting later, and only then do commits wait.
+    await server.sql('CHECKPOINT')
+    return () => configure('synchronous_standby_names', '')
+  }
+
+  async function refusalOf(url: string): Promise<string> {
+    const error = await recordOf(url, 'shop').catch((thrown) => thrown)
+    expect(error).toMatchObject({ name: 'StoreSetupError' })
+    expect(error.message).not.toMatch(/w0rd/)
+    return error.message
+  }
+
+  describeStore('PostgreSQL', {
+    open: () => postgres(server.urlOf()),
+    password: 'w0rd',
+    crash: () => server.crash(),
+    freeze: loseStandby,
+  })
+
+  test('a pool gives its settings, and may be used up', async () => {
+    const { port } = new URL(server.urlOf())
+    const pool = new pg.Pool({
+      host: '127.0.0.1',
+      port,
+      user: 'admin',
+      password: PASSWORD,
+      database: 'postgres',
+      max: 1,
+    })
+    const taken = await pool.connect()
+    const store = postgres(pool, { table: 'public.of_a_pool' })
+    await store.check('shop', patient())
+    expect(await store.swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())).toBe(true)
+    expect(store.description).toBe(`postgres://127.0.0.1:${port}/postgres`)
+    taken.release()
+    await Promise.all([store.close(), pool.end()])
+  })
+
+  test('a write that no standby has confirmed is never a success, whatever the settings say', async () => {
+    const store = postgres(`${server.urlOf()}?table=unconfirmed`)
+    await store.check('shop', patient())
+    await store.close()
+    await configure('synchronous_commit', 'off')
+    onTestFinished(() => configure('synchronous_commit', 'on'))
+    onTestFinished(await loseStandby())
+    const swap = store
+      .swap('shop', undefined, { stamp: 'a', text: '{}' }, patient())
+      .catch((error) => error.message)
+    const cancel =
+      "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+    await Promise.race([swap, expect.poll(() => server.sql(cancel)).toHaveLength(1)])
+    expect(await swap).toContain('canceling wait for synchronous replication')
+  })
+
+  test('a wrong password and a missing database get a sentence', async () => {
+    expect(await refusalOf(server.urlOf('admin', 'wrong-w0rd'))).toContain(
+      'check the user and the password',
+    )
+    expect(await refusalOf(server.urlOf('admin', ''))).toContain('check the user and the password')
+    expect(await refusalOf(`${server.urlOf()}x`)).toContain('"postgresx" does not exist')
+  })
+
+  test.each([
+    ['synchronous_commit=off', 'ALTER ROLE admin SET synchronous_commit = on'],
+    ['default_transaction_read_only=on', 'is a replica'],
+  ])('%s gets a sentence, and no table', async (setting, sentence) => {
+    expect(await refusalOf(`${server.urlOf()}?table=unmade&options=-c%20${setting}`)).toContain(
+      sentence,
+    )
+    expect(await server.sql("SELECT to_regclass('unmade') AS it")).toEqual([{ it: null }])
+  })
+
+  test('the statements in the sentences give a role all that it needs', async () => {
+    await server.sql(
+      `CREATE ROLE app LOGIN PASSWORD '${PASSWORD}'; REVOKE CREATE ON SCHEMA public FROM PUBLIC`,
+    )
+    const url = `${server.urlOf('app')}?table=of_app`
+    for (const harm of [
+      'SELECT 1',
+      'REVOKE UPDATE ON of_app FROM app',
+      'ALTER TABLE of_app SET UNLOGGED',
+    ]) {
+      await server.sql(harm)
+      await server.sql((await refusalOf(url)).replace(/^.* run:? /, ''))
+      expect(await recordOf(url, 'shop')).toBeUndefined()
+    }
+  })
+
+  test('a table of another program gets a sentence', async () => {
+    await server.sql('CREATE TABLE foreign_one (id int)')
+    expect(await refusalOf(`${server.urlOf()}?table=foreign_one`)).toContain('is not of Holdfast')
+  })
+})
+
+test.each([
+  'postgres://ann:12/secret@db/shop',
+  'postgres://ann:x#secret@db/shop',
+  'postgres://ann:secret@db:port/shop',
+  'mysql://ann:secret@db/shop',
+  'postgres://ann:secret@db/shop?table=a;b',
+])('the URL %s is refused without its password', (url) => {
+  expect(() => postgres(url)).toThrow(/^(?!.*secret)/)
+})
+
+test.each([
+  ['postgres://ann:secret@db/shop?password=secret', 'postgres://db:5432/shop', 'db'],
+  ['postgresql://ann:se@cret@[::1]:6432/shop', 'postgres://[::1]:6432/shop', '::1'],
+  [
+    'postgres://ann:secret@/shop?host=/run/postgresql',
+    'postgres:///run/postgresql:5432/shop',
+    undefined,
+  ],
+])('the URL %s is shown without its password', (url, description, host) => {
+  expect(postgres(url)).toMatchObject({ description, host })
+})

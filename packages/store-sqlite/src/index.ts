@@ -1,0 +1,98 @@
+/** Keeps the record of a cluster in a SQLite file. All its nodes must run on one machine, with the file on a local disk. */
+import { open } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import type { DatabaseSync } from 'node:sqlite'
+import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
+import { delay } from '@holdfast/transport/timers'
+
+const CREATE =
+  'CREATE TABLE IF NOT EXISTS holdfast (cluster TEXT PRIMARY KEY, stamp TEXT NOT NULL, record TEXT NOT NULL)'
+const READ = 'SELECT stamp, record AS text FROM holdfast WHERE cluster = ?'
+const INSERT =
+  'INSERT INTO holdfast (stamp, record, cluster) VALUES (?, ?, ?) ON CONFLICT DO NOTHING'
+const UPDATE = 'UPDATE holdfast SET stamp = ?, record = ? WHERE cluster = ? AND stamp = ?'
+
+/** Result codes of SQLite. */
+const BUSY = 5
+const UNFIT = {
+  1: 'has another table called holdfast',
+  8: 'may not be written',
+  14: 'cannot be opened',
+  26: 'is no SQLite database',
+}
+
+/** A store in the file at `path`. A missing file is made, readable by its user only. */
+export function sqlite(path: string): Store {
+  const file = resolve(path)
+  return {
+    description: `sqlite:${file}`,
+    async check(cluster, signal) {
+      await withFile(file, signal, (database) => database.prepare(UPDATE).run('', '', cluster, ''))
+    },
+    async read(cluster, signal) {
+      const row = await withFile(file, signal, (database) => database.prepare(READ).get(cluster))
+      return row && ({ ...row } as unknown as StoredRecord)
+    },
+    async swap(cluster, expected, { stamp, text }, signal) {
+      const { changes } = await withFile(file, signal, (database) =>
+        expected === undefined
+          ? database.prepare(INSERT).run(stamp, text, cluster)
+          : database.prepare(UPDATE).run(stamp, text, cluster, expected),
+      )
+      return changes === 1
+    },
+    close: async () => undefined,
+  }
+}
+
+/** Opens the file for each call, so that all processes use the same file even after somebody has replaced it. */
+async function withFile<Result>(
+  file: string,
+  signal: AbortSignal,
+  call: (database: DatabaseSync) => Result,
+): Promise<Result> {
+  const { DatabaseSync } = await import('node:sqlite').catch((cause: unknown) => {
+    throw new StoreSetupError('this runtime has no node:sqlite: use Node.js 22.13 or later', {
+      cause,
+    })
+  })
+  await create(file)
+  for (;;) {
+    signal.throwIfAborted()
+    let database: DatabaseSync | undefined
+    try {
+      database = new DatabaseSync(file)
+      database.exec(`PRAGMA synchronous = EXTRA; ${CREATE}`)
+      return call(database)
+    } catch (error) {
+      throwUnlessBusy(error)
+    } finally {
+      database?.close()
+    }
+    // SQLite's own wait for another process would block the event loop.
+    await delay(5)
+  }
+}
+
+/** Never opens a file that exists, because closing it would end SQLite's locks in this process. */
+async function create(file: string): Promise<void> {
+  try {
+    await (await open(file, 'wx', 0o600)).close()
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException
+    if (code === 'EEXIST') return
+    throw new StoreSetupError(
+      `the file cannot be made (${code}): name one in a folder that this user may write`,
+      { cause },
+    )
+  }
+}
+
+function throwUnlessBusy(cause: unknown): void {
+  const code = Number((cause as { readonly errcode?: number }).errcode) % 256
+  if (code === BUSY) return
+  const fault = UNFIT[code as keyof typeof UNFIT]
+  throw fault === undefined
+    ? cause
+    : new StoreSetupError(`the file ${fault}: name another one`, { cause })
+}

@@ -1,0 +1,58 @@
+/** The record of one cluster. */
+export interface StoredRecord {
+  /** 1 to 64 letters and digits, new with each write. */
+  readonly stamp: string
+  /** JSON, about 1 KB and 200 bytes for each member. It holds the secret of the nodes, so never log it. */
+  readonly text: string
+}
+
+/**
+ * A place with one record for each name of a cluster. Calls may overlap. When its signal aborts, a call gives up its
+ * connection and rejects.
+ */
+export interface Store {
+  /** The store in words for people, such as its URL. Never with a password. */
+  readonly description: string
+  /** The host name or IP address of a server, from which a node learns its own address. Absent for this machine. */
+  readonly host?: string | undefined
+  /**
+   * Makes what is missing, such as a table. Rejects with `StoreSetupError`, and changes nothing, when the store is not
+   * fit. Many processes may call it at once.
+   */
+  check(cluster: string, signal: AbortSignal): Promise<void>
+  /** The record, which may be old. `undefined` when there is none. */
+  read(cluster: string, signal: AbortSignal): Promise<StoredRecord | undefined>
+  /**
+   * Writes `next` in one atomic step if the record has the stamp `expected`, or is absent for `undefined`. Resolves
+   * with true only when no crash or failover can undo the write, and with false for another stamp. Rejects in any doubt.
+   */
+  swap(
+    cluster: string,
+    expected: string | undefined,
+    next: StoredRecord,
+    signal: AbortSignal,
+  ): Promise<boolean>
+  /** Ends idle connections. A later call opens a new one. */
+  close(): Promise<void>
+}
+
+/** A store is set up wrongly, so waiting does not help. The message says what is wrong, and what to do. */
+export class StoreSetupError extends Error {
+  override readonly name = 'StoreSetupError'
+
+  /** True for a `StoreSetupError`, even when two copies of this package are loaded. */
+  static is(value: unknown): value is StoreSetupError {
+    return value instanceof Error && value.name === 'StoreSetupError'
+  }
+}
+
+/**
+ * Throws `StoreSetupError` for a URL whose password has a bare `/`, `?` or `#`. A parser would take a part of that
+ * password for a host or a path, which messages then show.
+ */
+export function checkStoreUrl(url: string): void {
+  if (!/^[^/]*\/\/[^/?#]*[/?#].*@/s.test(url)) return
+  throw new StoreSetupError(
+    'the URL of the store has an @ behind its host: in a user or password, write / ? # @ as %2F %3F %23 %40',
+  )
+}

@@ -51,6 +51,11 @@ export interface WebSocketTransportOptions {
   readonly tokens: Tokens
   readonly tls?: TlsSettings
   /**
+   * For TLS without certificates, where `tls` is absent: returns a key that all processes have. It must be random, with
+   * 32 to 256 characters. The transport asks at each connection, as it does for `tokens`.
+   */
+  readonly sharedKey?: () => string
+  /**
    * The address to which `listen` resolves. Set it when others reach this process under another address than
    * the one it listens on. Default: made of host and port.
    */

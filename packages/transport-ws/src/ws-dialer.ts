@@ -17,6 +17,7 @@ import { isLoopback } from './loopback.ts'
 import { SUBPROTOCOLS, type WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
 import { type Answer, PROOF_HEADER } from './proof.ts'
+import { dialerKey } from './shared-key.ts'
 import { askForTicket } from './ticket.ts'
 import { bearer } from './token.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
@@ -63,7 +64,7 @@ async function upgrade({ dialer, target, opening, abandoned }: Dial): Promise<vo
   const token = tokens[identity.role]
   try {
     const { WebSocket } = wsLibrary()
-    // The token itself is sent only after the listener has shown a certificate.
+    // The token itself is sent only after the listener has shown a certificate, or the shared key.
     const isReadable = new URL(address).protocol === 'ws:'
     const ticket =
       token !== undefined && isReadable ? await askForTicket(address, token, abandoned) : undefined
@@ -133,14 +134,13 @@ function shakeHands({ webSocket, dialer, target, opening, answer: own }: Handsha
 }
 
 function clientOptions({
-  options: { tls },
+  options: { tls, sharedKey },
   limits,
 }: DialerOptions): ClientOptions & SocketSettings {
-  return {
-    ...socketSettings(limits),
-    followRedirects: false,
-    ...(tls === undefined ? {} : { ...pemOf(tls), minVersion: 'TLSv1.3' }),
-  }
+  const plain = { ...socketSettings(limits), followRedirects: false }
+  if (tls !== undefined) return { ...plain, ...pemOf(tls), minVersion: 'TLSv1.3' }
+  // The types of `ws` know only some of the options that it passes on to TLS.
+  return { ...plain, ...(sharedKey && (dialerKey(sharedKey) as object)) }
 }
 
 /** The reason why an address is not dialed at all; `undefined` when it may be dialed. */

@@ -17,6 +17,7 @@ import { isLoopback } from './loopback.ts'
 import type { TlsSettings, WebSocketTransportOptions } from './options.ts'
 import { pemOf } from './pem.ts'
 import { Challenges, PROOF_HEADER, SCHEME } from './proof.ts'
+import { listenerKey } from './shared-key.ts'
 import { addressOf, Strangers } from './strangers.ts'
 import { type Admitted, createGate, type GateVerdict } from './upgrade-gate.ts'
 import { bytesOf, createWebSocketChannel } from './ws-channel.ts'
@@ -178,9 +179,9 @@ export class Listener {
   /** The address that others dial. */
   start(signal: AbortSignal | undefined): Promise<string> {
     const { promise, resolve, reject } = Promise.withResolvers<string>()
-    const { listen, tls, advertise } = this.#listening.options
+    const { listen, advertise } = this.#listening.options
     const { host, port } = listen ?? { host: '', port: 0 }
-    const scheme = tls === undefined ? 'ws' : 'wss'
+    const scheme = this.#server instanceof SecureServer ? 'wss' : 'ws'
     const onAbort = (): void => {
       this.#server.close()
       reject(signal?.reason)
@@ -213,7 +214,10 @@ export class Listener {
 }
 
 function createHttpServer(options: WebSocketTransportOptions): Server {
-  const { tls } = options
+  const { tls, sharedKey } = options
+  if (tls === undefined && sharedKey !== undefined) {
+    return createSecureServer({ ...HTTP_SETTINGS, ...listenerKey(sharedKey) })
+  }
   if (tls === undefined) return http().createServer(HTTP_SETTINGS)
   return createSecureServer({
     ...HTTP_SETTINGS,

@@ -86,7 +86,7 @@ class WebSocketTransport implements RenewableTransport {
   }
 
   #listenRefusal(): TransportError | undefined {
-    const { listen, tls, tokens, allowInsecure } = this.#options
+    const { listen, tls, sharedKey, tokens, allowInsecure } = this.#options
     const at = listen === undefined ? 'ws:' : `${listen.host}:${listen.port}`
     const failed = (detail: string): TransportError =>
       new TransportError('listen-failed', at, detail)
@@ -100,7 +100,7 @@ class WebSocketTransport implements RenewableTransport {
     if (tls !== undefined && (tls.cert === undefined || tls.key === undefined)) {
       return failed('tls needs a certificate and its key to listen')
     }
-    if (tls === undefined && !isLoopback(listen.host) && allowInsecure !== true) {
+    if ((tls ?? sharedKey) === undefined && !isLoopback(listen.host) && allowInsecure !== true) {
       return failed('TLS is needed to be reached from other machines: give tls, or allowInsecure')
     }
     return undefined

@@ -13,7 +13,9 @@ export type {
   NodeEntryOptions,
   NodeOptions,
   NodePeer,
+  NodeStoreOptions,
   NodeTls,
+  StoreNodeOptions,
 } from './options/options.ts'
 export type { LocalConnectOptions, Node } from './run/create-node.ts'
 export { createNode } from './run/create-node.ts'

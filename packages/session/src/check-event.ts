@@ -36,6 +36,7 @@ import type {
   SessionEvent,
   SessionReport,
   SpaceAttributes,
+  StoreReport,
   Trouble,
   ValueBlock,
   VoteCount,
@@ -99,6 +100,15 @@ const isStatus = isShape<NodeStatus>(
     unfenced: isListOf(isName, 1_024),
     accessDiffers: isListOf(isName, 1_024),
     limitedUser: isName,
+    store: isShape<StoreReport>(
+      { name: isReason, outageMs: isUint() },
+      {
+        writeAgeMs: isUint(),
+        failure: isReason,
+        waitsFor: isListOf(isName, 1_024),
+        waitMs: isUint(),
+      },
+    ),
     trouble: isShape<Trouble>({ why: isReason, help: isReason }, {}),
   },
 )

@@ -52,6 +52,7 @@ export type {
   SessionEvent,
   SessionReport,
   SpaceAttributes,
+  StoreReport,
   Trouble,
   ValueBlock,
   VoteCount,

@@ -39,6 +39,7 @@ export type {
   MemberReport,
   MissingReport,
   NodeStatus,
+  StoreReport,
   Trouble,
   VoteCount,
   WitnessReport,

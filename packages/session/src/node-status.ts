@@ -34,8 +34,25 @@ export interface NodeStatus {
   readonly accessDiffers?: readonly NodeName[]
   /** The user who has asked, if that user may not read all lockspaces. Lists of locks and sessions then leave some out. */
   readonly limitedUser?: string
+  /** Present when the cluster agrees on its views through a store. Each member then has one vote. */
+  readonly store?: StoreReport
   /** Why this node grants nothing. Absent while it grants. */
   readonly trouble?: Trouble
+}
+
+/** The store of a cluster, as the node sees it. */
+export interface StoreReport {
+  /** The store in words, without a password. */
+  readonly name: string
+  /** The age of the newest write that this node knows of. Absent when it knows of none. */
+  readonly writeAgeMs?: number
+  /** When the newest write is this old, the node grants nothing any more. */
+  readonly outageMs: number
+  /** Why the last request of this node has failed. */
+  readonly failure?: string
+  /** The silent nodes whose locks may still hold, and for how long. */
+  readonly waitsFor?: readonly NodeName[]
+  readonly waitMs?: number
 }
 
 /** A member of the view, as the node sees it. */

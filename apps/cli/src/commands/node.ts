@@ -31,7 +31,7 @@ async function readConfigFile(path: string): Promise<string> {
   const text = await readGivenFile('the configuration', path)
   const mode = process.platform === 'win32' ? 0 : (await stat(path)).mode
   const rights = [
-    ...(mode & OTHERS_READ && /(client|peer)[ _-]?Token\s*"/i.test(text)
+    ...(mode & OTHERS_READ && /(client|peer)[ _-]?Token\s*"|:\/\/[^\s"/]*:[^\s"]*@/i.test(text)
       ? ['read the token in']
       : []),
     ...(mode & OTHERS_WRITE ? ['change'] : []),

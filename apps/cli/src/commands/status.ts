@@ -5,6 +5,7 @@ import { EXIT } from '../io/exit-code.ts'
 import { wrap } from '../io/fit-text.ts'
 import { adviceOf } from '../io/format-status.ts'
 import { commandOn } from '../io/lock-words.ts'
+import { storeLines } from '../io/store-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Paint, type Terminal, toJson } from '../io/terminal.ts'
 import { findSessions } from './find-sessions.ts'
@@ -77,13 +78,13 @@ export function verdictOf(
   ]
 }
 
-export function membersOf({ members, votes }: NodeStatus): string {
-  const heard = votes === undefined ? '' : `, ${votes.heard} of ${votes.total} votes heard`
+export function membersOf({ members, votes, store }: NodeStatus): string {
+  const heard = votes === undefined || store ? '' : `, ${votes.heard} of ${votes.total} votes heard`
   return `Members: ${members.map(({ node }) => node).join(', ') || 'none'}${heard}.`
 }
 
 function factsOf(known: NodeStatus, use: Use | undefined): readonly string[] {
-  const lines = [membersOf(known)]
+  const lines = [membersOf(known), ...storeLines(known)]
   if (use === undefined) return lines
   lines.push(`Programs: ${use.programs}; locks held: ${use.held}, waited for: ${use.waiting}.`)
   if (known.limitedUser) lines.push(`User ${known.limitedUser} sees only some locks and programs.`)

@@ -1,4 +1,5 @@
 import type { NodeStatus } from '@holdfast/client'
+import { adviceOnStore, storeLines } from './store-words.ts'
 import { formatMillis, formatTable } from './table.ts'
 import type { Paint } from './terminal.ts'
 
@@ -11,7 +12,13 @@ export function formatStatus(status: NodeStatus, paint: Paint): string {
     paint.bold,
   )
   const answers = (status.missing ?? []).map(({ node, answer }) => `${node}: ${answer}`)
-  return [table, paint.dim(summaryOf(status)), ...answers, ...adviceOf(status, paint)].join('\n')
+  return [
+    table,
+    paint.dim(summaryOf(status)),
+    ...storeLines(status),
+    ...answers,
+    ...adviceOf(status, paint),
+  ].join('\n')
 }
 
 type Rows = readonly (readonly string[])[]
@@ -42,12 +49,12 @@ function awayRows({ members: all, missing = [] }: NodeStatus): Rows {
     .map(({ node, votes, address }) => [node, '', 'away', String(votes), address])
 }
 
-function summaryOf({ node, state, epoch, active, votes, release }: NodeStatus): string {
+function summaryOf({ node, state, epoch, active, votes, release, store }: NodeStatus): string {
   const view =
     epoch === 0 ? 'no view yet' : `view ${epoch}, ${active ? 'active' : 'not active yet'}`
   const runs = release === undefined ? '' : ` and runs release ${release}`
   const asked = `asked ${node}, which is ${state}${runs}`
-  return [view, ...(votes === undefined ? [] : wordsOf(votes)), asked].join('; ')
+  return [view, ...(votes === undefined || store ? [] : wordsOf(votes)), asked].join('; ')
 }
 
 function wordsOf({
@@ -77,6 +84,7 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   const { unfenced } = status
   return [
     ...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)),
+    ...adviceOnStore(status, paint),
     ...resume,
     ...adviceOnAccess(status, paint),
   ]

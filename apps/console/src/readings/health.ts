@@ -2,9 +2,11 @@ import type { NodeStatus } from '@holdfast/client'
 import type { Health, MemberRow } from '../model/answers.ts'
 
 export function healthOf(status: NodeStatus): Health {
-  const { node, trouble, votes, epoch, limitedUser } = status
+  const { node, trouble, votes, epoch, limitedUser, store } = status
   const summary = [
-    votes && `${votes.heard} of ${votes.total} votes heard, ${votes.needed} needed.`,
+    store
+      ? `Store: ${store.name}.`
+      : votes && `${votes.heard} of ${votes.total} votes heard, ${votes.needed} needed.`,
     `View ${epoch}, as ${node} sees it.`,
     limitedUser && `User ${limitedUser} sees only some locks and programs.`,
   ]
@@ -34,11 +36,13 @@ function memberRows({ members, leader, witnesses = [], missing = [] }: NodeStatu
 }
 
 function warningsOf(status: NodeStatus, members: readonly MemberRow[]): readonly string[] {
-  const { votes, missing = [], unfenced, accessDiffers } = status
+  const { votes, missing = [], unfenced, accessDiffers, store } = status
   const isWeak = votes?.spare === false && missing.some((node) => node.votes > 0)
   return [
     ...members.filter(({ isWell }) => !isWell).map(({ node, state }) => `${node} is ${state}.`),
     isWeak && 'When one more voter goes, nothing is granted.',
+    store?.failure && `The store fails: ${store.failure}.`,
+    store?.waitsFor?.length && `The cluster waits for ${store.waitsFor.join(', ')}.`,
     unfenced && `The cluster waits for the fence to stop ${unfenced.join(' and ')}.`,
     accessDiffers && `The access file of ${accessDiffers.join(' and ')} differs.`,
   ].filter((warning) => typeof warning === 'string')

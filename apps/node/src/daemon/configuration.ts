@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs'
 import { encodingFault, nearestName, readVariables } from '@holdfast/primitives'
+import { defaultName } from '@holdfast/store/register'
 import { z } from 'zod'
-import { missingOptions } from '../options/check-options.ts'
+import { missingOptions, storeFaults } from '../options/check-options.ts'
 import { faultsIn } from '../options/option-faults.ts'
 import { type Entry, plainKey, type Remarks, readEntries } from './config-file.ts'
 import type { NodeSettings } from './node-settings.ts'
@@ -43,21 +44,36 @@ export function readConfiguration({
   faults.push(...unknownKeys(entries))
   checkVariables(Object.keys(variables), remarks)
   const values: Record<string, unknown> = {}
+  const absent = new Set<string>()
+  const firstOfSettings = faults.length
   for (const setting of settings) {
     const given = find(setting, { flags, environment: variables }, entries)
     const value = given === undefined ? setting.defaultValue : valueIn(given, setting, remarks)
     if (value !== undefined) values[setting.key] = value
-    if (given === undefined && setting.key === 'name') {
-      faults.push(`name is missing: give ${flagOf('name')} NAME, ${variableOf('name')} or "name"`)
-    }
+    if (given === undefined) absent.add(setting.key)
+  }
+  if (absent.has('name') && (absent.has('store') || values['exclusiveName'] === true)) {
+    faults.splice(
+      firstOfSettings,
+      0,
+      `name is missing: give ${flagOf('name')} NAME, ${variableOf('name')} or "name"`,
+    )
   }
   if (faults.length > 0) return { ok: false, faults }
-  const given = values as unknown as NodeSettings
+  const given = { ...defaultsOnStore(absent), ...values } as unknown as NodeSettings
   // All nodes may have the same list of peers, which then includes the node itself.
   const complete = { ...given, peers: given.peers.filter(({ node }) => node !== given.name) }
   checkTogether(complete, remarks)
   if (faults.length > 0) return { ok: false, faults }
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
+}
+
+function defaultsOnStore(absent: ReadonlySet<string>): Partial<NodeSettings> {
+  if (absent.has('store')) return {}
+  return {
+    name: defaultName(),
+    chosenByNode: (['host', 'port'] as const).filter((key) => absent.has(key)),
+  }
 }
 
 function find(
@@ -124,9 +140,11 @@ function checkTogether(given: NodeSettings, { faults, warnings }: Remarks): void
   const hasTls = (given.tlsCert ?? given.tlsKey) !== undefined
   const hasPeerToken = (given.peerToken ?? given.peerTokenFile) !== undefined
   const tls = `${flagOf('tlsCert')} FILE and ${flagOf('tlsKey')} FILE`
+  const hasStore = given.store !== undefined
   faults.push(
+    ...storeFaults(given),
     ...missingOptions(
-      { ...given, hasTls, hasPeerToken },
+      { ...given, hasTls: hasTls || hasStore, hasPeerToken: hasPeerToken || hasStore },
       { peerToken: variableOf('peerToken'), tls },
     ),
   )

@@ -5,6 +5,7 @@ import { clientTokenPath } from '../host/client-token.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
 import { createNode, type Node } from '../run/create-node.ts'
+import { storeAt } from './adapters.ts'
 import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { type GivenSettings, withDefaults } from './deprecated.ts'
 import { createLog, type Log } from './log.ts'
@@ -153,13 +154,22 @@ function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): 
 
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
   const { name, cluster, host, port, peers, votes, weight, locksMax } = settings
-  const { httpHost, httpPort, clientTokenFile, dataDir = join('.holdfast', name) } = settings
+  const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
+  const { dataDir = store === undefined ? join('.holdfast', name) : undefined } = settings
   // Node and clients may share the setting that names the token in the data folder. The first start makes that file.
-  const isOwnFile = resolve(clientTokenFile ?? '') === resolve(clientTokenPath(dataDir))
+  const isOwnFile =
+    dataDir !== undefined && resolve(clientTokenFile ?? '') === resolve(clientTokenPath(dataDir))
   return defined<NodeOptions>({
     name,
     cluster,
-    listen: { host, port },
+    listen: {
+      ...(!chosenByNode.includes('host') && { host }),
+      ...(!chosenByNode.includes('port') && { port }),
+    },
+    store: store === undefined ? undefined : await storeAt(store),
+    outageMs: settings.outageMs,
+    aloneMs: settings.aloneMs,
+    exclusiveName: settings.exclusiveName,
     peers,
     votes,
     witness: settings.witness,

@@ -96,6 +96,15 @@ const words: WordsByKind = {
     () => 'waits for its disk, which does not answer; it cannot vote or lead meanwhile',
   ),
   'disk-answers': info(() => 'can write to its disk again'),
+  'store-away': recurring(
+    warn(({ reason }) => `cannot use the store, and goes on trying: ${reason}`),
+  ),
+  'store-answers': info(() => 'can use the store again'),
+  'record-put-back': warn(() => 'has put the record back, which the store had lost'),
+  awaits: warn(
+    ({ nodes, remainingMs }) =>
+      `waits for ${nodes.join(', ')}, whose locks may still hold; it takes over in ${Math.ceil(remainingMs / 1_000)} s`,
+  ),
   outgrown: warn(
     ({ voters }) =>
       `could found a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,

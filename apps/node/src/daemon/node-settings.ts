@@ -34,6 +34,17 @@ interface EntrySettings {
   readonly timing?: 'default' | 'fast' | 'wan'
 }
 
+/** For a cluster that agrees through a store. */
+interface StoreSettings {
+  /** A URL, which may hold a password. */
+  readonly store?: string
+  readonly outageMs?: number
+  readonly aloneMs?: number
+  readonly exclusiveName?: boolean
+  /** The settings that no source has given, and that the node chooses itself. Their values here do not count. */
+  readonly chosenByNode?: readonly ('host' | 'port')[]
+}
+
 /** For each new connection. */
 interface TokenSettings {
   readonly clientToken?: string
@@ -74,6 +85,7 @@ interface StopSettings {
 export interface NodeSettings
   extends StartSettings,
     EntrySettings,
+    StoreSettings,
     TokenSettings,
     TlsSettings,
     RunSettings,

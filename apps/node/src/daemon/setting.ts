@@ -71,6 +71,35 @@ const peer = peerSchema.extend({ address, votes })
 export const settings: readonly Setting[] = [
   { key: 'name', about: 'the name of this node', ...name },
   {
+    key: 'store',
+    about:
+      'a URL such as postgres://..., etcd://... or sqlite:FILE; the node then needs no name, peers or folder',
+    schema: z
+      .string()
+      .regex(/^(postgres(ql)?:\/\/|etcds?:\/\/|sqlite:).+$/)
+      .describe('a URL that begins with postgres://, etcd://, etcds:// or sqlite:'),
+    read: (text) => text.trim(),
+  },
+  {
+    key: 'outageMs',
+    about:
+      'how long nodes go on without the store, and wait after most have crashed, ms (default 60000)',
+    ...millis(optionFields.outageMs),
+  },
+  {
+    key: 'aloneMs',
+    about: 'the same for a node that is the only member, ms (default 10000)',
+    ...millis(optionFields.aloneMs),
+  },
+  {
+    key: 'exclusiveName',
+    about:
+      'with a store: the last process with this name has surely ended, so take its place at once',
+    schema: flag,
+    read: readSwitch,
+    isSwitch: true,
+  },
+  {
     key: 'cluster',
     about: 'the name of the cluster (default "holdfast")',
     ...name,
@@ -78,7 +107,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'host',
-    about: 'the address to listen on (default 127.0.0.1; any other needs TLS)',
+    about: 'the address to listen on (default 127.0.0.1; any other needs TLS or a store)',
     ...host,
     defaultValue: '127.0.0.1',
   },

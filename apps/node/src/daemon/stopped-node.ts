@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
+import { foundingTime } from '@holdfast/driver'
 import { foundAnew } from '@holdfast/membership'
-import { foundingTime } from '../host/founding-time.ts'
 import { openRecordStore } from '../host/record-store.ts'
 import { NodeError } from '../options/errors.ts'
 

@@ -20,7 +20,12 @@ function reportOf({ status, sessions, locks, ...report }: Report): Report {
   })
 }
 
-function statusOf({ accessDiffers: _, limitedUser: __, ...known }: NodeStatus): NodeStatus {
+function statusOf({
+  accessDiffers: _,
+  limitedUser: __,
+  store: ___,
+  ...known
+}: NodeStatus): NodeStatus {
   return known
 }
 

@@ -110,6 +110,11 @@ const gauges: readonly Family[] = [
     help: '1 while a quorum supports this node, so that it may grant',
     read: (_, { state, trouble }) => [[trouble === undefined || state === 'leaving' ? 1 : 0]],
   },
+  {
+    name: 'store_write_age_seconds',
+    help: 'The age of the newest write to the store; at the outage time all locks end',
+    read: (_, { store }) => (store?.writeAgeMs === undefined ? [] : [[store.writeAgeMs / 1_000]]),
+  },
   { name: 'epoch', help: 'The number of the view', read: (_, { epoch }) => [[epoch]] },
   {
     name: 'view_active',

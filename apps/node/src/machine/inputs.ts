@@ -1,3 +1,4 @@
+import type { RegisterAnswer } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { LinkSegment } from '@holdfast/transport/link'
@@ -22,6 +23,7 @@ export interface Packet {
 export type SessionNumber = number
 
 export type NodeInput =
+  | RegisterAnswer
   | { readonly kind: 'tick' }
   | { readonly kind: 'packet'; readonly from: PacketSource; readonly packet: Packet }
   /** A new connection to a peer is open, so unacknowledged messages are sent again. */

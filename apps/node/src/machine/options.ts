@@ -39,6 +39,8 @@ export interface NodeMachineOptions {
   readonly timeOfDay?: number
   /** The release of this node, for its status. */
   readonly release?: string
+  /** The store that decides the views, in words for the status. */
+  readonly storeName?: string | undefined
   readonly engineLimits?: Partial<EngineLimits>
 }
 

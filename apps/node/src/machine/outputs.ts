@@ -1,11 +1,12 @@
 import type { EngineOutput } from '@holdfast/lock-engine'
-import type { MembershipFact } from '@holdfast/membership'
+import type { MembershipFact, RegisterRequest } from '@holdfast/membership'
 import type { Epoch, Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { Packet, SessionNumber } from './inputs.ts'
 
 /** What the program around the machine has to do, or may tell its users. */
 export type NodeOutput =
+  | RegisterRequest
   | {
       readonly kind: 'send'
       readonly to: { readonly node: NodeName; readonly address: string }

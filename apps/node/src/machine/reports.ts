@@ -6,25 +6,43 @@ import type {
   MembershipFact,
   MembershipStatus,
   QuorumReport,
+  StoreStatus,
   View,
   VoterStatus,
 } from '@holdfast/membership'
-import type { Instant, NodeName } from '@holdfast/primitives'
-import type { LockReport, MemberReport, MissingReport, NodeStatus } from '@holdfast/session'
+import { defined, type Instant, type NodeName } from '@holdfast/primitives'
+import type {
+  LockReport,
+  MemberReport,
+  MissingReport,
+  NodeStatus,
+  StoreReport,
+} from '@holdfast/session'
 import type { DialResults } from './dial-results.ts'
 import { nameOf } from './engine-view.ts'
 import type { Releases } from './operators/releases.ts'
+import type { NodeMachineOptions } from './options.ts'
 import type { NodeFact } from './outputs.ts'
 import { troubleOf } from './trouble.ts'
 
-interface StatusSource {
+/** What the options of a node say about its status. */
+export interface Role {
   readonly self: NodeName
+  readonly isWitness: boolean
+  readonly hasFence: boolean
+  readonly storeName: string
+}
+
+export function roleOf({ membership, storeName = 'the store' }: NodeMachineOptions): Role {
+  const { self, joinAs, fencing } = membership
+  return { self: self.node, isWitness: joinAs === 'witness', hasFence: fencing === true, storeName }
+}
+
+interface StatusSource extends Role {
   readonly membership: Membership
   readonly dialResults: DialResults
   readonly releases: Releases
   readonly acting: boolean
-  readonly isWitness: boolean
-  readonly hasFence: boolean
   readonly departing: boolean
 }
 
@@ -40,7 +58,14 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const status = membership.status(now)
   const quorum = membership.explainQuorum()
   const missing = missingNodes(source, status, quorum)
-  const trouble = troubleOf({ self, state, quorum, membership: status, missing })
+  const trouble = troubleOf({
+    self,
+    state,
+    quorum,
+    membership: status,
+    missing,
+    storeName: source.storeName,
+  })
   const witnesses = quorum.voters
     .filter(({ isWitness, isHeard }) => isWitness && isHeard)
     .map(({ node, address, votes }) => ({ node, address, votes }))
@@ -62,15 +87,30 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
       heard: quorum.votesHeard,
       needed: quorum.votesNeeded,
       total: quorum.votesTotal,
-      spare: quorum.voters.every(({ isSpare }) => isSpare),
+      spare: status.store !== undefined || quorum.voters.every(({ isSpare }) => isSpare),
       votersMax: quorum.votersMax,
       ...(quorum.tieBreaker === undefined ? {} : { tieBreaker: quorum.tieBreaker }),
     },
     missing,
+    ...(status.store && { store: storeReport(source.storeName, status.store) }),
     ...(unfenced.length === 0 ? {} : { unfenced }),
     ...(accessDiffers.length === 0 ? {} : { accessDiffers }),
     ...(trouble === undefined ? {} : { trouble }),
   }
+}
+
+function storeReport(
+  name: string,
+  { writeAgeMs, outageMs, failure, wait }: StoreStatus,
+): StoreReport {
+  return defined<StoreReport>({
+    name,
+    writeAgeMs: writeAgeMs && Math.round(writeAgeMs),
+    outageMs: Math.round(outageMs),
+    failure,
+    waitsFor: wait?.nodes,
+    waitMs: wait && Math.ceil(wait.remainingMs),
+  })
 }
 
 function stateOf(

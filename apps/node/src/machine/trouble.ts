@@ -1,6 +1,6 @@
 /** Describes why a node grants nothing, and what an operator can do. */
 
-import type { MembershipStatus, QuorumReport } from '@holdfast/membership'
+import type { MembershipStatus, QuorumReport, StoreStatus } from '@holdfast/membership'
 import type { NodeName } from '@holdfast/primitives'
 import type { MissingReport, NodeStatus, Trouble } from '@holdfast/session'
 
@@ -10,12 +10,14 @@ export interface Situation {
   readonly quorum: QuorumReport
   readonly membership: MembershipStatus
   readonly missing: readonly MissingReport[]
+  readonly storeName: string
 }
 
 export function troubleOf(situation: Situation): Trouble | undefined {
   const { self, state, quorum, membership } = situation
   if (state === 'member') return undefined
   if (state === 'leaving') return whileLeaving(situation)
+  if (membership.store !== undefined) return onStore(situation, membership.store)
   if (membership.isDiskHung) {
     return {
       why: `the disk of ${self} does not answer`,
@@ -53,6 +55,57 @@ function behindNamesake({ self, membership }: Situation, address: string): Troub
     help: 'wait a few seconds if that one has just died; otherwise give this node another name',
   }
 }
+
+function onStore(
+  situation: Situation,
+  { failure, wait, writeAgeMs, outageMs }: StoreStatus,
+): Trouble {
+  const { self, state, quorum, membership, storeName } = situation
+  if (failure !== undefined) {
+    return {
+      why: `${self} cannot use ${storeName}: ${failure}`,
+      help: 'repair the store, or the way to it',
+    }
+  }
+  if (state === 'joining' && wait !== undefined) {
+    const seconds = `${Math.ceil(wait.remainingMs / 1_000)} s`
+    if (wait.nodes.length === 0) {
+      return {
+        why: `${self} has found no cluster in ${storeName}`,
+        help: `wait: it begins one in ${seconds}`,
+      }
+    }
+    const silent = listed(wait.nodes.slice(0, NAMED_MAX).map((node) => ({ node })))
+    return {
+      why: `${self} has no answer from ${silent}${wait.nodes.length > NAMED_MAX ? ' and others' : ''}, whose locks may still hold`,
+      help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store`,
+    }
+  }
+  const namesake = membership.members.find(({ node, isSelf }) => node === self && !isSelf)
+  if (state === 'joining' && namesake) return behindNamesake(situation, namesake.address)
+  if (state === 'joining') {
+    return {
+      why: `${self} at ${membership.self.address} has asked for admission, and waits for the members`,
+      help: 'if this lasts, let all nodes reach each other; --host or listen.host sets the address of a node',
+    }
+  }
+  if (!quorum.isQuorate) {
+    return {
+      why: `${self} hears too few members; it misses ${listed(situation.missing.slice(0, NAMED_MAX))}`,
+      help: 'wait: this takes a few seconds',
+    }
+  }
+  const isOld = (writeAgeMs ?? 0) >= outageMs
+  const why = isOld
+    ? `no member has written to ${storeName} for too long`
+    : `${self} waits for the support of the members`
+  return {
+    why,
+    help: isOld ? 'repair the store, or the way to it' : 'wait: this takes a few seconds',
+  }
+}
+
+const NAMED_MAX = 12
 
 const TO_FOUND = 'a new cluster needs the same --peers on all first voters, and --join on none'
 

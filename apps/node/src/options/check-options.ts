@@ -4,7 +4,7 @@ import { isLoopback } from '@holdfast/transport-ws'
 import { NodeError } from './errors.ts'
 import { faultsIn } from './option-faults.ts'
 import { optionsSchema, tlsSchema } from './option-schema.ts'
-import type { NodeOptions, NodeTls } from './options.ts'
+import type { NodeOptions, NodeStoreOptions, NodeTls } from './options.ts'
 
 /** The timing in the options; `undefined` when the node uses that of its cluster. */
 export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined {
@@ -31,14 +31,15 @@ function conflicts(options: NodeOptions): readonly string[] {
   const timing = timingOf(options)
   return [
     ...peerFaults(options),
+    ...storeFaults(options),
     ...missingOptions(
       {
         peers: options.peers ?? [],
         join: options.join ?? false,
         host: options.listen?.host ?? '127.0.0.1',
         // A transport of the program's own has its own means for both.
-        hasPeerToken: (options.peerToken ?? options.transport) !== undefined,
-        hasTls: (options.tls ?? options.transport) !== undefined,
+        hasPeerToken: (options.peerToken ?? options.transport ?? options.store) !== undefined,
+        hasTls: (options.tls ?? options.transport ?? options.store) !== undefined,
       },
       { peerToken: 'the same one', tls: 'tls' },
     ),
@@ -80,6 +81,30 @@ export function missingOptions(
     faults.push(`${fault}: give ${give.tls}, or listen on 127.0.0.1`)
   }
   return faults
+}
+
+type StoreSettings = Pick<NodeOptions, 'peers' | 'join' | 'witness' | 'tieBreaker' | 'votersMax'> &
+  Omit<NodeStoreOptions, 'store'> & { readonly store?: unknown }
+
+/** A sentence for each option that belongs to the other way to agree. */
+export function storeFaults(given: StoreSettings): readonly string[] {
+  const { store, outageMs = 60_000, aloneMs = 0 } = given
+  const isGiven = (key: keyof StoreSettings): boolean =>
+    key === 'peers' ? Boolean(given.peers?.length) : Boolean(given[key])
+  if (store === undefined) {
+    return (['outageMs', 'aloneMs', 'exclusiveName'] as const)
+      .filter(isGiven)
+      .map((key) => `${key}: needs a store`)
+  }
+  const faults = (['peers', 'join', 'witness', 'tieBreaker', 'votersMax'] as const)
+    .filter(isGiven)
+    .map(
+      (key) =>
+        `${key}: a cluster with a store has no voters, and finds its nodes itself; leave it out`,
+    )
+  return aloneMs > outageMs
+    ? [...faults, `aloneMs must not exceed outageMs, which is ${outageMs}`]
+    : faults
 }
 
 function peerFaults(options: NodeOptions): readonly string[] {

@@ -2,7 +2,7 @@
 export type NodeErrorCode =
   /** The options are wrong. The message lists the mistakes. */
   | 'bad-options'
-  /** Another process uses the data folder, or the folder cannot be read or written. */
+  /** Another process uses the data folder, or the folder cannot be read or written. Or the store is set up wrongly. */
   | 'store-unusable'
   /** The node cannot listen on its address. */
   | 'listen-failed'

@@ -65,6 +65,11 @@ export const limitFields: Fields<NonNullable<NodeOptions['limits']>> = {
   allUnreadMax: amount,
 }
 
+function isStore(value: unknown): boolean {
+  const { description, check, read, swap, close } = Object(value)
+  return typeof description === 'string' && [check, read, swap, close].every(option.callback)
+}
+
 const place = z.strictObject({ host: text, port }).partial()
 
 export const optionFields: Fields<NodeOptions> = {
@@ -80,6 +85,10 @@ export const optionFields: Fields<NodeOptions> = {
   witness: flag,
   tieBreaker: name,
   votersMax: whole(1, 32),
+  store: z.custom(isStore).describe('a store such as postgres(pool) of @holdfast/store-postgres'),
+  outageMs: whole(1_000, 3_600_000),
+  aloneMs: whole(1_000, 3_600_000),
+  exclusiveName: flag,
   dataDir: text,
   clientToken: token,
   peerToken: token,

@@ -1,6 +1,7 @@
 import type { MembershipTiming } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { ClientLimits } from '@holdfast/session'
+import type { Store } from '@holdfast/store'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import type { GatewayLimits } from '../gateway/gateway.ts'
 import type { NodeLimits } from '../machine/index.ts'
@@ -59,6 +60,30 @@ export interface NodeEntryOptions {
   readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
 }
 
+/** The options of a cluster that agrees on its views through a store, and has no voters. */
+export interface NodeStoreOptions {
+  /** The store, such as `postgres(pool)`. The node then needs no peers, name, folder, tokens or certificates. */
+  readonly store?: Store
+  /**
+   * How long the nodes go on while the store is away, in ms. It is also the wait after a crash of more than half of
+   * them. The value of the oldest member holds. Default 60,000.
+   */
+  readonly outageMs?: number
+  /** The same while a node is the only member. Default 10,000, or `outageMs` if that is shorter. */
+  readonly aloneMs?: number
+  /**
+   * True when your platform starts this node only after the last process with its `name` has ended. A restart then
+   * waits for 3 s, and not for the outage time. Two live processes with one exclusive name may both grant. Default false.
+   */
+  readonly exclusiveName?: boolean
+}
+
+/** How `createNode` starts a node on a store. The name is that of the machine by default, with a random ending. */
+export interface StoreNodeOptions extends Omit<NodeOptions, 'name'> {
+  readonly store: Store
+  readonly name?: NodeName
+}
+
 /** The options that count when a client or another node connects. */
 export interface NodeCredentials {
   /**
@@ -82,12 +107,15 @@ export interface NodeCredentials {
 }
 
 /** How `createNode` starts a node. Only `name` is required. */
-export interface NodeOptions extends NodeEntryOptions, NodeCredentials {
+export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCredentials {
   /** The name of this node: 1 to 64 characters of `a-z A-Z 0-9 . _ -`, unique in the cluster. */
   readonly name: NodeName
   /** The name of the cluster. Two clusters never mix, even if they share addresses. Default `holdfast`. */
   readonly cluster?: string
-  /** The host and port to listen on. Port 0 means any free port. Default 127.0.0.1 and port 7400. */
+  /**
+   * The host and port to listen on. Port 0 means any free port. Default 127.0.0.1 and port 7400. With a store the
+   * default is the address from which this machine reaches the store, and any free port when 7400 is taken.
+   */
   readonly listen?: { readonly host?: string; readonly port?: number }
   /** The address that others dial, if it is not the one that the node listens on. */
   readonly advertise?: string

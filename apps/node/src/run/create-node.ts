@@ -6,6 +6,7 @@
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
 import { checkNodeVersion, defined, type NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
+import type { Register } from '@holdfast/store/register'
 import { admissionLimits } from '@holdfast/transport-ws'
 import { createLocalPort } from '../gateway/local-port.ts'
 import { ensureClientToken } from '../host/client-token.ts'
@@ -15,15 +16,16 @@ import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
-import type { NodeOptions, NodeTls } from '../options/options.ts'
+import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
+import { registerOf, withName } from './on-store.ts'
 import { beginStart, type Start, type StartEnd } from './start.ts'
 import { renewTls, type StartOptions } from './way-in.ts'
 
 /** A node that runs in this process. */
 export interface Node extends AsyncDisposable {
   readonly name: NodeName
-  /** The address that others dial. */
+  /** The address that others dial. With a store and without `tls`, it is the one for programs on this machine. */
   readonly address: string
   /** The address of its health and metrics; `undefined` without the option `http`. */
   readonly httpAddress: string | undefined
@@ -64,18 +66,27 @@ export interface LocalConnectOptions
  * Starts a node. Resolves when it listens. The node may have to wait for others before it can grant. Rejects
  * with `NodeError`: `bad-options`, `store-unusable`, `listen-failed`.
  */
-export async function createNode(options: NodeOptions): Promise<Node> {
+export async function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node> {
   checkNodeVersion(process.versions.node)
+  const options = withName(given)
   checkOptions(options)
+  if (options.exclusiveName === true && given.name === undefined) {
+    throw new NodeError('exclusiveName: needs a name', { code: 'bad-options' })
+  }
   const store = await openRecordStore(options.dataDir)
   let access: Access | undefined
+  let register: Register | undefined
   try {
     const clientToken = options.clientToken ?? (await ensureClientToken(options.dataDir))
     access = await openAccess({ ...options, clientToken })
+    register = await registerOf(options)
     const limits = { locksMax: locksForHeap(), ...defined(options.limits ?? {}) }
     const { clientsMax } = admissionLimits()
     options.onEvent?.({ kind: 'limits', locksMax: limits.locksMax, clientsMax })
-    const node = new RunningNode({ ...withTally(options), limits, clientToken, access }, store)
+    const node = new RunningNode(
+      { ...withTally(options), limits, clientToken, access, register },
+      store,
+    )
     await node.openHttp()
     await node.begin().catch(async (error: unknown) => {
       await node.closeHttp()
@@ -84,6 +95,7 @@ export async function createNode(options: NodeOptions): Promise<Node> {
     return node
   } catch (error) {
     access?.close()
+    await register?.close()
     await store.close()
     throw error
   }
@@ -128,6 +140,7 @@ class RunningNode implements Node {
     this.#options = options
     this.#store = store
     void this.stopped.then(() => options.access?.close())
+    void this.stopped.then(() => options.register?.close())
   }
 
   get address(): string {

@@ -13,14 +13,8 @@ import {
   type PeerDirectory,
   type PeerFact,
 } from '@holdfast/driver'
-import { type MembershipOptions, TIMINGS } from '@holdfast/membership'
-import {
-  createRandom,
-  defined,
-  type Incarnation,
-  type Millis,
-  unreachable,
-} from '@holdfast/primitives'
+import { TIMINGS } from '@holdfast/membership'
+import { type Incarnation, type Millis, unreachable } from '@holdfast/primitives'
 import type { NodeStatus, SessionEvent } from '@holdfast/session'
 import {
   type Channel,
@@ -35,7 +29,6 @@ import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.
 import { hotMessages } from '../gateway/hot-messages.ts'
 import type { EngineNow } from '../gateway/local-port.ts'
 import { PeerWatch } from '../gateway/peer-news.ts'
-import { foundingTime } from '../host/founding-time.ts'
 import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
@@ -55,6 +48,8 @@ import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { listenMsOf, unlistedVoters } from './listen-first.ts'
+import { membershipOptions } from './membership-options.ts'
+import { StoreTransport } from './on-store.ts'
 import { defaultTransport, listen, publishToken, type StartOptions } from './way-in.ts'
 
 /** Why a node is over. `reason` is a sentence for people. */
@@ -68,14 +63,15 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   const incarnation = randomBytes(8).toString('hex')
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
-  const transport = options.transport?.(identity) ?? defaultTransport(options, identity)
+  const transport = options.transport?.(identity) ?? webSockets(options, identity)
   // Channels may come before the machine exists, because the machine needs its own address first.
   const early: Channel[] = []
   let accept = (channel: Channel): void => void early.push(channel)
   transport.onChannel((channel) => accept(channel))
   const listened = await listen(transport)
   try {
-    const address = options.advertise ?? listened
+    const hasPeerAddress = transport instanceof StoreTransport
+    const address = hasPeerAddress ? listened : (options.advertise ?? listened)
     const withdrawToken = await publishToken(options, listened)
     const start = new Start({
       options,
@@ -83,6 +79,7 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
       transport,
       incarnation,
       address,
+      peerAddress: hasPeerAddress ? transport.peerAddress : address,
       listened,
       markedAt: await timeOfMark(listened),
       withdrawToken,
@@ -99,12 +96,21 @@ export async function beginStart(options: StartOptions, store: RecordStore): Pro
   }
 }
 
+function webSockets(options: StartOptions, identity: PeerIdentity): Transport {
+  const { register } = options
+  return register === undefined
+    ? defaultTransport(options, identity)
+    : new StoreTransport(options, register, identity)
+}
+
 interface Parts {
   readonly options: StartOptions
   readonly store: RecordStore
   readonly transport: Transport
   readonly incarnation: Incarnation
   readonly address: string
+  /** The address for other nodes, which only a store may let differ. */
+  readonly peerAddress: string
   /** The address on this machine. */
   readonly listened: string
   readonly markedAt: number | undefined
@@ -182,28 +188,12 @@ export class Start {
   }
 
   run(): void {
-    const { options, store, incarnation, address } = this.#parts
-    const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
-    const voters = peers.map(({ node, votes: theirs = 1 }) => ({ node, votes: theirs }))
+    const { options, store, incarnation, peerAddress: address, listenMs } = this.#parts
     const { value: record, notice } = store
     if (notice !== undefined) this.#tell({ kind: 'store-repaired', reason: notice })
     const machine = createNodeMachine({
-      membership: defined<MembershipOptions>({
-        cluster,
-        self: { node: name, incarnation, address, votes, weight },
-        genesis: join ? voters : [...voters, { node: name, votes }].sort(byNode),
-        seeds: peers.map(({ node, address: at }) => ({ node, address: at })),
-        listenMs: this.#parts.listenMs,
-        inMemory: options.dataDir === undefined,
-        founded: foundingTime(),
-        random: createRandom(randomBytes(16).toString('hex')),
-        fencing: options.fence !== undefined,
-        timing: timingOf(options),
-        tieBreaker: options.tieBreaker,
-        votersMax: options.votersMax,
-        joinAs: options.witness === true ? 'witness' : 'member',
-        record,
-      }),
+      membership: membershipOptions(options, { incarnation, address, record, listenMs }),
+      storeName: options.store?.description,
       markedAt: this.#parts.markedAt,
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),
@@ -299,6 +289,9 @@ export class Start {
       case 'store':
         void this.#store(output)
         break
+      case 'register-request':
+        void this.#parts.options.register?.answer(output).then((answer) => this.put(answer))
+        break
       case 'fence':
         void this.#fence(output.node, output.incarnation)
         break
@@ -393,8 +386,4 @@ export class Start {
 /** How many bytes of unread answers this process may keep: 268 MB where Node.js has a heap of 4.3 GB. */
 function memoryForUnread(): number {
   return getHeapStatistics().heap_size_limit / 16
-}
-
-function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
-  return a.node < b.node ? -1 : 1
 }

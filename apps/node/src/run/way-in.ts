@@ -1,9 +1,11 @@
 /** Lets peers and clients reach one start of a node. */
+import type { Register } from '@holdfast/store/register'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
 import {
   loopbackPort,
   publishLoopbackToken,
   type RenewableTransport,
+  type WebSocketTransportOptions,
   webSocketTransport,
 } from '@holdfast/transport-ws'
 import { randomToken } from '../host/client-token.ts'
@@ -15,14 +17,22 @@ import type { Access } from '../rights/access.ts'
 export type StartOptions = NodeOptions & {
   readonly clientToken: string
   readonly tally?: Tally
+  readonly register?: Register | undefined
   readonly access?: Access | undefined
 }
 
 /** The WebSocket transport, with the address and the secrets of the options. */
 export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
+  return webSocketTransport(transportOptions(options, identity))
+}
+
+export function transportOptions(
+  options: StartOptions,
+  identity: PeerIdentity,
+): WebSocketTransportOptions {
   const { host = '127.0.0.1', port = 7400 } = options.listen ?? {}
   const { peerToken, clientToken, tls, advertise, access, onEvent } = options
-  return webSocketTransport({
+  return {
     identity,
     listen: { host, port },
     // A node without peers gets a random token for them, which no other process knows.
@@ -37,7 +47,7 @@ export function defaultTransport(options: StartOptions, identity: PeerIdentity):
     ...(advertise === undefined ? {} : { advertise }),
     onRefusal: ({ from, reason }) =>
       onEvent?.({ kind: 'client-turned-away', client: from, reason }),
-  })
+  }
 }
 
 /** Resolves with the address. Rejects with `NodeError`: `listen-failed`. */

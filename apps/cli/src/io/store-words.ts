@@ -1,0 +1,36 @@
+import type { NodeStatus } from '@holdfast/client'
+import { formatMillis } from './table.ts'
+import type { Paint } from './terminal.ts'
+
+/** The store and the age of its last write. Empty for a cluster with voters. */
+export function storeLines({ store }: NodeStatus): readonly string[] {
+  if (store === undefined) return []
+  const { name, writeAgeMs } = store
+  return [
+    `Store: ${name}, ${writeAgeMs === undefined ? 'no write known yet' : `last written ${formatMillis(writeAgeMs)} ago`}.`,
+  ]
+}
+
+/** What is wrong with a cluster on a store, while the node still grants. */
+export function adviceOnStore({ node, store }: NodeStatus, paint: Paint): readonly string[] {
+  if (store === undefined) return []
+  const { failure, writeAgeMs = 0, outageMs, waitsFor = [], waitMs = 0 } = store
+  const lines =
+    failure === undefined ? [] : [`${paint.yellow(`${node} cannot use the store:`)} ${failure}.`]
+  if (writeAgeMs > Math.min(outageMs / 2, LATE_MS)) {
+    const leftMs = Math.max(0, outageMs - writeAgeMs)
+    lines.push(
+      paint.yellow(`No member writes to the store. All locks end in ${formatMillis(leftMs)}.`),
+    )
+  }
+  if (waitsFor.length > 0) {
+    lines.push(
+      paint.yellow(`The cluster waits for ${waitsFor.join(', ')}.`),
+      `Their locks may still hold, and are free in ${formatMillis(waitMs)}.`,
+    )
+  }
+  return lines
+}
+
+/** Three writes are missing then. */
+const LATE_MS = 7_000

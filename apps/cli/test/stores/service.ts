@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { expect, onTestFinished } from 'vitest'
+
+/** What a replica has said. */
+interface Said {
+  readonly kind: 'keeps' | 'lost' | 'turn' | 'failed' | 'fact'
+  readonly at: number
+  readonly from?: number
+  readonly token?: string
+}
+
+export type Replica = ReturnType<Service['add']>
+
+/** The replicas of a service on one store. */
+export class Service {
+  readonly running: Replica[] = []
+  readonly #said: Said[] = []
+  readonly #options: object
+
+  constructor(options: { readonly url: string; readonly outageMs?: number }) {
+    this.#options = options
+  }
+
+  add(options = {}) {
+    const args = ['--conditions=@holdfast/source', join(import.meta.dirname, 'replica.ts')]
+    const child = spawn(
+      process.execPath,
+      [...args, JSON.stringify({ ...this.#options, ...options })],
+      { stdio: ['pipe', 'pipe', 'inherit'] },
+    )
+    const exited = once(child, 'exit')
+    const said: Said[] = []
+    createInterface(child.stdout).on('line', (line) => {
+      for (const list of [said, this.#said]) list.push(JSON.parse(line))
+    })
+    const replica = {
+      all: (kind: Said['kind']) => said.filter((one) => one.kind === kind),
+      stop: async (signal: NodeJS.Signals) => {
+        this.running.splice(
+          0,
+          Number.POSITIVE_INFINITY,
+          ...this.running.filter((one) => one !== replica),
+        )
+        child.kill(signal)
+        await exited
+      },
+    }
+    onTestFinished(() => replica.stop('SIGKILL'))
+    this.running.push(replica)
+    return replica
+  }
+
+  /** Waits until each replica has had two more turns. */
+  async goesOn(): Promise<void> {
+    const waits = this.running.map((replica) => {
+      const before = replica.all('turn').length
+      return expect.poll(() => replica.all('turn').length).toBeGreaterThan(before + 1)
+    })
+    await Promise.all(waits)
+  }
+
+  all(kind: Said['kind']): readonly Said[] {
+    return this.#said.filter((one) => one.kind === kind)
+  }
+
+  expectNoHarm(): void {
+    expect([...this.all('lost'), ...this.all('failed')]).toEqual([])
+  }
+
+  /** No two turns overlap, and each has a higher token than the one before. */
+  expectOneHolder(): void {
+    const turns = this.all('turn').toSorted((a, b) => a.from - b.from)
+    const wrong = turns
+      .slice(1)
+      .filter(
+        (turn, at) => turn.from < turns[at].at || BigInt(turn.token) <= BigInt(turns[at].token),
+      )
+    expect(turns.length).toBeGreaterThan(3)
+    expect(wrong).toEqual([])
+  }
+}

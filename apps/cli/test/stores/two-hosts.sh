@@ -1,0 +1,26 @@
+# Runs in a network namespace of its own, and makes a second one. Starts etcd and three nodes, and prints their status.
+export XDG_RUNTIME_DIR="$PWD"
+mount -t tmpfs none /run
+# These nodes must not replace the token of a real node on port 7400. So they get a temporary folder without the tokens.
+mkdir /run/outer
+mount --rbind /tmp /run/outer
+mount -t tmpfs none /tmp
+find /run/outer -mindepth 1 -maxdepth 1 ! -name holdfast-0 -exec ln -st /tmp {} +
+ip link set lo up
+ip netns add far
+ip link add near type veth peer name far netns far
+ip address add 10.9.0.1/24 dev near
+ip link set near up
+ip -n far address add 10.9.0.2/24 dev far
+ip -n far link set far up
+ip -n far link set lo up
+
+etcd --listen-client-urls http://10.9.0.1:2379 --advertise-client-urls http://10.9.0.1:2379 >etcd.log 2>&1 &
+$HOLDFAST node --store etcd://10.9.0.1 >near.log &
+mkdir far
+for log in far.log second.log; do
+  XDG_RUNTIME_DIR="$PWD/far" ip netns exec far $HOLDFAST node --store etcd://10.9.0.1 >"$log" &
+done
+until grep -qs 'installs view .*,.*,' near.log; do sleep 1; done
+$HOLDFAST run one-lock -- true
+$HOLDFAST status --json

@@ -1,0 +1,56 @@
+import { randomBytes } from 'node:crypto'
+import { foundingTime } from '@holdfast/driver'
+import type { MembershipOptions, StoreOptions } from '@holdfast/membership'
+import { createRandom, defined, type Incarnation, type Millis } from '@holdfast/primitives'
+import { timingOf } from '../options/check-options.ts'
+import type { NodeOptions } from '../options/options.ts'
+
+/** What one start adds to the options of its node. */
+interface OfStart {
+  readonly incarnation: Incarnation
+  readonly address: string
+  readonly record: unknown
+  readonly listenMs: Millis
+}
+
+/** The options of the membership machine. With a store, a voter's record in the data folder does not count. */
+export function membershipOptions(options: NodeOptions, start: OfStart): MembershipOptions {
+  const { name, cluster = 'holdfast', votes = 1, weight = 1, peers = [], join = false } = options
+  const self = { node: name, incarnation: start.incarnation, address: start.address, votes, weight }
+  const always = {
+    cluster,
+    founded: foundingTime(),
+    random: createRandom(randomBytes(16).toString('hex')),
+    fencing: options.fence !== undefined,
+    timing: timingOf(options),
+  }
+  if (options.store !== undefined) {
+    const { outageMs, aloneMs, exclusiveName, quickStart } = options
+    return defined<MembershipOptions>({
+      ...always,
+      self: { ...self, votes: 0 },
+      store: defined<StoreOptions>({ outageMs, aloneMs, exclusiveName }),
+      genesis: [],
+      seeds: [],
+      inMemory: true,
+      listenMs: quickStart === true ? 0 : undefined,
+    })
+  }
+  const voters = peers.map(({ node, votes: theirs = 1 }) => ({ node, votes: theirs }))
+  return defined<MembershipOptions>({
+    ...always,
+    self,
+    genesis: join ? voters : [...voters, { node: name, votes }].sort(byNode),
+    seeds: peers.map(({ node, address }) => ({ node, address })),
+    listenMs: start.listenMs,
+    inMemory: options.dataDir === undefined,
+    tieBreaker: options.tieBreaker,
+    votersMax: options.votersMax,
+    joinAs: options.witness === true ? 'witness' : 'member',
+    record: start.record,
+  })
+}
+
+function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
+  return a.node < b.node ? -1 : 1
+}

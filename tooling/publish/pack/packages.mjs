@@ -34,7 +34,9 @@ export async function run(cwd, [command, ...args]) {
 export async function packPackages(checkout, folder) {
   await mkdir(folder, { recursive: true })
   const compiler = ['node', 'node_modules/typescript/bin/tsc']
-  await run(checkout, [...compiler, '-b', 'apps/cli', 'packages/simulator'])
+  // The checkout of an older release has fewer packages.
+  const packages = (await readdir(join(checkout, 'packages'))).map((name) => `packages/${name}`)
+  await run(checkout, [...compiler, '-b', 'apps/cli', ...packages])
   await run(checkout, [...PNPM, '-r', ...PUBLISHED, 'pack', '--pack-destination', folder])
   const files = await readdir(folder)
   return Object.fromEntries(

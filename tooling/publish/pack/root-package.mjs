@@ -13,6 +13,9 @@ export const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url))
 export const TARBALLS = join(CHECKOUT, 'tooling/publish/dist/tarballs')
 const CONTENT = join(CHECKOUT, 'tooling/publish/dist/holdfast')
 
+/** The command depends on none of these. They are small, and the driver `pg` stays the user's to install. */
+const BESIDE_COMMAND = ['store-postgres', 'store-etcd', 'store-sqlite', 'join-cluster']
+
 /** For each name in `exports` of the root, the entry that it leads to. */
 const ENTRIES = {
   client: '@holdfast/client',
@@ -21,6 +24,7 @@ const ENTRIES = {
   files: '@holdfast/client/files',
   testing: '@holdfast/client/testing',
   node: '@holdfast/node',
+  ...Object.fromEntries(BESIDE_COMMAND.map((name) => [name, `@holdfast/${name}`])),
 }
 
 /** @type {(path: string, text: string) => Promise<void>} */
@@ -53,7 +57,11 @@ async function installWorkspace() {
 /** @type {(tarballs: Record<string, string>) => Promise<void>} */
 async function installPackages(tarballs) {
   await mkdir(CONTENT)
-  const dependencies = { '@holdfast/cli': tarballs['@holdfast/cli'], 'core-js': '3.52.0' }
+  const ours = ['cli', ...BESIDE_COMMAND].map((name) => [
+    `@holdfast/${name}`,
+    tarballs[`@holdfast/${name}`],
+  ])
+  const dependencies = { ...Object.fromEntries(ours), 'core-js': '3.52.0' }
   await write('package.json', JSON.stringify({ dependencies, overrides: tarballs }))
   const plain = ['--ignore-scripts', '--no-bin-links', '--no-package-lock', '--no-audit']
   await run(CONTENT, ['npm', 'install', '--prefer-offline', ...plain])

@@ -1,0 +1,93 @@
+/** What outlasts the starts of a member: the store, or the record of its vote. */
+import { createFileStore } from '@holdfast/driver'
+import {
+  formatRefusal,
+  type MembershipInput,
+  type MembershipOptions,
+  type MembershipOutput,
+  ORDERED_PROMISE_MAX,
+  type StoreOptions,
+  TIMING_DEFAULT,
+  waitMs,
+} from '@holdfast/membership'
+import { defined } from '@holdfast/primitives'
+import type { Store } from '@holdfast/store'
+import { openRegister, reachableHost } from '@holdfast/store/register'
+import type { JoinOptions } from './options.ts'
+
+export interface Backing {
+  /** The host at which the other members reach this one. */
+  readonly host: string
+  readonly votes: number
+  /** The secret that a store keeps for its members. */
+  readonly secret?: () => string
+  /** The options of the next start that depend on the way to agree. */
+  options(): Omit<MembershipOptions, 'cluster' | 'self' | 'random'>
+  /** The answer to an output for the store or the disk; `undefined` for other outputs. */
+  serve(output: MembershipOutput): Promise<MembershipInput> | undefined
+  close(): Promise<void>
+}
+
+export async function storeBacking(
+  store: Store,
+  cluster: string,
+  given: JoinOptions,
+): Promise<Backing> {
+  const host = await reachableHost(store, given.listen?.host)
+  // Nodes with locks may have a cluster of the same name in this store.
+  const register = await openRegister(store, `members.${cluster}`)
+  const { outageMs, aloneMs, exclusiveName, quickStart } = given
+  return {
+    host,
+    votes: 0,
+    secret: register.secret,
+    options: () => ({
+      store: defined<StoreOptions>({ outageMs, aloneMs, exclusiveName }),
+      genesis: [],
+      seeds: [],
+      ...(quickStart === true && { listenMs: 0 }),
+    }),
+    serve: (output) => (output.kind === 'register-request' ? register.answer(output) : undefined),
+    close: () => register.close(),
+  }
+}
+
+export async function voterBacking(name: string, given: JoinOptions): Promise<Backing> {
+  const { peers = [], dataDir: directory, quickStart, listen } = given
+  const files =
+    directory === undefined
+      ? undefined
+      : await createFileStore({ directory, refusal: formatRefusal })
+  if (files?.loaded.kind === 'torn') {
+    await files.close()
+    throw new Error(`${directory}: ${files.loaded.reason}; start with another, empty folder`)
+  }
+  let record = files?.loaded.kind === 'ok' ? files.loaded.value : undefined
+  const seeds = peers.filter(({ node }) => node !== name)
+  const write = async (number: number, next: unknown): Promise<MembershipInput> => {
+    try {
+      await files?.write(next)
+      record = next
+      return { kind: 'stored', write: number }
+    } catch (error) {
+      return { kind: 'store-failed', write: number, reason: String(error) }
+    }
+  }
+  return {
+    host: listen?.host ?? '127.0.0.1',
+    votes: 1,
+    options: () => ({
+      genesis: [name, ...seeds.map(({ node }) => node)].map((node) => ({ node, votes: 1 })),
+      seeds,
+      record,
+      inMemory: files === undefined,
+      // An earlier start may have made promises that no record remembers.
+      listenMs:
+        quickStart === true
+          ? TIMING_DEFAULT.heartbeatMs
+          : waitMs(TIMING_DEFAULT, ORDERED_PROMISE_MAX),
+    }),
+    serve: (output) => (output.kind === 'store' ? write(output.write, output.record) : undefined),
+    close: async () => files?.close(),
+  }
+}

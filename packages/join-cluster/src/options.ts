@@ -1,0 +1,117 @@
+import { type MembershipFact, type StoreOptions, TIMINGS } from '@holdfast/membership'
+import {
+  hasFields,
+  isListOf,
+  isNodeName,
+  isOneOf,
+  isShape,
+  option,
+  optionFaults,
+  secret,
+  worded,
+} from '@holdfast/primitives'
+import type { Store } from '@holdfast/store'
+import type { TlsSettings } from '@holdfast/transport-ws'
+import type { ClusterView } from './view.ts'
+
+/** How a process joins its cluster. Give `store` or `peers`. */
+export interface JoinOptions extends StoreOptions {
+  /** The store in which the members agree, such as `postgres(pool)`. Nothing else is needed then. */
+  readonly store?: Store
+  /** Without a store: the other first members, which vote. Each needs a `name`, a `listen.port` and the `peerToken`. */
+  readonly peers?: readonly { readonly node: string; readonly address: string }[]
+  /**
+   * Called with each view, and again when it is active. Stop the work that the view gives to others before you return:
+   * they may take it at once. Exceptions are not caught.
+   */
+  readonly onView: (view: ClusterView) => void
+  /** Called for events that a log may show, such as `store-away` or `awaits`. */
+  readonly onEvent?: (event: MembershipFact) => void
+  /** Unique in the cluster. Default with a store: the name of the machine, with a random ending. */
+  readonly name?: string
+  /** The name of the cluster. Default `holdfast`. */
+  readonly cluster?: string
+  /** Default: any free port, at the address from which this machine reaches the store, or else at 127.0.0.1. */
+  readonly listen?: { readonly host?: string; readonly port?: number }
+  /** The address that others dial, if it is not the one that the process listens on. */
+  readonly advertise?: string
+  /** The secret of the members, at least 16 characters. Default with a store: one that the store keeps. */
+  readonly peerToken?: string
+  /** Certificates. Without a store they are needed beyond loopback. */
+  readonly tls?: TlsSettings
+  /** Without a store: the folder for the vote of this process. Default: none, and then a restart counts as a lost disk. */
+  readonly dataDir?: string
+  /** The timing of a new cluster. Default `default`. */
+  readonly timing?: keyof typeof TIMINGS
+  /** For tests: begins a new cluster without waiting for the leases of an earlier one. Default false. */
+  readonly quickStart?: boolean
+}
+
+const name = worded('1 to 64 characters of a-z A-Z 0-9 . _ -', isNodeName)
+const { text, flag, callback, pem } = option
+const length = option.whole(1_000, 3_600_000)
+
+const isOptions = isShape<JoinOptions>(
+  { onView: callback },
+  {
+    store: secret(
+      worded('a store such as postgres(pool)', (store) => callback(Object(store).swap)),
+    ),
+    peers: worded(
+      'a list of { node, address }',
+      isListOf(hasFields({ node: name, address: text }), 100) as never,
+    ),
+    onEvent: callback,
+    name,
+    cluster: name,
+    listen: isShape<NonNullable<JoinOptions['listen']>>(
+      {},
+      { host: text, port: option.whole(0, 65_535) },
+    ),
+    advertise: text,
+    peerToken: secret(
+      worded('16 to 256 visible ASCII characters', (token) =>
+        /^[!-~]{16,256}$/.test(String(token)),
+      ),
+    ),
+    tls: secret(isShape<TlsSettings>({}, { cert: secret(pem), key: secret(pem), ca: secret(pem) })),
+    dataDir: text,
+    timing: worded(
+      'default, fast or wan',
+      isOneOf(Object.keys(TIMINGS) as (keyof typeof TIMINGS)[]),
+    ),
+    quickStart: flag,
+    outageMs: length,
+    aloneMs: length,
+    exclusiveName: flag,
+  },
+)
+
+/** Throws `TypeError` with all mistakes in the options. */
+export function checkOptions(options: JoinOptions): void {
+  const wrong = optionFaults(isOptions, options, 'joinCluster')
+  const faults = wrong.length > 0 ? wrong : conflicts(options)
+  if (faults.length > 0) throw new TypeError(faults.join('; '))
+}
+
+function conflicts(options: JoinOptions): readonly string[] {
+  const { store, peers, exclusiveName, outageMs = 60_000, aloneMs = 0 } = options
+  if ((store === undefined) === (peers === undefined))
+    return ['joinCluster needs either store or peers']
+  const onStore = exclusiveName === true ? (['name'] as const) : []
+  const needed = peers === undefined ? onStore : (['name', 'peerToken'] as const)
+  const useless =
+    peers === undefined
+      ? (['dataDir'] as const)
+      : (['outageMs', 'aloneMs', 'exclusiveName'] as const)
+  return [
+    ...needed.filter((key) => options[key] === undefined).map((key) => `${key} is missing`),
+    ...useless
+      .filter((key) => options[key] !== undefined)
+      .map((key) => `${key}: leave it out with ${peers ? 'peers' : 'a store'}`),
+    ...(peers !== undefined && options.listen?.port === undefined
+      ? ['listen.port is missing']
+      : []),
+    ...(aloneMs > outageMs ? [`aloneMs must not exceed outageMs, which is ${outageMs}`] : []),
+  ]
+}

@@ -1,0 +1,184 @@
+/** One start of a member: the membership machine on a real clock, with WebSockets to the others. */
+import { randomBytes } from 'node:crypto'
+import {
+  createClockGuard,
+  createPeerDirectory,
+  createSystemClock,
+  type Driver,
+  drive,
+  foundingTime,
+  PEER_LIMITS,
+  type PeerDirectory,
+} from '@holdfast/driver'
+import {
+  createMembership,
+  type Membership,
+  type MembershipInput,
+  type MembershipOutput,
+  TIMINGS,
+  type View,
+} from '@holdfast/membership'
+import { createRandom } from '@holdfast/primitives'
+import { isWildcard } from '@holdfast/store/register'
+import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
+import { delay } from '@holdfast/transport/timers'
+import { isLoopback, webSocketTransport } from '@holdfast/transport-ws'
+import type { Backing } from './backing.ts'
+import type { JoinOptions } from './options.ts'
+import { clusterView } from './view.ts'
+
+export type StartOptions = JoinOptions & { readonly name: string; readonly cluster: string }
+
+export interface StartEnd {
+  readonly why: 'left' | 'evicted' | 'halted' | 'closed'
+  readonly reason: string
+}
+
+export async function beginStart(options: StartOptions, backing: Backing): Promise<Start> {
+  const { cluster, name: node, listen = {}, peerToken, tls } = options
+  const { host, secret } = backing
+  const identity: PeerIdentity = {
+    cluster,
+    node,
+    incarnation: randomBytes(8).toString('hex'),
+    role: 'peer',
+  }
+  const transport = webSocketTransport({
+    identity,
+    listen: { host: listen.host ?? host, port: listen.port ?? 0 },
+    tokens: {
+      get peer(): string {
+        return peerToken ?? secret?.() ?? ''
+      },
+    },
+    ...(tls && { tls }),
+    ...(secret && !isLoopback(host) && { sharedKey: secret }),
+  })
+  const url = new URL(await transport.listen())
+  if (isWildcard(listen.host ?? '')) url.hostname = host.includes(':') ? `[${host}]` : host
+  return new Start(options, backing, transport, options.advertise ?? url.origin)
+}
+
+export class Start {
+  readonly #options: StartOptions
+  readonly #backing: Backing
+  readonly #transport: Transport
+  readonly #clock = createSystemClock()
+  readonly #guard = createClockGuard(this.#clock)
+  readonly #machine: Membership
+  readonly #peers: PeerDirectory
+  readonly #driver: Driver<MembershipInput>
+  readonly #over = Promise.withResolvers<StartEnd>()
+  /** The view that the program has heard of last. */
+  #view: View | undefined
+  #isOver = false
+
+  constructor(options: StartOptions, backing: Backing, transport: Transport, address: string) {
+    const { cluster, node, incarnation } = transport.local
+    const clock = this.#clock
+    this.#options = options
+    this.#backing = backing
+    this.#transport = transport
+    this.#machine = createMembership({
+      ...backing.options(),
+      cluster,
+      self: { node, incarnation, address, votes: backing.votes },
+      founded: foundingTime(),
+      random: createRandom(randomBytes(16).toString('hex')),
+      ...(options.timing && { timing: TIMINGS[options.timing] }),
+    })
+    this.#peers = createPeerDirectory({
+      transport,
+      clock,
+      codec: createPacketCodec(),
+      // These limits suit a cluster that is far away, until a view tells its timing.
+      limits: { silenceMs: 2 * TIMINGS.wan.heartbeatMs, dialMs: TIMINGS.wan.suspectMs / 2 },
+      onUp: (peer) => this.#driver.push({ kind: 'reached', node: peer.node }),
+      onPacket: (peer, { datagrams }) => {
+        const from = { node: peer.node, incarnation: peer.incarnation }
+        for (const message of datagrams) this.#driver.push({ kind: 'received', from, message })
+      },
+    })
+    this.#driver = drive<MembershipInput, MembershipOutput>({
+      machine: this.#machine,
+      clock,
+      execute: (outputs) => {
+        for (const output of outputs) this.#carryOut(output)
+      },
+      clockJumped: () => ({ kind: 'clock-jumped' }),
+    })
+    transport.onChannel((channel) => this.#peers.accept(channel))
+  }
+
+  /** Resolves when this start has ended, and its port is free. */
+  get ended(): Promise<StartEnd> {
+    return this.#over.promise
+  }
+
+  mayContinue(): boolean {
+    // After a suspend the program may run before the driver has noticed it.
+    if (this.#guard.check() !== undefined) {
+      this.#machine.handle({ kind: 'clock-jumped' }, this.#clock.now())
+      this.#driver.push({ kind: 'tick' })
+    }
+    return !this.#isOver && this.#machine.mayContinue(this.#clock.now())
+  }
+
+  leave(): void {
+    this.#driver.push({ kind: 'leave' })
+    this.#driver.push({ kind: 'handed-over' })
+  }
+
+  #carryOut(output: MembershipOutput): void {
+    void this.#backing.serve(output)?.then((answer) => this.#driver.push(answer))
+    switch (output.kind) {
+      case 'send':
+        this.#peers.send(output.to, { datagrams: [output.message] })
+        break
+      case 'installed':
+        this.#onInstalled(output.view)
+        break
+      case 'activated':
+        if (!this.#isOver) this.#options.onView(clusterView(this.#view, true))
+        break
+      case 'observed':
+        this.#options.onEvent?.(output.fact)
+        break
+      case 'left':
+        this.end({ why: 'left', reason: 'it has left' })
+        break
+      case 'evicted':
+      case 'halted':
+        this.end({ why: output.kind, reason: output.reason })
+        break
+      default:
+        return
+    }
+  }
+
+  #onInstalled(view: View): void {
+    const { heartbeatMs, suspectMs } = view.timing
+    this.#peers.adjust({
+      silenceMs: Math.max(PEER_LIMITS.silenceMs, 2 * heartbeatMs),
+      dialMs: Math.max(PEER_LIMITS.dialMs, suspectMs / 2),
+    })
+    this.#view = view
+    if (!this.#isOver) this.#options.onView(clusterView(view, false))
+  }
+
+  /** Idempotent. */
+  end(end: StartEnd): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#driver.stop()
+    void this.#closeAll().then(() => this.#over.resolve(end))
+    if (this.#view !== undefined) this.#options.onView(clusterView(undefined, false))
+  }
+
+  async #closeAll(): Promise<void> {
+    // The last messages of this turn must leave first.
+    await delay(1)
+    this.#peers.close()
+    await this.#transport.close()
+  }
+}

@@ -1,0 +1,35 @@
+import { hash } from 'node:crypto'
+import type { View } from '@holdfast/membership'
+
+/** A process in a view. */
+export interface ClusterMember {
+  readonly name: string
+  /** The address at which the members reach it. */
+  readonly address: string
+}
+
+/** A list of members on which all of them agree. */
+export interface ClusterView {
+  /** Rises with each view, even over the loss of all members. Give it to the systems that you write to, as a fence. */
+  readonly era: number
+  /** Sorted by name. Empty when this process is no member any more. */
+  readonly members: readonly ClusterMember[]
+  /** True when each member has had this view, and all others have stopped. Only then take over work. */
+  readonly isActive: boolean
+  /** The name of the member that a key belongs to. Only the keys of a member that comes or goes change their owner. */
+  ownerOf(key: string | number): string | undefined
+}
+
+export function clusterView(view: View | undefined, isActive: boolean): ClusterView {
+  const members = (view?.members ?? []).map(({ node, address }) => ({ name: node, address }))
+  return {
+    era: view === undefined ? 0 : view.founded + view.epoch,
+    members,
+    isActive,
+    ownerOf(key) {
+      // Rendezvous hashing: the highest score wins.
+      const scores = members.map(({ name }) => ({ name, score: hash('sha256', `${name} ${key}`) }))
+      return scores.sort((a, b) => (a.score < b.score ? 1 : -1))[0]?.name
+    },
+  }
+}

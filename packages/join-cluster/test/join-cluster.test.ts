@@ -1,0 +1,102 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { joinCluster } from '@holdfast/join-cluster'
+import { sqlite } from '@holdfast/store-sqlite'
+import getPort from 'get-port'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { shareWork } from '../examples/shards.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-join-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** How the hash splits 64 shards among `worker-0`, `worker-1` and `worker-2`. */
+const SPLIT = [18, 25, 21]
+
+/** Workers, and the worker that each shard was with last. */
+function crew() {
+  const owners = new Map<number, string>()
+  const moves: string[] = []
+  const shardsOf = (name: string) =>
+    [...owners.keys()].filter((shard) => owners.get(shard) === name)
+  const start = async (options) => {
+    const member = await shareWork({ quickStart: true, ...options }, (shard) => {
+      if (owners.get(shard) !== member.name) moves.push(`${owners.get(shard)}>${member.name}`)
+      owners.set(shard, member.name)
+    })
+    onTestFinished(() => member.close())
+    return member
+  }
+  return { moves, shardsOf, start }
+}
+
+test('survivors go on with their own shards, and take those of a dead member when it has stopped', async () => {
+  const { moves, shardsOf, start } = crew()
+  const store = sqlite(join(folder, 'shards.db'))
+  const names = ['worker-0', 'worker-1', 'worker-2']
+  const members = await Promise.all(names.map((name) => start({ store, name })))
+  await expect.poll(() => names.map((name) => shardsOf(name).length)).toEqual(SPLIT)
+  moves.length = 0
+  await members[2].close()
+  await expect.poll(() => shardsOf('worker-2')).toEqual([])
+  expect([...new Set(moves)].sort()).toEqual(['worker-2>worker-0', 'worker-2>worker-1'])
+  await members[1].leave()
+  await expect.poll(() => shardsOf('worker-0')).toHaveLength(64)
+  expect(await members[1].stopped).toMatchObject({ why: 'left' })
+})
+
+test('a member may continue in a view that waits for a dead one, and the last view is empty', async () => {
+  const store = sqlite(join(folder, 'views.db'))
+  const seen: string[] = []
+  const eras: number[] = []
+  await using first = await joinCluster({
+    store,
+    quickStart: true,
+    onView({ members, isActive, era }) {
+      seen.push(`${members.length} ${isActive ? 'active' : 'waits'} ${first.mayContinue()}`)
+      eras.push(era)
+    },
+  })
+  await expect.poll(() => seen).toContain('1 active true')
+  await using second = await joinCluster({ store, onView: () => undefined })
+  await expect.poll(() => second.mayContinue() && seen.at(-1)).toBe('2 active true')
+  await second.close()
+  await expect.poll(() => seen.slice(-2)).toEqual(['1 waits true', '1 active true'])
+  expect(eras).toEqual(eras.toSorted((a, b) => a - b))
+  await first.leave()
+  expect(seen.at(-1)).toBe('0 waits false')
+})
+
+test('voters share the work without a store', async () => {
+  const { shardsOf, start } = crew()
+  const ports = [await getPort(), await getPort(), await getPort()]
+  const peers = ports.map((port, at) => ({
+    node: `worker-${at}`,
+    address: `ws://127.0.0.1:${port}`,
+  }))
+  const members = await Promise.all(
+    peers.map(({ node: name }, at) =>
+      start({
+        name,
+        peers,
+        listen: { port: ports[at] },
+        peerToken: 'the-token-of-this-test',
+        dataDir: join(folder, name),
+      }),
+    ),
+  )
+  await expect.poll(() => peers.map(({ node }) => shardsOf(node).length)).toEqual(SPLIT)
+  await members[0].leave()
+  await expect.poll(() => shardsOf('worker-0')).toEqual([])
+})
+
+test.each([
+  [{}, 'either store or peers'],
+  [{ peers: [] }, 'name is missing; peerToken is missing; listen.port is missing'],
+  [{ store: 'postgres://ann:secret@db' }, /^(?!.*secret).*a store such as/],
+  [{ store: sqlite('unused'), exclusiveName: true }, 'name is missing'],
+  [{ store: sqlite('unused'), outageMs: 5 }, 'outageMs'],
+  [{ store: sqlite('unused'), onview: 1 }, 'onView'],
+])('wrong options get a sentence: %#', async (options, sentence) => {
+  await expect(joinCluster({ onView: () => undefined, ...options })).rejects.toThrow(sentence)
+})

@@ -41,4 +41,16 @@ export const faultNames = [
   'client-suspend',
 ] as const
 
-export type FaultName = (typeof faultNames)[number]
+/** The faults that only worlds with a store have. */
+export const storeFaultNames = [
+  'store-outage',
+  'store-cut',
+  'store-and-peers-cut',
+  'store-late',
+  'store-loses-answers',
+  'store-repeats',
+  'store-reads-old',
+  'store-fails-over',
+] as const
+
+export type FaultName = (typeof faultNames)[number] | (typeof storeFaultNames)[number]

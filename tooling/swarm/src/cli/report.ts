@@ -1,4 +1,4 @@
-import { faultNames } from '../base/fault-names.ts'
+import { faultNames, storeFaultNames } from '../base/fault-names.ts'
 import type { WorkCounts } from '../world/counts.ts'
 
 type Floors = Partial<Record<keyof WorkCounts, number>>
@@ -64,7 +64,9 @@ export function reportLines(
   }: { readonly realMs: number; readonly cpuMs: number; readonly programs: boolean },
 ): readonly string[] {
   const perSecond = (1_000 * seeds) / realMs
-  const kinds = faultNames.map((name) => `${name} ${counts.faults[name] ?? 0}`)
+  const kinds = [...faultNames, ...storeFaultNames].map(
+    (name) => `${name} ${counts.faults[name] ?? 0}`,
+  )
   // Only the swarm's own clients count their calls by kind.
   const kindsOfCalls = [
     `            ${counts.rangeGrants} of ranges, ${counts.childGrants} below others, ${counts.ownerGrants} of owners, ${counts.adoptions} adoptions of ${counts.orphans} orphans`,

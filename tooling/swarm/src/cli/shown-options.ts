@@ -11,6 +11,7 @@ export function showOptions(options: SwarmOptions): readonly string[] {
   return [
     `nodes      ${nodes.join('; ')}`,
     `genesis    ${options.genesis.map(({ node, votes }) => `${node}:${votes}`).join(' ')}, tie breaker ${options.tieBreaker ?? 'none'}`,
+    ...(options.store ? [`store      ${JSON.stringify(options.store).replace(/"/g, '')}`] : []),
     `timing     ${JSON.stringify(timing).replace(/"/g, '')}`,
     `path       ${JSON.stringify(path).replace(/"/g, '')}, codec ${options.codec}, mixed releases ${options.mixed}`,
     `disk       ${JSON.stringify(options.disk).replace(/"/g, '')}, timers late ${options.timerLateMs} ms`,

@@ -11,6 +11,8 @@ import { drawPath, drawTiming } from './draw-timing.ts'
 
 /** One of this many worlds runs a hand-written script. */
 const SCHEDULED_ONE_IN = 5
+/** Seeds with this last digit play a world with a store. */
+const ON_STORE = 8
 
 export interface ForcedOptions {
   /** Runs this script instead of the one that the seed chooses. */
@@ -71,6 +73,7 @@ function drawTokens(random: Random): Pick<SwarmOptions, 'tokensPerView' | 'found
 
 /** The scripts take turns, so that a short run plays each of them. */
 function scheduleOf(seed: number): string | undefined {
+  if (seed % 10 === ON_STORE) return 'store-faults'
   if (seed % SCHEDULED_ONE_IN !== 0) return undefined
   return schedules[(seed / SCHEDULED_ONE_IN) % schedules.length]?.name
 }

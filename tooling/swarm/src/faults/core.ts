@@ -24,8 +24,14 @@ export function chooseCore(world: World): Core {
   const { options } = world
   const nodes = world.nodes.filter(({ starts }) => starts > 0)
   const all: Core = { nodes, isAll: true }
-  if (mayChangeElectorate(world)) return all
   const random = world.simulation.random('core')
+  if (options.store !== undefined) {
+    // With a store, any node may be the last one.
+    const last = random.pick(nodes)
+    const few = nodes.filter((node) => node === last || random.chance(2, 3))
+    return { nodes: few, isAll: few.length === nodes.length }
+  }
+  if (mayChangeElectorate(world)) return all
   const first = { voters: options.genesis, tieBreaker: options.tieBreaker }
   const electorates = [first, ...knownViews(world)]
   const left = new Set(nodes.map(({ name }) => name))
@@ -76,6 +82,7 @@ export function breakTheRest(world: World, core: Core): () => void {
   const connected = [...core.nodes, ...(sick === undefined ? [] : [sick])]
   const connect = world.simulation.network.install(cutBetween(namesOf(connected), namesOf(lost)))
   const answer = sick === undefined ? undefined : hangDisk(world, sick)
+  const reconnectStore = world.store.cut(namesOf(lost))
   for (const node of rest) world.abandoned.add(node.name)
   for (const node of lost) if (random.chance(1, 2)) node.crash()
   for (const node of core.nodes) node.start()
@@ -84,6 +91,7 @@ export function breakTheRest(world: World, core: Core): () => void {
     world.abandoned.clear()
     answer?.()
     connect()
+    reconnectStore()
   }
 }
 

@@ -35,8 +35,10 @@ import {
   slowDisk,
   suspend,
 } from './process-faults.ts'
+import { storeFaults } from './store-faults.ts'
 
 export const faults: Readonly<Record<FaultName, Fault>> = {
+  ...storeFaults,
   crash,
   'crash-mid-turn': crashMidTurn,
   'crash-all': crashAll,

@@ -8,9 +8,11 @@ import { membershipPlants } from './membership-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
 import { restartPlants } from './restart-plants.ts'
+import { storePlants } from './store-plants.ts'
 
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
+  store: storePlants,
   locks: lockPlants,
   recovery: recoveryPlants,
   calls: callPlants,

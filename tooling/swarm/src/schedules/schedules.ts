@@ -55,6 +55,8 @@ import { shrinksQuickly } from './shrinks-quickly.ts'
 import { skippedView } from './skipped-view.ts'
 import { sleepyClients } from './sleepy-clients.ts'
 import { someForgetful } from './some-forgetful.ts'
+import { storeRaces } from './store-races.ts'
+import { recordGoesBack, storeAway, storeFaultsDrawn, storeForgets } from './store-worlds.ts'
 import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
@@ -123,6 +125,11 @@ export const schedules: readonly Schedule[] = [
   lastingBackups,
   estatesComeLate,
   orphansRevoked,
+  storeFaultsDrawn,
+  storeAway,
+  recordGoesBack,
+  storeForgets,
+  ...storeRaces,
 ]
 
 export function findSchedule(name: string): Schedule {

@@ -5,7 +5,7 @@ import { defined, type Instant, type NodeName, type Random } from '@holdfast/pri
 import type { Effect, NodeStart, Program } from '@holdfast/simulator'
 import type { Addresses } from '../base/addresses.ts'
 import { asNextRelease } from '../base/next-release.ts'
-import type { SwarmOptions } from './options.ts'
+import type { StoreSetup, SwarmOptions } from './options.ts'
 import { type Carried, createPacketPath, type PacketPath } from './packet-path.ts'
 
 /**
@@ -39,6 +39,7 @@ export function createNodeProgram(
             options.joinsLater && isFounded && viewIn(record) === undefined ? [] : options.genesis,
           inMemory,
           timing,
+          ...(options.store && onStore(options.store, random)),
         }),
         timeOfDay: sinceBeginning(options, start),
         limits: limitsOf(options, random),
@@ -67,6 +68,15 @@ export function createNodeProgram(
     stored: (write) => ({ kind: 'stored', write }),
     storeFailed: (write, reason) => ({ kind: 'store-failed', write, reason }),
   }
+}
+
+function onStore(
+  { outageMs, aloneMs, exclusiveName, outagesDiffer }: StoreSetup,
+  random: Random,
+): Pick<MembershipOptions, 'store' | 'seeds' | 'inMemory'> & { readonly listenMs: undefined } {
+  const factor = outagesDiffer ? random.fork('outage').pick([0.5, 1]) : 1
+  const store = { outageMs: Math.max(aloneMs, factor * outageMs), aloneMs, exclusiveName }
+  return { store, seeds: [], inMemory: true, listenMs: undefined }
 }
 
 /** Nodes do not agree on the session lease, so no promise may depend on equal leases. */

@@ -43,7 +43,19 @@ export interface ClientOptions {
   readonly place: number
 }
 
+export interface StoreSetup {
+  readonly outageMs: Millis
+  readonly aloneMs: Millis
+  readonly exclusiveName: boolean
+  /** The longest way to the store, and the longest way back. */
+  readonly latencyMs: Millis
+  /** True when each start of a node has an outage time of its own: half or all of `outageMs`. */
+  readonly outagesDiffer: boolean
+}
+
 export interface SwarmOptions {
+  /** Present when a store decides the views. No node has a vote or a record then. */
+  readonly store?: StoreSetup
   readonly seed: number
   readonly nodes: readonly NodeSetup[]
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]

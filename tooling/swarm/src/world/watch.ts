@@ -1,6 +1,6 @@
 /** Turns the events of a world into facts, and gives them to the checkers. */
 
-import type { View } from '@holdfast/membership'
+import type { RegisterRequest, View } from '@holdfast/membership'
 import type { NodeInput, NodeMachine, NodeOutput } from '@holdfast/node/machine'
 import type { Epoch, Incarnation, Instant } from '@holdfast/primitives'
 import type { LockCall, SessionCall } from '@holdfast/session'
@@ -42,6 +42,7 @@ export interface WatchSetup {
   readonly onSession: (node: WorldNode, output: Extract<NodeOutput, { kind: 'session' }>) => void
   /** Called when a node asks the external fence about a failed node. */
   readonly onFence: (node: WorldNode, ghost: Extract<NodeOutput, { kind: 'fence' }>) => void
+  readonly onRequest: (node: WorldNode, request: RegisterRequest) => void
   readonly onEnd: (node: WorldNode, why: 'crash' | 'stop') => void
 }
 
@@ -84,10 +85,10 @@ export function createWatch(setup: WatchSetup): Watch {
         if (output.kind === 'session') {
           const { session, event } = output
           const fact = { at: now(), process: processOf(node), session, event }
-          tell.onEvent(fact)
-          onlooker.onEvent(fact)
+          for (const hearer of [tell, onlooker]) hearer.onEvent(fact)
           setup.onSession(node, output)
         } else if (output.kind === 'fence') setup.onFence(node, output)
+        else if (output.kind === 'register-request') setup.onRequest(node, output)
         else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)
       },
       onHandled(node, input) {

@@ -17,6 +17,7 @@ import { createNodeProgram } from './node-program.ts'
 import type { ClientOptions, SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
+import { SimStore } from './sim-store.ts'
 import { createWatch, type Watch } from './watch.ts'
 
 /** A client together with its behaviour. */
@@ -42,6 +43,7 @@ export class World {
   readonly simulation: Simulation<NodeInput, NodeOutput, Carried, NodeMachine>
   readonly workingClients: readonly WorkingClient[]
   readonly counts = createCounts()
+  readonly store: SimStore
   readonly addresses = new Addresses()
   /** Nodes that are not started again, and to which no client connects. */
   readonly abandoned = new Set<NodeName>()
@@ -76,6 +78,7 @@ export class World {
       onSession: (node, { session, event }) =>
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
       onFence: (node, ghost) => pressSwitch(this, this.#chance, node, ghost),
+      onRequest: (node, request) => this.store.serve(node, request),
       onEnd: (node, why) => this.#onNodeEnd(node, why),
     })
     this.simulation = createSimulation({
@@ -92,6 +95,7 @@ export class World {
       traceEntriesMax,
     })
     this.simulation.network.setDefaultPath(options.path)
+    this.store = new SimStore(this.simulation, options.store?.latencyMs ?? 0)
     this.#chance = this.simulation.random('world')
     this.workingClients = options.clients.map((client) => this.#settleIn(client))
   }

@@ -1,0 +1,58 @@
+/** Faults of the store, and of the ways to it. All of them keep the contract of a store. */
+import type { Millis, NodeName, Random } from '@holdfast/primitives'
+import { cutBetween, drawWithin } from '@holdfast/simulator'
+import type { storeFaultNames } from '../base/fault-names.ts'
+import type { World } from '../world/world.ts'
+import type { Fault } from './fault.ts'
+
+function everybody(world: World): readonly NodeName[] {
+  return world.nodes.map(({ name }) => name)
+}
+
+function some(world: World, random: Random): readonly NodeName[] {
+  const thirds = random.pick([1, 2])
+  return everybody(world).filter(() => random.chance(thirds, 3))
+}
+
+/** From a part of the time that a request may take to several outage times. */
+function drawSpan({ options }: World, random: Random): Millis {
+  return (options.store?.aloneMs ?? 0) * random.pick([0.1, 0.3, 1, 4])
+}
+
+export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Fault>> = {
+  'store-outage': (world, random) =>
+    world.store.cut(everybody(world), random.pick(['loudly', 'silently'] as const)),
+  'store-cut': (world, random) =>
+    world.store.cut(some(world, random), random.pick(['loudly', 'silently'] as const)),
+  'store-and-peers-cut'(world, random) {
+    const group = some(world, random)
+    const rest = everybody(world).filter((name) => !group.includes(name))
+    const undo = [world.store.cut(group), world.simulation.network.install(cutBetween(group, rest))]
+    return () => {
+      for (const one of undo) one()
+      world.reconnectPeers()
+    }
+  },
+  'store-late'(world, random) {
+    const spanMs = drawSpan(world, random)
+    return world.store.install(() => {
+      const ms = drawWithin(random, spanMs)
+      return random.pick([undefined, { lateMs: ms }, { answerLateMs: ms }])
+    })
+  },
+  'store-loses-answers': (world, random) =>
+    world.store.install(() => ({ losesAnswer: random.chance(1, 2) })),
+  'store-repeats'(world, random) {
+    const spanMs = drawSpan(world, random)
+    return world.store.install(() => ({ repeatMs: drawWithin(random, spanMs) }))
+  },
+  'store-reads-old'(world, random) {
+    const spanMs = drawSpan(world, random)
+    return world.store.install(() => ({ staleMs: drawWithin(random, spanMs) }))
+  },
+  // Writes that were visible and not acknowledged vanish when the standby is promoted.
+  'store-fails-over'(world, random) {
+    const end = world.store.loseStandby()
+    return end && ((): void => end(random.chance(2, 3)))
+  },
+}

@@ -1,0 +1,124 @@
+/** The store of a world: one record with an atomic swap. Everything else about it may go wrong. */
+import type { RegisterRequest, SharedRecord } from '@holdfast/membership'
+import type { Instant, Millis, NodeName, Random } from '@holdfast/primitives'
+import { drawWithin } from '@holdfast/simulator'
+import type { WorldNode } from '../base/world-node.ts'
+
+/** What happens to one request. */
+export interface Fate {
+  /** The request is not carried out. The node hears an error, or nothing. */
+  readonly fails?: 'loudly' | 'silently'
+  /** The request is carried out so much later. */
+  readonly lateMs?: Millis
+  /** The answer comes so much later. */
+  readonly answerLateMs?: Millis
+  /** The request is carried out, and the node hears an error. */
+  readonly losesAnswer?: boolean
+  /** A proxy sends the request a second time, so much later. */
+  readonly repeatMs?: Millis
+  /** A swap changes nothing, as on a server that a failover has left behind. */
+  readonly isRefused?: boolean
+  /** A read returns the record of so long ago. */
+  readonly staleMs?: Millis
+}
+
+export type StoreRule = (node: NodeName, request: RegisterRequest) => Fate | undefined
+
+interface Time {
+  readonly now: Instant
+  after(delay: Millis, action: () => void): void
+  random(label: string): Random
+}
+
+type Value = SharedRecord | undefined
+
+export class SimStore {
+  readonly #time: Time
+  readonly #random: Random
+  readonly #latencyMs: Millis
+  readonly #rules = new Set<StoreRule>()
+  readonly #history: { readonly at: Instant; readonly record: Value }[] = []
+  /** Present while the standby is away: the last record that it has. Writes are visible then, and not acknowledged. */
+  #standby: { readonly record: Value } | undefined
+
+  constructor(time: Time, latencyMs: Millis) {
+    this.#time = time
+    this.#random = time.random('store')
+    this.#latencyMs = latencyMs
+  }
+
+  get record(): Value {
+    return this.#history.at(-1)?.record
+  }
+
+  /** Replaces the record, as an operator does who deletes it or restores a backup. */
+  put(record: Value): void {
+    this.#history.push({ at: this.#time.now, record })
+  }
+
+  /** Returns a function that removes the rule. */
+  install(rule: StoreRule): () => void {
+    this.#rules.add(rule)
+    return () => void this.#rules.delete(rule)
+  }
+
+  cut(nodes: readonly NodeName[], fails: Fate['fails'] = 'silently'): () => void {
+    return this.install((node) => (nodes.includes(node) ? { fails } : undefined))
+  }
+
+  /** Returns a function that brings the standby back, or promotes it. `undefined` when the standby is away already. */
+  loseStandby(): ((isPromoted: boolean) => void) | undefined {
+    if (this.#standby !== undefined) return undefined
+    const { record } = this
+    this.#standby = { record }
+    return (isPromoted) => {
+      this.#standby = undefined
+      if (isPromoted) this.put(record)
+    }
+  }
+
+  serve(node: WorldNode, request: RegisterRequest): void {
+    const { incarnation } = node
+    const fate: Fate = Object.assign(
+      {},
+      ...[...this.#rules].map((rule) => rule(node.name, request)),
+    )
+    const answer = (outcome: Outcome): void =>
+      this.#travel(fate.answerLateMs, () => {
+        if (node.incarnation !== incarnation) return
+        node.give({ kind: 'register-answer', request: request.request, ...outcome })
+      })
+    if (fate.fails === 'loudly') answer(UNKNOWN)
+    if (fate.fails !== undefined) return
+    if (fate.repeatMs !== undefined)
+      this.#travel(fate.repeatMs, () => this.#carryOut(request, fate))
+    this.#travel(fate.lateMs, () => {
+      const outcome = this.#carryOut(request, fate)
+      if (outcome !== undefined) answer(fate.losesAnswer === true ? UNKNOWN : outcome)
+    })
+  }
+
+  #travel(lateMs: Millis | undefined, action: () => void): void {
+    this.#time.after((lateMs ?? 0) + drawWithin(this.#random, this.#latencyMs), action)
+  }
+
+  #carryOut(
+    { swap }: RegisterRequest,
+    { staleMs = 0, isRefused = false }: Fate,
+  ): Outcome | undefined {
+    if (swap === undefined || isRefused || swap.expected !== this.record?.stamp) {
+      const seen = this.#history.findLast(({ at }) => at <= this.#time.now - staleMs)
+      return { outcome: 'found', record: seen?.record }
+    }
+    // A real store keeps text.
+    this.put(JSON.parse(JSON.stringify(swap.next)))
+    return this.#standby === undefined ? { outcome: 'swapped' } : undefined
+  }
+}
+
+type Outcome =
+  | { readonly outcome: 'swapped' }
+  | { readonly outcome: 'found'; readonly record: Value }
+  | typeof UNKNOWN
+
+const UNKNOWN = { outcome: 'unknown', reason: 'the connection has ended' } as const

@@ -11,6 +11,7 @@ import { memoryRows } from './memory.ts'
 import { remoteRows } from './remote.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
+import { storeRows } from './store.ts'
 import { turnRows } from './turns.ts'
 
 /** What Holdfast must reach, in the order of the table. */
@@ -22,6 +23,7 @@ export const rows: readonly Row[] = [
   ...backedUpRows,
   ...coldRows,
   ...remoteRows,
+  ...storeRows,
   ...contendedRows,
   ...memoryRows,
   ...scaleRows,

@@ -11,6 +11,7 @@ export type SideName =
   | 'node'
   | 'daemon'
   | 'master'
+  | 'far-on-store'
   | 'owner'
   | 'console'
   | 'crowd'

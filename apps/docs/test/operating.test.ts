@@ -166,6 +166,21 @@ test('the pods of Kubernetes shake hands with the certificate that the manifest 
   }
 })
 
+test('the Deployment on a store has no volume, and its node takes its settings', () => {
+  const text = read('examples/deploy/kubernetes-store.yaml')
+  expect(text).not.toMatch(/volume/i)
+  const [{ env }] = parse(text).spec.template.spec.initContainers
+  const environment = {
+    ...Object.fromEntries(env.map(({ name, value = '10.0.0.9' }) => [name, value])),
+    HOLDFAST_STORE: 'postgres://shop@db/shop',
+    HOLDFAST_CLIENT_TOKEN: tokens.HOLDFAST_CLIENT_TOKEN,
+  }
+  expect(readConfiguration({ flags: {}, environment })).toMatchObject({
+    ok: true,
+    settings: { host: '10.0.0.9', port: 7_400 },
+  })
+})
+
 test.each(['n1', 'n2', 'n3'])('%s takes the settings that Compose gives it', (name) => {
   const { services } = parse(read('examples/deploy/compose.yaml'), { merge: true })
   const environment = { ...services[name].environment, ...tokens }

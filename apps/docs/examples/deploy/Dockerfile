@@ -3,6 +3,8 @@
 FROM node:24-slim
 COPY holdfast.tgz /opt/
 RUN npm install --global --offline /opt/holdfast.tgz
+# Only a node with a store in PostgreSQL needs this driver.
+RUN npm install --global pg@8
 RUN install --directory --owner node --group node /var/lib/holdfast
 ENV HOLDFAST_DATA_DIR=/var/lib/holdfast HOLDFAST_LOG=json
 USER node

@@ -3,6 +3,7 @@ import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import type { Column } from '../io/fit-table.ts'
 import {
   writeBriefly,
+  writeLabel,
   writeModes,
   writeProgram,
   writeQueue,
@@ -39,6 +40,7 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
     turn: 3,
     widthMin: 12,
   },
+  { heading: 'LABEL', cell: writeLabel, turn: 2.5, widthMin: 12 },
   { heading: 'TOKEN', cell: ({ token }) => String(token ?? ''), isExtra: true },
   { heading: 'OWNER', cell: ({ owner = '' }) => writeBytes(Buffer.from(owner)), isExtra: true },
   { heading: 'PRIORITY', cell: ({ priority }) => String(priority ?? ''), isExtra: true },

@@ -1,7 +1,7 @@
 import type { Cluster, LockReport } from '@holdfast/client'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
-import { writeProgram, writeRanges } from '../io/lock-words.ts'
+import { writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
@@ -49,16 +49,21 @@ export function whoHas(lock: LockReport): string {
   // During a conversion the report has the time of the conversion.
   const since = queue === 'granted' ? ` for ${formatMillis(forMs)}` : ''
   const tokenWords = token === undefined ? '' : `, with token ${token}`
-  return `${whose(lock)}, in ${granted}${rangeOf(lock)}${since}${tokenWords}, as ${idOf(lock)}`
+  return `${whose(lock)}, in ${granted}${rangeOf(lock)}${since}${tokenWords}, as ${nameOf(lock)}`
 }
 
 /** Describes a program that waits, as `whoHas` does a holder. */
 export function whoWants(lock: LockReport): string {
   const { wanted, forMs } = lock
-  return `${whose(lock)}, in ${wanted}${rangeOf(lock)} for ${formatMillis(forMs)}, as ${idOf(lock)}`
+  return `${whose(lock)}, in ${wanted}${rangeOf(lock)} for ${formatMillis(forMs)}, as ${nameOf(lock)}`
 }
 
-function rangeOf(lock: LockReport): string {
+function nameOf(lock: LockReport): string {
+  return lock.label === undefined ? idOf(lock) : `${idOf(lock)} "${writeLabel(lock)}"`
+}
+
+/** ` (0-99)`, or nothing for the whole resource. */
+export function rangeOf(lock: LockReport): string {
   const ranges = writeRanges(lock)
   return ranges === '' ? '' : ` (${ranges})`
 }

@@ -9,7 +9,7 @@ import { findLocks } from './find-locks.ts'
 import { findSessions, sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
-import { whoHas, whose, whoWants } from './show.ts'
+import { rangeOf, whoHas, whose, whoWants } from './show.ts'
 
 /** A step of the explanation: a lock that blocks the last one, and the lock that its session waits for. */
 interface Step {
@@ -156,7 +156,7 @@ function waitWords(holder: LockReport, wait: LockReport): string {
   const isOwn = wait.node === holder.node && wait.session === holder.session
   const who = isOwn ? `${whose(holder)} waits itself,` : `Its command, ${whose(wait)}, waits`
   const name = writeResource(wait.resource)
-  return `  ${who} for ${wait.wanted} on ${name} (${formatMillis(wait.forMs)} so far).`
+  return `  ${who} for ${wait.wanted}${rangeOf(wait)} on ${name} (${formatMillis(wait.forMs)} so far).`
 }
 
 function endWords({ holder, isConnected, isHidden }: Step): readonly string[] {

@@ -27,10 +27,16 @@ function shellWord(word: string): string {
   return /^[\w./:@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
 
-/** The granted range and the wanted one; empty for the whole resource. */
+const LAST_UNIT = 2n ** 64n - 1n
+
+/** The granted range and the wanted one, as `--range` takes them; empty for the whole resource. */
 export function writeRanges({ range, wantedRange }: LockReport): string {
   const parts = [range, wantedRange].filter((part) => part !== undefined)
-  return parts.map(({ start, end }) => `${start}-${end}`).join('>')
+  return parts.map(({ start, end }) => `${start}-${end === LAST_UNIT ? 'max' : end}`).join('>')
+}
+
+export function writeLabel({ label = '' }: LockReport): string {
+  return visible(label)
 }
 
 /** `PR`, or `PR>EX` during a conversion. */

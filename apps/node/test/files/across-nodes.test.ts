@@ -23,6 +23,19 @@ test('a circle of waiters on three nodes ends with one deadlock error', async ()
   expect(errors.map(LockDeadlockError.is)).toEqual([true])
 })
 
+test('a circle through two files is found when each task has one owner', async () => {
+  const [a, b] = [await fileLocks(clusters[0]).open('a'), await fileLocks(clusters[1]).open('b')]
+  await Promise.all([a.lock(byte(0)), b.lock(byte(0))])
+  await expect(a.openAlso('a')).rejects.toThrow('this owner has files/a open already')
+  const lockBoth = async (file, other) => {
+    await using _ = file
+    await using second = await file.openAlso(other)
+    await second.lock(byte(0))
+  }
+  const ends = await Promise.allSettled([lockBoth(a, 'b'), lockBoth(b, 'a')])
+  expect(ends.flatMap(({ reason }) => reason ?? []).map(LockDeadlockError.is)).toEqual([true])
+})
+
 test('of two readers that both want to write, one gets a deadlock error and keeps its range', async () => {
   const [a, b] = await openAtEach('upgrade')
   const upgrade = async (file) => {

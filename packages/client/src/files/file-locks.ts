@@ -1,9 +1,9 @@
 import { isShape, option, worded } from '@holdfast/primitives'
 import { assertOptions } from '../base/check-options.ts'
-import { type Name, nameOf } from '../base/name.ts'
+import type { Name } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import { FileOwner } from './file-owner.ts'
 import type { OpenFile } from './open-file.ts'
+import { OwnedFile } from './owned-file.ts'
 
 /** The locks on a set of files. */
 export interface FileLocks {
@@ -40,11 +40,7 @@ export function fileLocks(cluster: Cluster, options: FileLocksOptions = {}): Fil
   return {
     async open(name, given = {}) {
       assertOptions(isOpenOptions, given, '`open`')
-      // A wrong name fails here, and not at the first lock.
-      nameOf(name)
-      // The program may change the bytes of an array later.
-      const own = typeof name === 'string' ? name : Uint8Array.from(name)
-      return new FileOwner({ cluster, space, name: own, label: given.label })
+      return new OwnedFile({ cluster, space, name, label: given.label })
     },
   }
 }

@@ -3,6 +3,7 @@
 /** The types of an open file. */
 import type { Program } from '@holdfast/session'
 import type { WaitOptions } from '../base/deadline.ts'
+import type { Name } from '../base/name.ts'
 import type { ByteRange, FileLockMode, LockedRange } from './byte-range.ts'
 
 /** A part of a file, and the mode in which the caller wants it. */
@@ -57,6 +58,11 @@ export interface OpenFile extends AsyncDisposable {
   unlock(range?: ByteRange): Promise<void>
   /** One lock of another owner that conflicts with the range, as `F_OFD_GETLK`. `undefined` when there is none. */
   test(options: FileLockOptions): Promise<FileLockConflict | undefined>
+  /**
+   * Opens another file for the same owner, so that the deadlock search finds circles through both files. Each is closed by
+   * itself. Rejects with `TypeError` for a file that this owner has open.
+   */
+  openAlso(name: Name): Promise<OpenFile>
   /** Ends the waiting calls and unlocks everything. Idempotent. */
   close(): Promise<void>
 }

@@ -9,7 +9,7 @@ import { type Check, type Draft, isShape, isWord } from '@holdfast/primitives'
 import { assertOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { deadline, type WaitOptions } from '../base/deadline.ts'
 import { LockDeniedError, textOfResource } from '../base/errors.ts'
-import { type Name, resourceOf } from '../base/name.ts'
+import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { eitherSignal, onAbort } from '../base/on-abort.ts'
 import { ContextAbortController } from '../base/tell-callback.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -53,9 +53,19 @@ export interface FileAddress {
   readonly label: string | undefined
 }
 
-export class FileOwner implements OpenFile {
-  readonly owner: string = `file-${randomBytes(12).toString('base64url')}`
+interface Owner {
+  readonly name: string
+  /** The names of its open files, as bytes. Two open files of one name and one owner would not exclude each other. */
+  readonly files: Set<string>
+}
+
+function newOwner(): Owner {
+  return { name: `file-${randomBytes(12).toString('base64url')}`, files: new Set() }
+}
+
+export class OwnedFile implements OpenFile {
   readonly #file: FileAddress
+  readonly #owner: Owner
   readonly #space: Lockspace
   readonly #loss = new ContextAbortController()
   /** Aborts at a loss and at `close`, with the error for all further calls. */
@@ -65,12 +75,24 @@ export class FileOwner implements OpenFile {
   #lastChange: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
-  constructor(file: FileAddress) {
-    this.#file = file
+  /** Throws `TypeError` for a wrong name. */
+  constructor(file: FileAddress, owner: Owner = newOwner()) {
+    const { name } = file
+    if (owner.files.has(nameOf(name))) {
+      throw new TypeError(`this owner has ${textOfResource(resourceOf(file))} open already`)
+    }
+    owner.files.add(nameOf(name))
+    this.#owner = owner
+    // The program may change the bytes of an array later.
+    this.#file = { ...file, name: typeof name === 'string' ? name : Uint8Array.from(name) }
     this.#space = file.cluster.lockspace(file.space)
     onAbort(this.#loss.signal, () => this.#end.abort(this.#loss.signal.reason))
     // Otherwise each call would add and remove a listener of Node.js.
     onAbort(this.#end.signal, () => undefined)
+  }
+
+  get owner(): string {
+    return this.#owner.name
   }
 
   get held(): readonly LockedRange[] {
@@ -122,9 +144,17 @@ export class FileOwner implements OpenFile {
     )
   }
 
+  async openAlso(name: Name): Promise<OpenFile> {
+    this.#assertUsable()
+    return new OwnedFile({ ...this.#file, name }, this.#owner)
+  }
+
   close(): Promise<void> {
     this.#end.abort(new FileClosedError(textOfResource(resourceOf(this.#file))))
-    this.#closing ??= this.#inTurn(() => this.#pieces.clear())
+    this.#closing ??= this.#inTurn(async () => {
+      await this.#pieces.clear()
+      this.#owner.files.delete(nameOf(this.#file.name))
+    })
     return this.#closing
   }
 

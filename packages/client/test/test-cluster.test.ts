@@ -144,11 +144,11 @@ describe('a time-out names what was in the way', () => {
   const whyNot = (options) => space.acquire('f', { ...options, timeoutMs: 1 }).catch(String)
 
   test('among many ranges, for each of two calls at once', async () => {
-    const starts = Array.from({ length: 600 }, (_, at) => 10 * at)
+    const starts = Array.from({ length: 1_500 }, (_, at) => 10 * at)
     await Promise.all(starts.map((start) => cluster.makeBusy('s', 'f', range(start, start + 4))))
-    expect(await Promise.all([whyNot(range(0, 0)), whyNot(range(5_990, 6_000))])).toEqual([
+    expect(await Promise.all([whyNot(range(0, 0)), whyNot(range(14_990, 15_000))])).toEqual([
       expect.stringMatching(/in the range 0-4 for [\d.]+ m?s$/),
-      expect.stringMatching(/in the range 5990-5994 for [\d.]+ m?s$/),
+      expect.stringMatching(/in the range 14990-14994 for [\d.]+ m?s$/),
     ])
   })
 

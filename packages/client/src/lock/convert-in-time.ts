@@ -36,7 +36,7 @@ export async function convertInTime(
     if ((await raceDeadline(endsAt, earlier, signal)) === undefined) return
     lock.assertHeld()
   }
-  const converting = lock.convert(mode, flags)
+  const converting = lock.convert(mode, flagsForNode(flags))
   const answer = await raceDeadline(endsAt, converting, signal)
   if (answer !== undefined) return answer
   void lock.cancel()
@@ -58,6 +58,12 @@ export async function convertInTime(
   void undoLateGrant(lock, outcome, canUndo ? from : undefined).then(end)
   if (canUndo) return
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
+}
+
+/** A call with `noQueue` has no wait for the node to end, and older nodes refuse its limit. The node judges a wrong one. */
+function flagsForNode(flags: ConvertFlags): ConvertFlags {
+  const { timeoutMs = 0, ...unlimited } = flags
+  return flags.noQueue === true && timeoutMs > 0 ? unlimited : flags
 }
 
 /** Returns the function that lets the conversions go on. */

@@ -124,6 +124,14 @@ test('programs of one cluster meet, also in a deadlock, and those of two cluster
   expect(other.canGrant).toBe(false)
 })
 
+test('a program may take thousands of locks at once, and its end frees them', async () => {
+  const other = await cluster.connect()
+  const names = Array.from({ length: 5_000 }, (_, at) => `name/${at}`)
+  await Promise.all(names.map((name) => other.lockspace('s').acquire(name)))
+  await other.close()
+  expect(await cluster.locks()).toEqual([])
+})
+
 test('a program that polls does not stop the timers of others', async () => {
   const busy = await cluster.makeBusy('s', 'a')
   setTimeout(() => busy.release(), 1)

@@ -108,13 +108,8 @@ export class TestNode {
   /** Runs the engine until it has nothing to do now. Its own deadlines, as for the deadlock search, are in real time. */
   #put(input: EngineInput): void {
     const engine = this.#engine
-    engine.handle(input, performance.now())
-    while ((engine.deadline() ?? Infinity) <= performance.now()) {
-      engine.handle({ kind: 'tick' }, performance.now())
-    }
-    for (const output of engine.drain()) {
-      if (output.kind === 'event') this.#tell(output.session, output.event)
-    }
+    this.#turn(input)
+    while ((engine.deadline() ?? Infinity) <= performance.now()) this.#turn({ kind: 'tick' })
     clearTimeout(this.#timer)
     const deadline = engine.deadline()
     if (deadline === undefined || this.#lines.size === 0) return
@@ -122,6 +117,14 @@ export class TestNode {
     this.#timer = setTimeout(() => this.#put({ kind: 'tick' }), inMs)
     // Only a waiting call can be in a deadlock, and the test awaits its end.
     if (![...this.#lines.values()].some(({ limits }) => limits.isWaiting)) this.#timer.unref()
+  }
+
+  /** The engine does one portion of long work for each `drain`. */
+  #turn(input: EngineInput): void {
+    this.#engine.handle(input, performance.now())
+    for (const output of this.#engine.drain()) {
+      if (output.kind === 'event') this.#tell(output.session, output.event)
+    }
   }
 
   /** No event may come during `send`. */

@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from '@holdfast/client'
 import { sqlite } from '@holdfast/store-sqlite'
 import { expect, onTestFinished, test } from 'vitest'
 import { readConfiguration } from '../src/daemon/settings.ts'
@@ -37,6 +39,28 @@ test('nodes with nothing but a store share locks, leave, and hand higher tokens 
   await Promise.all(nodes.map((node) => node.leave()))
   await using later = await (await start(store)).connect()
   expect((await later.lockspace('shop').acquire('order')).token).toBeGreaterThan(token)
+})
+
+test("the user's certificates serve the nodes, and clients with their token", async () => {
+  const pem = (name) =>
+    readFileSync(
+      new URL(`../../../packages/transport-ws/test/certificates/${name}.pem`, import.meta.url),
+      'utf8',
+    )
+  const options = {
+    tls: { cert: pem('n1-cert'), key: pem('n1-key'), ca: pem('authority') },
+    clientToken: 'a-token-for-the-clients',
+  }
+  const store = await newStore()
+  const [{ address }] = await Promise.all([start(store, options), start(store, options)])
+  await using cluster = await connect(address, {
+    token: options.clientToken,
+    tls: { ca: options.tls.ca },
+  })
+  const secure = { address: expect.stringMatching(/^wss:/) }
+  await expect
+    .poll(() => cluster.status())
+    .toMatchObject({ active: true, members: [secure, secure] })
 })
 
 test('after a total crash a node says whom it waits for, and how long', async () => {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNode, type Node } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import getPort from 'get-port'
-import { compare, compared, inMs, median } from '../measure/compare.ts'
+import { type Compared, compared, inMs, median, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { startSide } from '../sides/start-side.ts'
@@ -12,6 +12,8 @@ import { rate, thousands, unlocking } from './client.ts'
 
 const MANY = 128
 const ROUNDS = 5
+/** The target is narrow, so the two sides take many short turns. A busy moment of the machine then meets both. */
+const TURN_MS = 100
 const HEARTBEAT_MS = 500
 const QUICK = { listen: { port: 0 }, quickStart: true }
 
@@ -71,11 +73,15 @@ async function measureLocks(url: string, { forMs }: MeasureOptions): Promise<Fin
   await farVoter.hear()
   await using one = await onStore.connect()
   await using other = await voter.connect()
-  const { ours, theirs, ratio } = await compare(
-    rate(unlocking(one.lockspace('bench')), MANY),
-    rate(unlocking(other.lockspace('bench')), MANY),
-    forMs,
-  )
+  const withStore = rate(unlocking(one.lockspace('bench')), MANY)
+  const withVoters = rate(unlocking(other.lockspace('bench')), MANY)
+  await withStore(WARM_UP_MS)
+  await withVoters(WARM_UP_MS)
+  const turns: Compared[] = []
+  while (turns.length < forMs / TURN_MS) {
+    turns.push(compared(await withStore(TURN_MS), await withVoters(TURN_MS)))
+  }
+  const { ours, theirs, ratio } = medians(turns)
   return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
 }
 

@@ -160,6 +160,8 @@ describe('skipped where the store is not installed', () => {
         await service.goesOn()
       }
       service.expectNoHarm()
+      // At least half of the replicas were left after each kill, so nobody had to wait for the outage time.
+      expect(service.all('fact').filter(({ fact }) => fact.kind === 'awaits')).toEqual([])
       await service.running[0].stop('SIGKILL')
       service.add()
       service.add()

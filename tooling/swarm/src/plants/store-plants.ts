@@ -91,7 +91,7 @@ export const storePlants: readonly Bug[] = [
     find: 'const ghosts = next.ghosts.map(',
     replace: 'const ghosts = next.ghosts.filter(isFresh).map(',
     note: 'a view forgets the ghosts of the inactive view before it',
-    schedule: 'majority-cut-off',
+    schedule: 'minority-shrinks',
   },
   {
     name: 'base-taken-for-active',

@@ -76,6 +76,22 @@ const majorityCutOff = inRounds({
   },
 })
 
+/** Three of five are cut off together. While the other two wait for them, one of these leaves. */
+const minorityShrinks = inRounds({
+  name: 'minority-shrinks',
+  prepare: (options) => stagedOnStore(options, 5),
+  promises: 2 * OUTAGE,
+  round(stage, leader) {
+    const [leaves, ...most] = stage.others(leader) as [WorldNode, ...WorldNode[]]
+    cutOff(stage, ...most)
+    const { machine } = leaves
+    stage.when(
+      () => machine?.view?.members.length === 2,
+      () => leaves.give({ kind: 'leave' }),
+    )
+  },
+})
+
 /** One of two members hears nothing but support, which comes late. After its eviction its heartbeats may arrive again. */
 const halfCutOff = inRounds({
   name: 'half-cut-off',
@@ -215,6 +231,7 @@ const lateJoinOnStore: Schedule = {
 export const storeRaces: readonly Schedule[] = [
   memberUnseen,
   majorityCutOff,
+  minorityShrinks,
   halfCutOff,
   leaseFromBefore,
   evictedTwice,

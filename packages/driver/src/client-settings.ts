@@ -21,6 +21,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 
 /** Who hears of settings that count for nothing. */
 export interface SettingsListener {
+  /** Gets a sentence for people. */
   warn(sentence: string): void
   /** Gets all variables of the settings file, also the unknown ones. */
   onFile?(path: string, variables: Environment): void

@@ -7,16 +7,19 @@ import { offerIn } from './ticket.ts'
 
 /** The version of the other end. The reader and the writer of one connection share this object. */
 export class PeerVersion {
+  /** True once the other end has named version 2. */
   isNew = false
   /** True while the next pong has to name the version of this node. */
   #owesVersion = false
 
+  /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
     if (call.kind !== 'ticket' || offerIn(call.ticket) === undefined) return
     this.isNew = true
     this.#owesVersion = true
   }
 
+  /** The client notes each event that it has read. */
   heardEvent(event: SessionEvent): void {
     if (event.kind === 'pong' && event.version !== undefined) this.isNew = true
   }

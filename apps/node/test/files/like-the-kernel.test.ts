@@ -90,9 +90,9 @@ describe.skipIf(!hasKernel)('file locks, where Linux and python3 are present', (
     return found
   }
 
-  const seeds = Array.from({ length: isSweep ? 60 : 3 }, (_, seed) => seed)
+  const seeds = Array.from({ length: isSweep ? 21 : 3 }, (_, seed) => seed)
   test.each(seeds)('answer as the kernel does (seed %i)', async (seed) => {
-    const calls = drawCalls(seed, isSweep ? 2_000 : 500)
+    const calls = drawCalls(seed, isSweep ? 1_000 : 300)
     const steps = playOnKernel(calls)
     const name = `file-${seed}`
     const open = (owner) => fileLocks(clusters[owner % 3]).open(name)

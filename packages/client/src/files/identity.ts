@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 
 /** A file that is open already: a `FileHandle` of `node:fs/promises`. */
 export interface FileWithStatus {
+  /** Tells the inode of the file. */
   stat(options: { readonly bigint: true }): Promise<{ readonly ino: bigint }>
 }
 

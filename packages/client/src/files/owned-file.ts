@@ -201,10 +201,16 @@ export class OwnedFile implements OpenFile {
     return this.#inTurn(async () => this.#grantOf(span, await this.#pieces.lock(span, limits)))
   }
 
-  #add(span: Span, lock: Lock): Promise<FileLockGrant> {
+  #add(span: Span, lock: Lock): FileLockGrant | Promise<FileLockGrant> {
+    const granted = { mode: span.mode, start: span.start, end: span.end, lock }
+    // Most calls lock a range by itself, and need no turn.
+    if (this.#lastChange === undefined && !this.#end.signal.aborted && !this.#pieces.touch(span)) {
+      this.#pieces.insert(granted)
+      return this.#grantOf(span, lock.token)
+    }
     return this.#inTurn(async () => {
       if (!this.#end.signal.aborted) {
-        return this.#grantOf(span, await this.#pieces.add({ ...span, lock }))
+        return this.#grantOf(span, await this.#pieces.add(granted))
       }
       await lock[Symbol.asyncDispose]()
       throw this.#end.signal.reason
@@ -214,7 +220,7 @@ export class OwnedFile implements OpenFile {
   /** Throws when the file has ended during the call. */
   #grantOf(span: Span, token: Token): FileLockGrant {
     this.#assertUsable()
-    return { ...lockedRangeOf(span.mode, span), token }
+    return Object.assign(lockedRangeOf(span.mode, span), { token })
   }
 
   async #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {

@@ -67,6 +67,12 @@ export class Pieces {
     return reused.lock.token
   }
 
+  /** Notes a granted lock that touches no piece. */
+  insert(granted: Piece): void {
+    this.#sorted.add(granted)
+    recordOf(granted.lock).abortAtLoss(this.#loss)
+  }
+
   /** Locks the range of a lock that the owner was granted. Unlocks it when that fails. */
   add(granted: Piece): Promise<Token> {
     const plan = this.#plan(granted, granted.mode)
@@ -110,8 +116,7 @@ export class Pieces {
       this.#sorted.delete(piece)
       this.#sorted.add({ ...kept, lock: piece.lock })
     }
-    for (const piece of taken) this.#sorted.add(piece)
-    for (const { lock } of taken) recordOf(lock).abortAtLoss(this.#loss)
+    for (const piece of taken) this.insert(piece)
     for (const piece of covered) {
       if (piece.lock !== main?.lock) calls.push(piece.lock.unlock())
       else if (!onlyGains(piece, main)) calls.push(convert(piece, main))

@@ -288,6 +288,9 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../../packages/transport
+      '@holdfast/transport-tcp':
+        specifier: workspace:*
+        version: link:../../packages/transport-tcp
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../../packages/transport-ws
@@ -331,6 +334,9 @@ importers:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../transport
+      '@holdfast/transport-tcp':
+        specifier: workspace:*
+        version: link:../transport-tcp
       '@holdfast/transport-ws':
         specifier: workspace:*
         version: link:../transport-ws
@@ -476,11 +482,18 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/transport-ws:
+  packages/transport-tcp:
     dependencies:
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
+    devDependencies:
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../primitives
+
+  packages/transport-ws:
+    dependencies:
       '@holdfast/transport':
         specifier: workspace:*
         version: link:../transport
@@ -488,6 +501,9 @@ importers:
         specifier: 'catalog:'
         version: 8.23.3
     devDependencies:
+      '@holdfast/primitives':
+        specifier: workspace:*
+        version: link:../primitives
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2

@@ -18,7 +18,7 @@ const inVirtualTime = globSync(
 // Turbo runs two packages at once, and the one with real leases must get the processor first.
 if (inVirtualTime.includes(folder)) setPriority(Math.max(10, getPriority()))
 /** The tests of these folders wait for real timers, but each has its own nodes and its own ports. */
-const selfContained = ['packages/{client,transport,transport-ws}', 'apps/node']
+const selfContained = ['packages/{client,transport,transport-tcp,transport-ws}', 'apps/node']
 const sharingGlobs = [...inVirtualTime, ...selfContained].map((one) => `${one}/test/**/*.test.ts`)
 /** A file that replaces modules or methods through `vi` shares no process. */
 const sharing = globSync(sharingGlobs, { cwd: root }).filter(

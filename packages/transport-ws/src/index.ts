@@ -2,9 +2,16 @@
  * A transport over WebSockets, with one port for nodes and clients. The listener admits only processes with the
  * right token, and never a browser.
  */
-export { type AdmissionLimits, admissionLimits } from './admission.ts'
+export {
+  type AdmissionLimits,
+  admissionLimits,
+  isLoopback,
+  type Refusal,
+  type RenewableTransport,
+  type TlsSettings,
+  type Tokens,
+} from '@holdfast/transport/sockets'
 export { ADMISSION_LIMITS } from './deprecated.ts'
-export { isLoopback } from './loopback.ts'
 export {
   loopbackMarkAgeMs,
   loopbackMarksKeptMs,
@@ -14,10 +21,8 @@ export {
   readLoopbackToken,
   tokenFolders,
 } from './loopback-token.ts'
-export type {
-  Refusal,
-  TlsSettings,
-  Tokens,
-  WebSocketTransportOptions,
-} from './options.ts'
-export { type RenewableTransport, webSocketTransport } from './ws-transport.ts'
+export {
+  type WebSocketTransportOptions,
+  webSocketProtocol,
+  webSocketTransport,
+} from './ws-transport.ts'

@@ -1,12 +1,13 @@
 /**
  * Lets a program find the token of a node on the same machine. The node leaves the token in files that only its
- * user can read, named by the port. The loopback address alone proves nothing: every user of the machine can
+ * user can read, named by the port or the Unix socket. The loopback address alone proves nothing: every user of the machine can
  * reach it, and so can every web page in a browser.
  *
  * No single folder exists for a login session, for cron and for a service alike. So the node leaves the token
  * in every folder that it finds, and a program looks into all of them. The system empties such folders at a
  * logout or after some days, so the node keeps its files young, and soon replaces a missing one.
  */
+import { createHash } from 'node:crypto'
 import {
   access,
   chmod,
@@ -21,6 +22,7 @@ import {
 } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
+import { socketPathOf } from '@holdfast/transport/sockets'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
 const GROUP_AND_OTHERS = 0o077
@@ -30,11 +32,11 @@ const LOOK_MS = 2_000
 const LOOKS_UNTIL_OLD = 300
 
 /**
- * Leaves the token for clients of this port. Resolves with a function that removes it. Rejects when no folder
+ * Leaves the token for clients of this port, or of the Unix socket at this path. Resolves with a function that removes it. Rejects when no folder
  * could be used.
  */
 export async function publishLoopbackToken(
-  port: number,
+  port: number | string,
   token: string,
 ): Promise<() => Promise<void>> {
   assertAny(await writeAll(tokenFile(port), token), 'the token')
@@ -56,7 +58,7 @@ export async function publishLoopbackToken(
 
 /** The token that a node of this user left for the address; `undefined` when there is none. */
 export async function readLoopbackToken(address: string): Promise<string | undefined> {
-  const port = loopbackPort(address)
+  const port = socketPathOf(address) ?? loopbackPort(address)
   return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
 }
 
@@ -119,7 +121,8 @@ export function tokenFolders(): readonly string[] {
   return [...new Set([...folders, ...temporary])]
 }
 
-const tokenFile = (port: number): string => `${port}.token`
+const tokenFile = (port: number | string): string =>
+  `${typeof port === 'number' ? port : createHash('sha256').update(port).digest('hex')}.token`
 const markFile = (port: number): string => `${port}.mark`
 
 function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {

@@ -1,7 +1,12 @@
 import type { Agent, IncomingMessage } from 'node:http'
-import { failureOfConnection, failureOfResponse } from './failure.ts'
+import {
+  type Answer,
+  answerChallenge,
+  failureOfConnection,
+  SCHEME,
+} from '@holdfast/transport/sockets'
+import { failureOfResponse } from './failure.ts'
 import { http } from './http.ts'
-import { type Answer, answerChallenge, SCHEME } from './proof.ts'
 
 /** What a dialer needs to get in: its answer to the challenge, and the agent that keeps the connection. */
 export interface Ticket {

@@ -2,11 +2,11 @@ import type { Socket } from 'node:net'
 import {
   type Channel,
   createMailbox,
-  type Mailbox,
   type PeerIdentity,
   type SendResult,
   type TransportLimits,
 } from '@holdfast/transport'
+import { createReading, placeOf } from '@holdfast/transport/sockets'
 import { nextTick } from '@holdfast/transport/timers'
 import type { RawData, WebSocket } from 'ws'
 
@@ -91,33 +91,6 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
     },
     resume: reading.resume,
     close: (reason = 'closed by this side') => close(GOING_AWAY, reason),
-  }
-}
-
-function placeOf({ remoteAddress = 'unknown', remotePort = 0 }: Socket): string {
-  return `${remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`
-}
-
-function createReading(webSocket: WebSocket, mailbox: Mailbox): Pick<Channel, 'pause' | 'resume'> {
-  let paused = false
-  return {
-    pause() {
-      if (paused) return
-      paused = true
-      // The socket may have read more than this frame. The mailbox keeps the rest.
-      mailbox.pause()
-      webSocket.pause()
-    },
-    resume() {
-      if (!paused) return
-      paused = false
-      nextTick(() => {
-        if (paused) return
-        mailbox.resume()
-        // A queued frame may have made the receiver pause again.
-        if (!paused) webSocket.resume()
-      })
-    },
   }
 }
 

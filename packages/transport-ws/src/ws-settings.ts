@@ -1,4 +1,5 @@
 import type { TransportLimits } from '@holdfast/transport'
+import { CLOSE_MS } from '@holdfast/transport/sockets'
 
 /** The settings for both ends of a WebSocket. */
 export interface SocketSettings {
@@ -15,9 +16,6 @@ export interface SocketSettings {
  * fragment of each piece (RFC 6455, 5.4).
  */
 const SEGMENT_BYTES_MIN = 512
-
-/** How long the other side may take to confirm a close, in ms. */
-const CLOSE_MS = 500
 
 /**
  * Limits for the WebSocket library. By its defaults a peer may send a frame of 100 MiB in 16,384 fragments

@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { PeerIdentity } from '@holdfast/transport'
 import { type AdmissionLimits, admissionLimits, webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, expect, it } from 'vitest'
-import { networkOf } from '../src/network.ts'
 import { identity, longHandshake, tokens } from './identity.ts'
 import { rawSocket } from './raw-socket.ts'
 
@@ -107,19 +106,6 @@ it('a client too many is told to come later, and takes no place from a node', as
   await dial(address, 'n2', 'peer')
   await open.splice(1, 1)[0]?.close()
   await expect.poll(() => dial(address, 'client-3').then(() => 'in')).toBe('in')
-})
-
-it.each([
-  ['192.0.2.7', '192.0.2.7'],
-  ['::ffff:192.0.2.7', '192.0.2.7'],
-  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
-  ['2001:db8::6', '2001:db8:0:0::/64'],
-  ['2001:db8:1::4:5:6:7', '2001:db8:1:0::/64'],
-  ['::2:3:4:5:6:7:8', '0:2:3:4::/64'],
-  ['::1', '0:0:0:0::/64'],
-  ['unknown', 'unknown'],
-])('%s is counted as %s', (address, network) => {
-  expect(networkOf(address)).toBe(network)
 })
 
 it.each([

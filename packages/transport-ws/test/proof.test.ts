@@ -1,18 +1,12 @@
 /** Any program can listen on the port of a node that is away. It must not learn the token. */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { answerChallenge } from '@holdfast/transport/sockets'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { afterEach, expect, it, vi } from 'vitest'
+import { afterEach, expect, it } from 'vitest'
 import { WebSocketServer } from 'ws'
-import { answerChallenge, Challenges } from '../src/proof.ts'
 import { identity, tokens } from './identity.ts'
 import { rawSocket, upgradeRequest } from './raw-socket.ts'
-
-const clock = vi.hoisted(() => ({ ms: 0 }))
-vi.mock('@holdfast/transport/timers', async (original) => ({
-  ...(await original<object>()),
-  performance: { now: () => clock.ms },
-}))
 
 const open: { close(): unknown }[] = []
 afterEach(async () => {
@@ -83,49 +77,4 @@ it('a proof is good for one upgrade', async () => {
   expect(await again.ended).toMatch(/^HTTP\/1.1 401 /)
   const wrong = await proven('the-token-of-somebody')
   expect(await wrong.ended).toContain('the token of a peer is missing or wrong')
-})
-
-/** A listener's challenges, and what they make of an answer that comes on a socket. */
-function listener() {
-  const challenges = new Challenges(3_000)
-  return {
-    ask: (socket = {}) =>
-      answerChallenge(challenges.issue(socket as never), tokens.client)?.authorization ?? '',
-    judge: (authorization: string, socket = {}) =>
-      challenges.answer({ headers: { authorization }, socket } as never, [tokens.client]),
-  }
-}
-const right = { proof: expect.any(String), token: expect.any(String) }
-
-it('an answer may come on another connection, once, and never later again', () => {
-  const { ask, judge } = listener()
-  const [first, second] = [ask(), ask()]
-  expect(judge(first)).toEqual(right)
-  clock.ms += 3_000
-  expect(judge(second)).toEqual(right)
-  expect(judge(first)).toBe('wrong')
-  clock.ms += 1
-  // This answer makes the listener forget the used challenges.
-  expect(judge(ask())).toEqual(right)
-  expect(judge(first)).toBe('stale')
-})
-
-it('a challenge of another listener, or with a changed end, lets nobody in', () => {
-  const { ask, judge } = listener()
-  expect(judge(listener().ask())).toBe('stale')
-  const challenge = ask().split(' ')[3]
-  for (const changed of [`9${challenge}`, `0${challenge}`, `${challenge}.`, 'NaN', '']) {
-    const answer = answerChallenge(`Holdfast ${changed}`, tokens.client)
-    expect(judge(answer?.authorization ?? '')).toBe('stale')
-  }
-})
-
-it('a dialer of an earlier release answers without the challenge, on the same connection', () => {
-  const { ask, judge } = listener()
-  const socket = {}
-  const answer = ask(socket)
-  const earlier = answer.split(' ').slice(0, 3).join(' ')
-  expect(judge(earlier)).toBe('wrong')
-  expect(judge(earlier, socket)).toEqual(right)
-  expect([judge(earlier, socket), judge(answer)]).toEqual(['wrong', 'wrong'])
 })

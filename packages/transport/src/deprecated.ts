@@ -11,3 +11,17 @@ export interface DeprecatedMailbox {
   /** @deprecated Use `writable`. */
   drain(): void
 }
+
+/** The outdated members of `AdmissionLimits`. */
+export interface DeprecatedLimits {
+  /**
+   * Connections of one address that have not shown a token yet. The listener ends a further one. Default: no limit.
+   * @deprecated `strangersMax` is enough: one address takes no place from the others.
+   */
+  readonly strangersPerAddressMax?: number
+  /**
+   * Connections of any kind. Default: no limit.
+   * @deprecated Use `clientsMax`, which leaves room for other nodes.
+   */
+  readonly connectionsMax?: number
+}

@@ -4,7 +4,8 @@ import { usageError } from '../io/exit-code.ts'
 /** Reads a typed list of addresses. Ends the command with a usage error when one of them is not an address. */
 export function readTypedAddresses(list: string): readonly string[] {
   const addresses = readAddresses(list)
-  const isWrong = (one: string): boolean => !/^wss?:$/.test(URL.parse(one)?.protocol ?? '')
+  const isWrong = (one: string): boolean =>
+    !/^(wss?|tcp|tls|unix):$/.test(URL.parse(one)?.protocol ?? '')
   const wrong = addresses.length === 0 ? list : addresses.find(isWrong)
   if (wrong === undefined) return addresses
   const forms = 'localhost:7400, n1, [::1]:7400 or wss://gateway/locks'

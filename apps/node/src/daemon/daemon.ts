@@ -186,6 +186,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     timing: settings.timing,
     tieBreaker: settings.tieBreaker,
     votersMax: settings.votersMax,
+    socketPath: settings.socketPath && resolve(settings.socketPath),
     advertise: settings.advertise,
     clientToken: isOwnFile ? settings.clientToken : await tokenOf('clientToken', settings),
     peerToken: await tokenOf('peerToken', settings),

@@ -14,6 +14,7 @@ interface StartSettings {
   readonly cluster: string
   readonly host: string
   readonly port: number
+  readonly socketPath?: string
   readonly advertise?: string
   readonly httpHost: string
   readonly httpPort?: number

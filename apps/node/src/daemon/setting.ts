@@ -56,11 +56,10 @@ const host = word(z.string().min(1).max(255).describe('a host name or an IP addr
 // Quotes may be a part of a token.
 const secret: Kind = { schema: optionFields.clientToken, read: (text) => text.trim() }
 
-/** A daemon has no transport but WebSocket. */
 const address = z
   .string()
   .transform((typed) => readAddresses([typed])[0]?.replace(/\/$/, '') ?? '')
-  .pipe(z.string().regex(/^wss?:\/\/[^/\s]+$/))
+  .pipe(z.string().regex(/^(wss?:\/\/[^/\s]+|(tcp|tls):\/\/[^/\s]+:\d+|unix:\/.+)$/))
   .describe('an address such as wss://n1.example.org:7400')
 const votes = z
   .preprocess((given) => readWhole(String(given)) ?? given, optionFields.votes)
@@ -116,6 +115,11 @@ export const settings: readonly Setting[] = [
     about: 'the port to listen on (default 7400; 0 takes a free one)',
     ...number(port),
     defaultValue: 7_400,
+  },
+  {
+    key: 'socketPath',
+    about: 'a Unix socket to listen on, too; programs use the address unix:PATH',
+    ...path('a file'),
   },
   {
     key: 'advertise',

@@ -32,6 +32,9 @@ function conflicts(options: NodeOptions): readonly string[] {
   return [
     ...peerFaults(options),
     ...storeFaults(options),
+    ...(options.socketPath !== undefined && options.transport !== undefined
+      ? ['socketPath: a transport of your own listens by itself; leave one out']
+      : []),
     ...missingOptions(
       {
         peers: options.peers ?? [],

@@ -76,6 +76,7 @@ export const optionFields: Fields<NodeOptions> = {
   name,
   cluster: name,
   listen: place,
+  socketPath: text,
   advertise: text,
   peers: z.array(peerSchema).describe('a list'),
   votes,

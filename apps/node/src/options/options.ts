@@ -117,6 +117,8 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
    * default is the address from which this machine reaches the store, and any free port when 7400 is taken.
    */
   readonly listen?: { readonly host?: string; readonly port?: number }
+  /** The absolute path of a Unix socket on which the node listens, too. Its address is `unix:` and the path. Default: none. */
+  readonly socketPath?: string
   /** The address that others dial, if it is not the one that the node listens on. */
   readonly advertise?: string
   /** The other nodes. Default: none, for a cluster of one. */
@@ -127,7 +129,7 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   readonly limits?: Partial<NodeLimits & GatewayLimits>
   /** Limits of the sessions that `connect()` opens. */
   readonly clientLimits?: Partial<ClientLimits>
-  /** Creates the transport for each start of this node. Default: WebSocket. */
+  /** Creates the transport for each start of this node. Default: WebSockets and plain frames, on one port. */
   readonly transport?: (identity: PeerIdentity) => Transport
   /**
    * Stops another node for certain, for example with a power switch, and resolves with what it has stopped.

@@ -8,10 +8,10 @@ import {
   reachableHost,
 } from '@holdfast/store/register'
 import type { Channel, PeerIdentity } from '@holdfast/transport'
-import { isLoopback, type RenewableTransport, webSocketTransport } from '@holdfast/transport-ws'
+import { isLoopback, type RenewableTransport } from '@holdfast/transport/sockets'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import { type StartOptions, transportOptions } from './way-in.ts'
+import { bothProtocols, type StartOptions, transportOptions } from './way-in.ts'
 
 const PORT_DEFAULT = 7400
 
@@ -95,7 +95,7 @@ export class StoreTransport implements RenewableTransport {
     const { peerToken, tls } = this.#options
     const { secret } = this.#register
     const { advertise: _, tokens, ...rest } = transportOptions(this.#options, this.local)
-    const transport = webSocketTransport({
+    const transport = bothProtocols({
       ...rest,
       listen: { host, port },
       tokens: {

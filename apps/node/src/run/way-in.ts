@@ -2,12 +2,12 @@
 import type { Register } from '@holdfast/store/register'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
 import {
-  loopbackPort,
-  publishLoopbackToken,
   type RenewableTransport,
-  type WebSocketTransportOptions,
-  webSocketTransport,
-} from '@holdfast/transport-ws'
+  type SocketTransportOptions,
+  socketTransport,
+} from '@holdfast/transport/sockets'
+import { tcpProtocol } from '@holdfast/transport-tcp'
+import { loopbackPort, publishLoopbackToken, webSocketProtocol } from '@holdfast/transport-ws'
 import { randomToken } from '../host/client-token.ts'
 import type { Tally } from '../http/tally.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
@@ -21,20 +21,34 @@ export type StartOptions = NodeOptions & {
   readonly access?: Access | undefined
 }
 
-/** The WebSocket transport, with the address and the secrets of the options. */
+/** The transport with the address and the secrets of the options. A node whose peers all have plain addresses gives one as its own. */
 export function defaultTransport(options: StartOptions, identity: PeerIdentity): Transport {
-  return webSocketTransport(transportOptions(options, identity))
+  const { peers = [] } = options
+  const isPlain = peers.length > 0 && !peers.some(({ address }) => /^ws/i.test(address))
+  return bothProtocols(transportOptions(options, identity), isPlain)
+}
+
+/** WebSockets and plain frames on one port. `isPlain` says which of them names the address. */
+export function bothProtocols(
+  options: SocketTransportOptions,
+  isPlain = false,
+): RenewableTransport {
+  return socketTransport(
+    options,
+    isPlain ? [tcpProtocol, webSocketProtocol] : [webSocketProtocol, tcpProtocol],
+  )
 }
 
 export function transportOptions(
   options: StartOptions,
   identity: PeerIdentity,
-): WebSocketTransportOptions {
+): SocketTransportOptions {
   const { host = '127.0.0.1', port = 7400 } = options.listen ?? {}
   const { peerToken, clientToken, tls, advertise, access, onEvent } = options
   return {
     identity,
     listen: { host, port },
+    socketPath: options.socketPath,
     // A node without peers gets a random token for them, which no other process knows.
     tokens: {
       peer: peerToken ?? randomToken(),
@@ -72,16 +86,17 @@ export function renewTls(transport: Transport | RenewableTransport, tls: NodeTls
 
 /** Lets programs of the same user on this machine find the client token. */
 export async function publishToken(
-  { transport, clientToken, onEvent }: StartOptions,
+  { transport, socketPath, clientToken, onEvent }: StartOptions,
   address: string,
 ): Promise<() => Promise<void>> {
-  const port = loopbackPort(address)
-  if (transport !== undefined || port === undefined) return async () => undefined
-  try {
-    return await publishLoopbackToken(port, clientToken)
-  } catch (error) {
-    // Clients can still get the token as an option, so the node goes on.
-    onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
-    return async () => undefined
+  const withdrawals: (() => Promise<void>)[] = []
+  for (const place of transport === undefined ? [loopbackPort(address), socketPath] : []) {
+    try {
+      if (place !== undefined) withdrawals.push(await publishLoopbackToken(place, clientToken))
+    } catch (error) {
+      // Clients can still get the token as an option, so the node goes on.
+      onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
+    }
   }
+  return async () => void (await Promise.all(withdrawals.map((withdraw) => withdraw())))
 }

@@ -5,8 +5,8 @@ import { isNodeName, type Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session'
 import { type Channel, SHARED_FRAME_BYTES, TransportError } from '@holdfast/transport'
 import { delay, performance } from '@holdfast/transport/timers'
+import { tcpTransport } from '@holdfast/transport-tcp'
 import {
-  isLoopback,
   readLoopbackToken,
   type TlsSettings,
   tokenFolders,
@@ -16,6 +16,7 @@ import type { DeprecatedDialOptions } from '../base/deprecated.ts'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
 import { growingPauseMs } from '../base/retry.ts'
 import { TaskQueue } from '../base/task-queue.ts'
+import { isAddress, isHere } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
@@ -122,6 +123,11 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     /self.signed|unable to (verify|get)/,
     'name the certificate of the authority in NODE_EXTRA_CA_CERTS, or in the option `tls.ca`',
   ],
+  [
+    /^tls:.*(wrong version number|before secure TLS)/,
+    'if the other side uses no TLS, write tcp://',
+  ],
+  [/^tcp:.*(connection ended|ECONNRESET|another protocol)/, 'if the node uses TLS, write tls://'],
   [/wrong version number/, 'if the other side uses no TLS, write ws://'],
   [/alert protocol version/, 'the other side must allow TLS 1.3'],
   [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
@@ -211,7 +217,7 @@ async function dialOne(
     )
   }
   const incarnation = randomBytes(8).toString('hex')
-  const transport = webSocketTransport({
+  const transport = (/^ws/i.test(address) ? webSocketTransport : tcpTransport)({
     identity: { cluster, node: `client-${incarnation}`, incarnation, role: 'client' },
     tokens: { client: token },
     ...(tls === undefined ? {} : { tls }),
@@ -250,12 +256,13 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
 
 /** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
 function endsWithProgram(address: string, { isDirect }: Channel): boolean {
-  return isDirect === true && isLoopback(new URL(address).hostname)
+  return isDirect === true && isHere(address)
 }
 
 /** Errors of the system that can pass, because the node is not up yet or is full. */
 const TEMPORARY_ERRORS = new Set([
   'EADDRNOTAVAIL',
+  'EAGAIN',
   'EAI_AGAIN',
   'ECONNREFUSED',
   'ECONNRESET',
@@ -263,6 +270,7 @@ const TEMPORARY_ERRORS = new Set([
   'EMFILE',
   'ENETUNREACH',
   'ENFILE',
+  'ENOENT',
   'ENOTFOUND',
   'EPIPE',
   'ETIMEDOUT',
@@ -278,17 +286,15 @@ function mayPass({ code, cause }: TransportError): boolean {
 function mistakeIn(address: string, cluster: string): string | undefined {
   if (!isNodeName(cluster))
     return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
-  const url = URL.parse(address)
-  const isOurs = url !== null && /^wss?:$/.test(url.protocol) && url.hash === ''
-  if (!isOurs || url.username !== '') return `${address}: an address looks like ws://127.0.0.1:7400`
-  return undefined
+  if (isAddress(address)) return undefined
+  const isPath = address.startsWith('unix:')
+  return `${address}: an address looks like ${isPath ? 'unix:/run/holdfast.sock, with a path of at most 103 bytes' : 'ws://127.0.0.1:7400'}`
 }
 
 function noToken(address: string): ConnectAttempt {
-  const isHere = isLoopback(new URL(address).hostname)
   const here = `no node of this user runs there: none has left its token in ${tokenFolders().join(' or ')}. For the node of another user, give its token (the command has --token-file): it is in the file client-token of its data folder`
-  const detail = `${address}: ${isHere ? here : 'a node on another machine wants a token'}`
-  return { address, code: 'failed', detail, mayPass: isHere }
+  const detail = `${address}: ${isHere(address) ? here : 'a node on another machine wants a token'}`
+  return { address, code: 'failed', detail, mayPass: isHere(address) }
 }
 
 function finalFailure(address: string, detail: string): ConnectAttempt {

@@ -3,8 +3,9 @@
  * when its node leaves.
  */
 import type { NodeStatus } from '@holdfast/session'
-import { isLoopback, readLoopbackToken } from '@holdfast/transport-ws'
+import { readLoopbackToken } from '@holdfast/transport-ws'
 import { introductionOf } from '../base/introduction.ts'
+import { isHere } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'
 import type { Session } from './session.ts'
 
@@ -69,15 +70,18 @@ export function otherAddresses(
 ): readonly string[] {
   const own = new URL(given)
   const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
-  const isHere = ({ hostname }: URL): boolean => isLoopback(hostname)
   const isOwn = (url: URL): boolean =>
-    url.pathname === own.pathname &&
+    pathOf(url) === pathOf(own) &&
     (url.host === own.host ||
       (own.hostname === 'localhost' && isHere(url) && url.port === own.port))
-  const isLocal = (isHere(own) && all.some(isOwn)) || known.some((one) => isHere(new URL(one)))
+  const isLocal = (isHere(own) && all.some(isOwn)) || known.some(isHere)
   return all
     .filter((url) => !isOwn(url) && (isLocal || !isHere(url)))
-    .map(({ origin, pathname }) => (pathname === '/' ? origin : origin + pathname))
+    .map((url) => `${url.protocol}${url.host && '//'}${url.host}${pathOf(url)}`)
+}
+
+function pathOf({ pathname }: URL): string {
+  return pathname === '/' ? '' : pathname
 }
 
 /**

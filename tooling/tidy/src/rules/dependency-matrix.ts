@@ -26,6 +26,7 @@ const everyPackage = [
   'recovery',
   'session',
   'transport',
+  'transport-tcp',
   'transport-ws',
   'driver',
   'client',
@@ -34,7 +35,7 @@ const everyPackage = [
 
 /**
  * Who may depend on whom. Arrows point towards stability; only apps choose an adapter, and the two
- * exceptions are written down here: `client` opens a WebSocket for its `connect(url)`, and so does `join-cluster`.
+ * exceptions are written down here: `client` opens a socket for its `connect(url)`, and so does `join-cluster`.
  */
 export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/primitives': { workspace: [], registry: [] },
@@ -60,9 +61,11 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     testing: ['simulator'],
     peers: { vitest: 'conformance' },
   },
+  'packages/transport-tcp': { workspace: ['transport'], registry: [], testing: ['primitives'] },
   'packages/transport-ws': {
-    workspace: ['primitives', 'transport'],
+    workspace: ['transport'],
     registry: ['ws'],
+    testing: ['primitives'],
   },
   'packages/driver': {
     workspace: ['primitives', 'transport'],
@@ -74,7 +77,15 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     registry: [],
   },
   'packages/client': {
-    workspace: ['primitives', 'transport', 'transport-ws', 'driver', 'session', 'lock-engine'],
+    workspace: [
+      'primitives',
+      'transport',
+      'transport-tcp',
+      'transport-ws',
+      'driver',
+      'session',
+      'lock-engine',
+    ],
     subpathsOnly: { 'lock-engine': ['rules'] },
     // The kit for tests runs an engine. Other programs do not load it.
     anySubpathIn: 'testing',

@@ -2,22 +2,20 @@
  * Lets two processes prove that they know the token without showing it. That is needed on readable connections:
  * any program may listen on a port of this machine while the node is away.
  *
- *     dialer    GET /  Authorization: Holdfast
- *     listener  401    WWW-Authenticate: Holdfast CHALLENGE
- *     dialer    upgrade, Authorization: Holdfast NONCE PROOF CHALLENGE
- *     listener  101    Holdfast-Proof: PROOF
+ *     listener  Holdfast CHALLENGE
+ *     dialer    Holdfast NONCE PROOF CHALLENGE
+ *     listener  PROOF
  *
  * A proof is an HMAC with the token as its key. It covers the side that made it, the challenge and the nonce. A
  * challenge lets one dialer in, for a short time. The answer may come on another connection, as it does through a proxy.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { performance } from '@holdfast/transport/timers'
+import { performance } from '../timers.ts'
 
+/** The first word of a challenge and of its answer. */
 export const SCHEME = 'Holdfast'
-export const PROOF_HEADER = 'Holdfast-Proof'
 
 /** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. */
 type Judged = 'wrong' | 'stale' | { readonly proof: string; readonly token: string }
@@ -38,7 +36,7 @@ export class Challenges {
     this.#lifeMs = lifeMs
   }
 
-  /** The value for `WWW-Authenticate`. */
+  /** A new challenge for the dialer on this socket. */
   issue(socket: Socket): string {
     const challenge = this.#sealed(Math.ceil(performance.now() + this.#lifeMs), newNonce())
     this.#lastOn.set(socket, challenge)
@@ -46,8 +44,8 @@ export class Challenges {
   }
 
   /** Judges the dialer's answer. For a right one, returns the listener's own proof, and the token. */
-  answer({ headers, socket }: IncomingMessage, tokens: readonly string[]): Judged {
-    const words = (headers.authorization ?? '').split(' ')
+  answer(socket: Socket, authorization: string, tokens: readonly string[]): Judged {
+    const words = authorization.split(' ')
     const [scheme, nonce = '', proof = '', challenge = this.#lastOn.get(socket)] = words
     if (scheme !== SCHEME || challenge === undefined || this.#used.has(challenge)) return 'wrong'
     const token = tokens.find((one) => isSame(proof, proofOf(one, ['dialer', challenge, nonce])))
@@ -74,8 +72,9 @@ export class Challenges {
   }
 }
 
+/** A dialer's answer to a challenge. */
 export interface Answer {
-  /** The value for `Authorization`. */
+  /** The text to send. */
   readonly authorization: string
   /** True when this is the proof of a listener that knows the token. */
   isRight(proof: unknown): boolean

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import { type Millis, Queue, type Queued } from '@holdfast/primitives'
-import { waitByTimer } from '@holdfast/transport'
+import { waitByTimer } from '../adapter/wait.ts'
 import { networkOf } from './network.ts'
 
 export interface StrangersOptions {
@@ -23,10 +23,10 @@ export function addressOf(socket: Socket): string {
 
 /**
  * Names a connection by its other end. Over TLS one connection has two socket objects: the accepted one, and
- * the one that requests come from.
+ * the one that requests come from. The other end of a Unix socket has no name.
  */
-function keyOf(socket: Socket): string {
-  return `${addressOf(socket)} ${socket.remotePort}`
+function keyOf(socket: Socket): string | Socket {
+  return socket.remotePort === undefined ? socket : `${addressOf(socket)} ${socket.remotePort}`
 }
 
 /**
@@ -40,7 +40,7 @@ function keyOf(socket: Socket): string {
  */
 export class Strangers {
   readonly #options: StrangersOptions
-  readonly #strangers = new Map<string, Stranger>()
+  readonly #strangers = new Map<string | Socket, Stranger>()
   /** Connections without a token, by network, oldest first. */
   readonly #crowds = new Map<string, Queue<Stranger>>()
   #crowded = 0
@@ -110,7 +110,7 @@ export class Strangers {
     this.#crowded -= 1
   }
 
-  #forget(key: string): void {
+  #forget(key: string | Socket): void {
     const stranger = this.#strangers.get(key)
     if (stranger === undefined) return
     this.#strangers.delete(key)

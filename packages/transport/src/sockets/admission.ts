@@ -1,4 +1,4 @@
-import type { DeprecatedLimits } from './deprecated.ts'
+import type { DeprecatedLimits } from '../deprecated.ts'
 import { openFilesMax } from './open-files.ts'
 
 /**

@@ -7,18 +7,20 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 
-/** The header of the upgrade's response that has a digest of the socket as the listener sees it. */
-export const ENDS_HEADER = 'Holdfast-Ends'
-
-export function endsAtListener(socket: Socket, network: string = ownNetwork()): string {
-  const { remoteAddress, remotePort, localAddress, localPort } = socket
+/** A digest of the socket as the listener sees it. A Unix socket has no addresses, so the listener's path counts. */
+export function endsAtListener(
+  socket: Socket,
+  path?: string,
+  network: string = ownNetwork(),
+): string {
+  const { remoteAddress = path, remotePort, localAddress, localPort } = socket
   return digestOf(network, remoteAddress, remotePort, localAddress, localPort)
 }
 
-/** False without the header, because a proxy may have removed it. */
-export function isDirect(socket: Socket, header: unknown): boolean {
-  const { localAddress, localPort, remoteAddress, remotePort } = socket
-  return header === digestOf(ownNetwork(), localAddress, localPort, remoteAddress, remotePort)
+/** `ends` is the listener's digest. False without it, because a proxy may have removed it. */
+export function isDirect(socket: Socket, ends: unknown, path?: string): boolean {
+  const { localAddress = path, localPort, remoteAddress, remotePort } = socket
+  return ends === digestOf(ownNetwork(), localAddress, localPort, remoteAddress, remotePort)
 }
 
 function digestOf(...parts: readonly unknown[]): string {

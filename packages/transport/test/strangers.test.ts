@@ -1,7 +1,8 @@
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
-import { Strangers } from '../src/strangers.ts'
+import { networkOf } from '../src/sockets/network.ts'
+import { Strangers } from '../src/sockets/strangers.ts'
 
 // This test plays the time of the module.
 vi.mock('@holdfast/transport/timers', () => globalThis)
@@ -40,3 +41,16 @@ function fakeSocket(): Socket {
   })
   return socket as unknown as Socket
 }
+
+test.each([
+  ['192.0.2.7', '192.0.2.7'],
+  ['::ffff:192.0.2.7', '192.0.2.7'],
+  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
+  ['2001:db8::6', '2001:db8:0:0::/64'],
+  ['2001:db8:1::4:5:6:7', '2001:db8:1:0::/64'],
+  ['::2:3:4:5:6:7:8', '0:2:3:4::/64'],
+  ['::1', '0:0:0:0::/64'],
+  ['unknown', 'unknown'],
+])('%s is counted as %s', (address, network) => {
+  expect(networkOf(address)).toBe(network)
+})

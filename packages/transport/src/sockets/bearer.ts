@@ -11,6 +11,6 @@ export function bearer(token: string): string {
 }
 
 /** True when the header carries the token. */
-export function isBearerOf(header: string | undefined, token: string): boolean {
-  return header?.startsWith(SCHEME) === true && isSame(header.slice(SCHEME.length), token)
+export function isBearerOf(header: string, token: string): boolean {
+  return header.startsWith(SCHEME) && isSame(header.slice(SCHEME.length), token)
 }

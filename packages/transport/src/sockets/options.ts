@@ -1,5 +1,5 @@
 import { invariant } from '@holdfast/primitives'
-import type { PeerIdentity, PeerRole, TransportLimits } from '@holdfast/transport'
+import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
 
 /** The secrets that let a process open a channel: one for peers, another one for clients. */
@@ -44,10 +44,12 @@ export interface Refusal {
 }
 
 /** Who this process is, and whom it lets in. */
-export interface WebSocketTransportOptions {
+export interface SocketTransportOptions {
   readonly identity: PeerIdentity
-  /** Where to listen. Port 0 means any free port. `listen` fails without this option. */
+  /** Where to listen. Port 0 means any free port. `listen` fails without a place to listen. */
   readonly listen?: { readonly host: string; readonly port: number }
+  /** The absolute path of a Unix socket to listen on, besides or instead of a port. That socket has no TLS. */
+  readonly socketPath?: string | undefined
   readonly tokens: Tokens
   readonly tls?: TlsSettings
   /**
@@ -75,6 +77,12 @@ export interface WebSocketTransportOptions {
 export const SUBPROTOCOLS: Readonly<Record<PeerRole, string>> = {
   peer: 'holdfast.v1',
   client: 'holdfast-client.v1',
+}
+
+/** The role that a dialer asks for with this subprotocol. */
+export function roleOf(subprotocol: string | undefined): PeerRole | undefined {
+  if (subprotocol === SUBPROTOCOLS.peer) return 'peer'
+  return subprotocol === SUBPROTOCOLS.client ? 'client' : undefined
 }
 
 const TOKEN_LENGTH_MIN = 16

@@ -11,9 +11,3 @@ export function isLoopback(host: string): boolean {
   if (family === 0) return bare.toLowerCase() === 'localhost'
   return LOOPBACK.check(bare, family === 6 ? 'ipv6' : 'ipv4')
 }
-
-/** The host of a `Host` header, without its port; `undefined` for a malformed header. */
-export function hostOfHeader(header: string): string | undefined {
-  const match = /^(\[[0-9a-fA-F:.]{2,45}\]|[a-zA-Z0-9.-]{1,253})(?::\d{1,5})?$/.exec(header)
-  return match?.[1]
-}

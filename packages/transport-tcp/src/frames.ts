@@ -1,0 +1,72 @@
+/** The form of a frame on a socket: its length in four bytes, the highest first, and then its bytes. */
+
+const HEAD_BYTES = 4
+
+/** The bytes to write for a frame. */
+export function framed(frame: Uint8Array): Buffer {
+  const bytes = Buffer.allocUnsafe(HEAD_BYTES + frame.length)
+  bytes.writeUInt32BE(frame.length)
+  bytes.set(frame, HEAD_BYTES)
+  return bytes
+}
+
+/** Whoever gets the frames of a socket. The handshake and then the channel take this part. */
+export interface FrameTaker {
+  readonly frameBytesMax: number
+  onFrame(frame: Uint8Array): void
+  /** The other side has announced an empty frame, or one that is too long. Nothing follows. */
+  onBadLength(length: number): void
+}
+
+/** Finds the frames in the bytes of a socket, however the network has cut them. */
+export class FrameReader {
+  /** Gets the next frame. Without a taker the reader drops all further bytes. */
+  taker: FrameTaker | undefined
+  /** The part of a length that has come. */
+  #length = 0
+  #headBytes = 0
+  /** A frame of which `#filled` bytes have come. */
+  #frame: Uint8Array | undefined
+  #filled = 0
+
+  /** The frames may be views of `bytes`, so the caller must not change those afterwards. */
+  read(bytes: Uint8Array): void {
+    let at = 0
+    while (at < bytes.length && this.taker !== undefined) {
+      const { taker } = this
+      at =
+        this.#headBytes < HEAD_BYTES ? this.#head(bytes, at, taker) : this.#body(bytes, at, taker)
+    }
+  }
+
+  #head(bytes: Uint8Array, at: number, taker: FrameTaker): number {
+    this.#length = this.#length * 256 + (bytes[at] as number)
+    this.#headBytes += 1
+    if (
+      this.#headBytes === HEAD_BYTES &&
+      (this.#length === 0 || this.#length > taker.frameBytesMax)
+    ) {
+      this.taker = undefined
+      taker.onBadLength(this.#length)
+    }
+    return at + 1
+  }
+
+  #body(bytes: Uint8Array, at: number, taker: FrameTaker): number {
+    const count = Math.min(this.#length - this.#filled, bytes.length - at)
+    let frame: Uint8Array = new Uint8Array(bytes.buffer, bytes.byteOffset + at, count)
+    if (count < this.#length) {
+      this.#frame ??= new Uint8Array(this.#length)
+      this.#frame.set(frame, this.#filled)
+      this.#filled += count
+      if (this.#filled < this.#length) return at + count
+      frame = this.#frame
+    }
+    this.#frame = undefined
+    this.#filled = 0
+    this.#length = 0
+    this.#headBytes = 0
+    taker.onFrame(frame)
+    return at + count
+  }
+}

@@ -1,0 +1,18 @@
+/**
+ * What adapters over TCP, TLS and Unix sockets share: listening, the limits on connections, and the proof of the
+ * token. An adapter adds a `SocketProtocol`.
+ */
+export { type AdmissionLimits, admissionLimits } from './admission.ts'
+export { bearer } from './bearer.ts'
+export { CLOSE_MS, createReading, placeOf } from './channel-parts.ts'
+export { endsAtListener, isDirect } from './direct.ts'
+export type { Admitted, Door, Verdict } from './door.ts'
+export { failureOfConnection, failureOfStatus, SHOWN_MAX } from './failure.ts'
+export { isLoopback } from './loopback.ts'
+export type { Refusal, SocketTransportOptions, TlsSettings, Tokens } from './options.ts'
+export { roleOf, SUBPROTOCOLS } from './options.ts'
+export { type Answer, answerChallenge, SCHEME } from './proof.ts'
+export type { Dial, Side, SocketProtocol } from './protocol.ts'
+export { socketPathOf } from './socket-path.ts'
+export { type RenewableTransport, socketTransport } from './socket-transport.ts'
+export { dialerTls } from './tls.ts'

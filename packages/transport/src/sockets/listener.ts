@@ -1,0 +1,111 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { createServer as createSecureServer, Server as SecureServer } from 'node:tls'
+import { admissionLimits } from './admission.ts'
+import { Door } from './door.ts'
+import { failureOfListening } from './failure.ts'
+import type { SocketTransportOptions, TlsSettings } from './options.ts'
+import { pemOf } from './pem.ts'
+import type { Side, SocketProtocol } from './protocol.ts'
+import { freeSocketPath } from './socket-path.ts'
+import { listenerTls } from './tls.ts'
+
+/** A refusal must still reach a dialer that has ended its half of the connection. */
+const SERVER_SETTINGS = { allowHalfOpen: true, noDelay: true }
+
+/** Listens on a port, a Unix socket or both. Gives each connection to a protocol, by its first byte. */
+export class Listener {
+  readonly #side: Side
+  readonly #schemes: SocketProtocol['schemes']
+  readonly #door: Door
+  readonly #takers: ReadonlyMap<number | undefined, (socket: Socket) => void>
+  readonly #port: Server
+  readonly #local = createServer(SERVER_SETTINGS)
+
+  constructor(side: Side, protocols: readonly [SocketProtocol, ...SocketProtocol[]]) {
+    const { options, limits } = side
+    const admission = admissionLimits(options.admission)
+    this.#side = side
+    this.#schemes = protocols[0].schemes
+    this.#door = new Door(options, limits, admission)
+    this.#takers = new Map(protocols.map((one) => [one.firstByte, one.serve(this.#door, side)]))
+    this.#port = createPortServer(options)
+    for (const server of [this.#port, this.#local]) {
+      if (admission.connectionsMax !== undefined) server.maxConnections = admission.connectionsMax
+      server.on('connection', (socket) => this.#door.strangers.admit(socket))
+      const ready = server instanceof SecureServer ? 'secureConnection' : 'connection'
+      server.on(ready, (socket: Socket) => this.#sort(socket))
+    }
+  }
+
+  #sort(socket: Socket): void {
+    const drop = (): void => void socket.destroy()
+    socket.on('error', drop).once('end', drop)
+    socket.once('data', (bytes: Buffer) => {
+      const take = this.#takers.get(bytes[0]) ?? this.#takers.get(undefined)
+      if (take === undefined) {
+        this.#door.report(socket, 'the dialer speaks another protocol')
+        return drop()
+      }
+      socket.off('end', drop).pause().unshift(bytes)
+      take(socket)
+      socket.resume()
+    })
+  }
+
+  renewTls(tls: TlsSettings): void {
+    if (!(this.#port instanceof SecureServer)) return
+    this.#port.setSecureContext({ ...pemOf(tls), minVersion: 'TLSv1.3' })
+  }
+
+  /** Resolves with the address that others dial: that of the port, if there is one. */
+  async start(signal: AbortSignal | undefined): Promise<string> {
+    const { listen, socketPath: path, advertise } = this.#side.options
+    const scheme = this.#schemes[this.#port instanceof SecureServer ? 'encrypted' : 'readable']
+    let address = `unix:${path}`
+    try {
+      // Without `exclusive` the workers of `node:cluster` would share the place, each as a node of its own.
+      if (path !== undefined) {
+        await freeSocketPath(path)
+        // Every user may dial, as on loopback. The token decides who gets in.
+        this.#local.listen({ path, exclusive: true, readableAll: true, writableAll: true })
+        await once(this.#local, 'listening', { signal })
+      }
+      if (listen !== undefined) {
+        address = urlOf(scheme, listen.host, listen.port)
+        this.#port.listen({ host: listen.host, port: listen.port, exclusive: true })
+        await once(this.#port, 'listening', { signal })
+        address = urlOf(scheme, listen.host, (this.#port.address() as AddressInfo).port)
+      }
+      return advertise ?? address
+    } catch (cause) {
+      await this.close()
+      signal?.throwIfAborted()
+      throw failureOfListening(address, cause as Error)
+    }
+  }
+
+  /**
+   * Stops accepting connections, and closes those that have not said whose they are. Resolves when every socket
+   * is closed.
+   */
+  async close(): Promise<void> {
+    const closed = [this.#port, this.#local].map(
+      (server) => new Promise((resolve) => void server.close(resolve)),
+    )
+    this.#door.strangers.close()
+    await Promise.all(closed)
+  }
+}
+
+function createPortServer(options: SocketTransportOptions): Server {
+  const tls = listenerTls(options)
+  if (tls === undefined) return createServer(SERVER_SETTINGS)
+  const server = createSecureServer({ ...SERVER_SETTINGS, ...tls })
+  // A broken handshake ends its socket, and nothing else.
+  return server.on('tlsClientError', (_error, socket) => socket.destroy())
+}
+
+function urlOf(scheme: string, host: string, port: number): string {
+  return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
+}

@@ -1,0 +1,32 @@
+import { once } from 'node:events'
+import { lstat, rm } from 'node:fs/promises'
+import { connect } from 'node:net'
+
+/** The longest path of a Unix socket on macOS, in bytes. Linux allows four more. */
+const PATH_BYTES_MAX = 103
+
+/** The path in `unix:/path` or `unix:///path`, as it was written. `undefined` for any other address. */
+export function socketPathOf(address: string): string | undefined {
+  const path = /^unix:(?:\/\/)?(\/[^/].*)$/i.exec(address)?.[1]
+  return path !== undefined && isSocketPath(path) ? path : undefined
+}
+
+/** Some systems cut off a longer path without a word. */
+function isSocketPath(path: string): boolean {
+  return path.startsWith('/') && !path.includes('\0') && Buffer.byteLength(path) <= PATH_BYTES_MAX
+}
+
+/** Removes the socket that a killed process has left. Rejects when the path is unfit or in use. */
+export async function freeSocketPath(path: string): Promise<void> {
+  if (!isSocketPath(path)) {
+    throw new Error(`the path of a socket is absolute, and has at most ${PATH_BYTES_MAX} bytes`)
+  }
+  const found = await lstat(path).catch(() => undefined)
+  if (found === undefined) return
+  if (!found.isSocket()) throw new Error('a file is there that is no socket; choose another path')
+  const probe = connect(path)
+  const code = await once(probe, 'connect').catch((error: NodeJS.ErrnoException) => error.code)
+  probe.destroy()
+  if (code !== 'ECONNREFUSED') throw new Error('another process listens there')
+  await rm(path, { force: true })
+}

@@ -1,0 +1,201 @@
+import type { EventEmitter } from 'node:events'
+import { createSecureContext } from 'node:tls'
+import { createOpening, type Opening } from '../adapter/opening.ts'
+import { TransportError } from '../errors.ts'
+import { transportLimits } from '../limits.ts'
+import type { Channel, DialTarget, PeerIdentity, Transport, TransportLimits } from '../transport.ts'
+import { Listener } from './listener.ts'
+import { isLoopback } from './loopback.ts'
+import { checkTokens, type SocketTransportOptions, type TlsSettings } from './options.ts'
+import { pemOf } from './pem.ts'
+import type { Side, SocketProtocol } from './protocol.ts'
+
+type Protocols = readonly [SocketProtocol, ...SocketProtocol[]]
+
+/** A transport whose certificates can be replaced while it runs. */
+export interface RenewableTransport extends Transport {
+  /**
+   * Uses these certificates for new connections. Open ones stay. Throws, and changes nothing, when the key does not
+   * fit, or when other parts are given than at the start.
+   */
+  renewTls(tls: TlsSettings): void
+}
+
+/**
+ * A transport that dials and serves each of these protocols. Peers and clients use one port, and the token proves the
+ * role in `channel.remote`. `listen` resolves with an address of the first protocol.
+ */
+export function socketTransport(
+  options: SocketTransportOptions,
+  protocols: Protocols,
+): RenewableTransport {
+  checkTokens(options.tokens)
+  return new SocketTransport(options, protocols)
+}
+
+class SocketTransport implements RenewableTransport {
+  readonly local: PeerIdentity
+  readonly limits: TransportLimits
+  readonly #protocols: Protocols
+  #options: SocketTransportOptions
+  /** The open connections, each with the function that closes it. */
+  readonly #connections = new Map<EventEmitter, () => void>()
+  readonly #openings = new Set<Opening<Channel>>()
+  #listener: Listener | undefined
+  #started: Promise<unknown> | undefined
+  #accept: ((channel: Channel) => void) | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(options: SocketTransportOptions, protocols: Protocols) {
+    this.#protocols = protocols
+    this.local = options.identity
+    this.limits = transportLimits(options.limits)
+    this.#options = options
+  }
+
+  renewTls(tls: TlsSettings): void {
+    const partsOf = ({ cert, key, ca }: TlsSettings = {}): string =>
+      String([cert, key, ca].map((part) => part !== undefined && part.length > 0))
+    if (partsOf(tls) !== partsOf(this.#options.tls)) {
+      throw new TypeError('a certificate, key or authority is empty, missing or new')
+    }
+    createSecureContext(pemOf(tls))
+    this.#listener?.renewTls(tls)
+    this.#options = { ...this.#options, tls }
+  }
+
+  onChannel(accept: (channel: Channel) => void): void {
+    this.#accept = accept
+  }
+
+  async listen(options: { readonly signal?: AbortSignal } = {}): Promise<string> {
+    options.signal?.throwIfAborted()
+    const refusal = this.#listenRefusal()
+    if (refusal !== undefined) throw refusal
+    const side = this.#side((channel) => {
+      if (this.#accept === undefined) channel.close('nobody takes channels here')
+      else this.#accept(channel)
+    })
+    this.#listener = new Listener(side, this.#protocols)
+    const starting = this.#listener.start(options.signal)
+    this.#started = starting.catch(() => undefined)
+    return await starting
+  }
+
+  #listenRefusal(): TransportError | undefined {
+    const { listen, socketPath, tls, sharedKey, tokens, allowInsecure } = this.#options
+    const at =
+      listen === undefined ? (socketPath ?? this.local.node) : `${listen.host}:${listen.port}`
+    const failed = (detail: string): TransportError =>
+      new TransportError('listen-failed', at, detail)
+    if (this.#closed !== undefined) {
+      return new TransportError('closed', at, 'the transport is closed')
+    }
+    if (this.#listener !== undefined) return failed('it listens already')
+    if (this.local.role === 'client') return failed('a client does not listen')
+    if ((listen ?? socketPath) === undefined)
+      return failed('no host and port to listen on were given')
+    if (tokens.peer === undefined) return failed('a token for peers is needed, on loopback as well')
+    if (listen === undefined) return undefined
+    if (tls !== undefined && (tls.cert === undefined || tls.key === undefined)) {
+      return failed('tls needs a certificate and its key to listen')
+    }
+    if ((tls ?? sharedKey) === undefined && !isLoopback(listen.host) && allowInsecure !== true) {
+      return failed('TLS is needed to be reached from other machines: give tls, or allowInsecure')
+    }
+    return undefined
+  }
+
+  async dial(
+    target: DialTarget,
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<Channel> {
+    options.signal?.throwIfAborted()
+    if (this.#closed !== undefined) {
+      throw new TransportError('closed', target.address, 'the transport is closed')
+    }
+    const { address } = target
+    const protocol = this.#protocolFor(address)
+    const abandoned = new AbortController()
+    const opening = createOpening<Channel>({
+      address,
+      handshakeMs: this.limits.handshakeMs,
+      signal: options.signal,
+      abandon: () => abandoned.abort(),
+    })
+    this.#openings.add(opening)
+    const side = this.#side(opening.open)
+    const dial = async (): Promise<void> =>
+      protocol.dial({ ...side, target, fail: opening.fail, abandoned: abandoned.signal })
+    dial().catch((cause: unknown) => {
+      // Callers in JavaScript may give any value as a certificate.
+      const detail = cause instanceof Error ? cause.message : String(cause)
+      opening.fail(
+        TransportError.is(cause)
+          ? cause
+          : new TransportError('refused', address, detail, { cause }),
+      )
+    })
+    try {
+      return await opening.promise
+    } finally {
+      this.#openings.delete(opening)
+    }
+  }
+
+  /** Throws `TransportError` for an address that is not dialed at all. */
+  #protocolFor(address: string): SocketProtocol {
+    const url = URL.parse(address)
+    const scheme = url?.protocol.slice(0, -1) ?? ''
+    const protocol = this.#protocols.find(({ schemes }) => Object.values(schemes).includes(scheme))
+    if (url === null || protocol?.isAddress(url) !== true) {
+      const forms = (protocol === undefined ? this.#protocols : [protocol]).map((one) => one.forms)
+      throw new TransportError(
+        'unreachable',
+        address,
+        `an address has the form ${forms.join(', or ')}`,
+      )
+    }
+    const { readable, encrypted } = protocol.schemes
+    if (scheme === readable && !isLoopback(url.hostname) && this.#options.allowInsecure !== true) {
+      const detail = `the token would travel readable: use ${encrypted}://, or set allowInsecure`
+      throw new TransportError('refused', address, detail)
+    }
+    return protocol
+  }
+
+  #side(onChannel: (channel: Channel) => unknown): Side {
+    return {
+      options: this.#options,
+      limits: this.limits,
+      track: (connection, end) => {
+        this.#connections.set(connection, end)
+        // An error without a listener would end the process. A dial or a channel reports its own.
+        connection.on('error', () => undefined)
+        connection.once('close', () => this.#connections.delete(connection))
+      },
+      open: (connection, channel) => {
+        this.#connections.set(connection, () => channel.close('the transport is closed'))
+        onChannel(channel)
+      },
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= this.#closeAll()
+    return this.#closed
+  }
+
+  async #closeAll(): Promise<void> {
+    for (const opening of this.#openings) {
+      opening.fail(new TransportError('closed', this.local.node, 'the transport is closed'))
+    }
+    const ends = [...this.#connections].map(([connection, end]) => {
+      const ended = new Promise<void>((resolve) => void connection.once('close', () => resolve()))
+      end()
+      return ended
+    })
+    // A listener that is still starting would stay open.
+    await Promise.all([...ends, this.#started?.then(() => this.#listener?.close())])
+  }
+}

@@ -86,9 +86,9 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   return { program, node }
 }
 
-/** The value of a mistyped flag may be a secret. */
+/** The value of a mistyped flag may be a secret, and so may a URL without its flag. */
 function withoutValue(message: string): string {
-  return message.replace(/(unknown option '[^=]*)=.*'/s, "$1'")
+  return message.replace(/(unknown option '[^=]*)=.*'/s, "$1'").replace(/:\/\/\S*@/g, '://')
 }
 
 function readVersion(): string {

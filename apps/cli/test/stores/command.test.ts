@@ -40,6 +40,11 @@ test('neither the log nor status shows the password of a store that is away', as
   expect(stdout + node.stdout() + node.stderr()).not.toContain('hush')
 })
 
+test('a URL without its flag is shown without its password', async () => {
+  const { stderr } = await startCommand(['node', 'postgres://ann:hush@db/shop']).ended
+  expect(stderr).toContain('postgres://db/shop')
+})
+
 const hasNamespaces = isOnDemand && spawnSync('unshare', ['-rn', 'ip', 'link']).status === 0
 
 test.runIf(hasNamespaces && find('etcd'))(

@@ -106,7 +106,7 @@ function addLocks(program: Command, onExitCode: OnExitCode): void {
       '--resource <names...>',
       'only this lock: as a table prints it, or its names from the root',
     )
-    .option('--session <id>', 'only locks of this session, named as n1/3')
+    .option('--session <id>', 'only locks of this session, as in 3f9a61c2 or n1/3')
     .option('--lock <number>', 'with --session: only the lock with this number')
     .option('--node <name>', 'only locks of sessions of this node')
     .option('--all', 'all locks, which is the default')

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { startPlayCluster } from './play-cluster.ts'
-import { isOnDemand, type Running } from './running.ts'
+import { isOnDemand } from './running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3 })
 
@@ -74,41 +74,79 @@ test('a rolling restart costs no held lock and fails no call', async () => {
     expect(outcome).toEqual({ status: 'fulfilled', value: expect.toSatisfy((calls) => calls > 1) })
 })
 
-/** A busy machine may need more time for the backup than the command waits. */
-async function runWithBackup(): Promise<Running> {
-  for (let tries = 0; tries < 20; tries += 1) {
-    const work = ['sh', '-c', 'echo begun; read line']
-    const run = cluster.holdfast(['run', '--verbose', 'job', ...work], {
-      HOLDFAST_ADDRESS: cluster.addressOf('n1'),
-    })
-    await run.said('begun')
-    if (run.stderr().includes('it has a backup')) return run
-    run.child.stdin?.end('\n')
-    await run.ended
-  }
-  throw new Error('no command began with a backup')
+/** Kills a node, and starts it again when the others have gone on without it. */
+async function crash(name: string): Promise<void> {
+  await cluster.endNode(name, 'SIGKILL')
+  await cluster.gathered(cluster.members.filter((other) => other !== name))
+  cluster.startNode(name)
+  await cluster.gathered(cluster.members)
 }
 
-test('kill -9 of a node: locks with a backup or on another node stay, the others pass on with a higher token', async () => {
-  const run = await runWithBackup()
-  // This program gets no backup, so its lock goes with the node.
-  await using first = await cluster.connect(0, { reconnect: false })
-  await using second = await cluster.connect(1)
-  const locks = second.lockspace('default')
-  const elsewhere = await locks.acquire('elsewhere', { mode: 'PR' })
-  const before = await first.lockspace('default').acquire('mastered')
-  const master = (await first.locks()).find(({ resource }) => resource.name === 'mastered')
-  expect([first.node, master?.master]).toEqual(['n1', 'n1'])
-  const waiting = locks.acquire('mastered')
-  await cluster.endNode('n1', 'SIGKILL')
-  const after = await waiting
-  expect([before.signal.aborted, elsewhere.held]).toEqual([true, true])
-  expect(after.token).toBeGreaterThan(before.token)
+test('a lock survives a kill -9 of its node in the moment of its grant, unless its program does not reconnect', async () => {
+  const run = cluster.holdfast(['run', 'job', 'sh', '-c', 'echo begun; read line'], {
+    HOLDFAST_ADDRESS: cluster.addressOf('n1'),
+  })
+  await run.said('begun')
+  await using bound = await cluster.connect(0, { reconnect: false })
+  await using program = await cluster.connect(0)
+  await using rival = await cluster.connect(1)
+  const locks = rival.lockspace('default')
+  const before = await bound.lockspace('default').acquire('bound')
+  const waiting = locks.acquire('bound').then(({ token }) => [token > before.token, before.held])
+  // The first user of a name is its master, so this lock has its master on a node that lives on.
+  await locks.acquire('far', { mode: 'NL' })
+  const young = await Promise.all(
+    ['near', 'far'].map((name) => program.lockspace('default').acquire(name)),
+  )
+  expect([bound.node, program.node]).toEqual(['n1', 'n1'])
+  await crash('n1')
 
-  cluster.startNode('n1')
-  await cluster.gathered(['n1', 'n2', 'n3'])
-  await using back = await cluster.connect(0)
-  expect([back.node, await back.lockspace('default').tryAcquire('job')]).toEqual(['n1', undefined])
+  expect(await waiting).toEqual([true, false])
+  expect(young.map(({ held }) => held)).toEqual([true, true])
+  for (const name of ['near', 'far', 'job']) expect(await locks.tryAcquire(name)).toBeUndefined()
   run.child.stdin?.end('\n')
   expect(await run.ended).toMatchObject({ code: 0 })
+})
+
+async function countWaits(client: Cluster): Promise<number> {
+  const locks = await Array.fromAsync(client.locks({}))
+  return locks.filter(({ queue }) => queue !== 'granted').length
+}
+
+/** Requests of two programs wait in turns behind a holder. The result lets them go, and checks their order. */
+async function queueUp(name: string, holder: Cluster, waiters: readonly Cluster[]) {
+  const held = await holder.lockspace('queues').acquire(name)
+  const before = await countWaits(holder)
+  const places = Array.from({ length: isOnDemand ? 20 : 4 }, (_, at) => at)
+  const [turns, all]: [number[], Promise<unknown>[]] = [[], []]
+  for (const at of places) {
+    const waiter = waiters[at % waiters.length] ?? holder
+    all.push(waiter.lockspace('queues').request(name, () => turns.push(at)))
+    await expect.poll(() => countWaits(waiter), { interval: 5 }).toBe(before + at + 1)
+  }
+  const served = Promise.allSettled(all)
+  return async () => {
+    await held.unlock()
+    await served
+    expect(turns).toEqual(places)
+  }
+}
+
+test('queues, trees, values, ranges and a waiting conversion stay when their node is killed', async () => {
+  await using program = await cluster.connect(0)
+  await using other = await cluster.connect(1)
+  const reader = await other.lockspace('queues').acquire('read', { mode: 'PR' })
+  const upgrader = await program.lockspace('queues').acquire('read', { mode: 'PR' })
+  const upgrading = upgrader.convert('EX').catch((error) => error)
+  const checks = [
+    await holdLong(program, 'killed'),
+    await queueUp('the master dies', program, [program, other]),
+    await queueUp('the master lives', other, [program, other]),
+  ]
+  await crash('n1')
+
+  for (const check of checks) await check()
+  expect([upgrader.held, upgrader.mode]).toEqual([true, 'PR'])
+  await reader.unlock()
+  expect([await upgrading, upgrader.mode]).toEqual([undefined, 'EX'])
 })

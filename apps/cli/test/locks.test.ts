@@ -40,21 +40,20 @@ test('locks finds those of a name, also one below others, and tells who blocks w
   expect(await rows('--resource', 'orders', '42')).toEqual([
     expect.stringMatching(
       new RegExp(
-        `^default/orders > 42 ${mine} granted EX ${mine}/\\d+#\\d+ T PROGRAM \\d+ 128 (${mine}|${theirs})$`,
+        `^default/orders > 42 ${mine} granted EX \\w{8}#\\d+ ${mine} T PROGRAM \\d+ 128 (${mine}|${theirs})$`,
       ),
     ),
   ])
   const [waiter, holder] = await rows('--resource', 'busy', '--blockers')
-  const id = String.raw`${mine}/\d+#\d+`
-  const waiting = String.raw`${theirs}/\d+#\d+`
+  const id = String.raw`\w{8}#\d+`
   expect(holder).toMatch(
     new RegExp(
-      String.raw`^default/busy 0-9 ${mine} granted PR ${id} T PROGRAM 128 n\d ${waiting} PROGRAM EX T$`,
+      String.raw`^default/busy 0-9 ${mine} granted PR ${id} ${mine} T PROGRAM 128 n\d ${id} PROGRAM EX T$`,
     ),
   )
   expect(waiter).toMatch(
     new RegExp(
-      `^default/busy ${mine} waiting 0 EX ${waiting} T PROGRAM 128 n. ${id} PROGRAM PR T$`,
+      `^default/busy ${mine} waiting 0 EX ${id} ${theirs} T PROGRAM 128 n. ${id} PROGRAM PR T$`,
     ),
   )
 })
@@ -63,6 +62,7 @@ test('locks finds those of a session and of a node', async () => {
   const [held] = await one.locks()
   const session = `${held?.node}/${held?.session}`
   expect(await rows('--session', session)).toHaveLength(5)
+  expect(await rows('--session', held?.sessionId.slice(0, 8))).toHaveLength(5)
   expect(await rows('--session', session, '--lock', String(held?.lock))).toHaveLength(1)
   expect(await rows('--node', other.node ?? '')).toHaveLength(2)
 })
@@ -130,9 +130,9 @@ test('locks tells programs, page by page', async () => {
 const wrongCalls: readonly (readonly [readonly string[], string])[] = [
   [['--node', 'n9'], '--node n9: no node is called n9; there are n1, n2'],
   [['--session', 'n9/1'], '--session n9/1: no node is called n9; there are n1, n2'],
-  [['--session', 'n1'], 'n1 is no session: write it as the table shows it, such as n1/3'],
+  [['--session', 'n1'], 'n1 is no session: write it as the table shows it, such as 3f9a61c2 or n1/3'],
   [['--session', 'n1/1', '--lock', 'x'], '--lock x must be a whole number'],
-  [['--lock', '2'], '--lock 2 needs the session that gave it this number: add --session n1/3'],
+  [['--lock', '2'], '--lock 2 needs the session that gave it this number: add --session'],
   [['--space', ''], '--space "" is no name: a name has 1 to 255 bytes, this one 0'],
   [['--resource', ''], '--resource "" is no name: a name has 1 to 255 bytes, this one 0'],
   [['--space', 'x'.repeat(256)], 'is no name: a name has 1 to 255 bytes, this one 256'],

@@ -59,7 +59,7 @@ describe('a lock', () => {
       /^default\/ledger is held by .*\n.* waits itself, for EX on default\/payroll/,
     )
     expect(why.stdout).toMatch(words)
-    expect(why.stdout).toMatch(/waits for no lock.*\nIf it hangs: holdfast end-session n\d\/\d+$/m)
+    expect(why.stdout).toMatch(/waits for no lock.*\nIf it hangs: holdfast end-session \w{8}$/m)
     const { steps, isCircle } = JSON.parse((await holdfast('why', 'ledger', '--json')).stdout)
     expect([steps.length, isCircle]).toEqual([2, false])
     expect(steps[1].holder.program).toMatchObject({ name: 'sh', pid })
@@ -144,23 +144,57 @@ test('a circle of waits is shown with the way out of it', async () => {
   await waits
 })
 
-test('a program with a second session is counted once, and keeps its lock when that one ends', async () => {
-  const { pid, ended } = await program('long')
+test('a program is one session with one id, at its present node, and a move loses no lock', async () => {
+  const { pid, ended } = await program('long', '--address', cluster.addressOf('n3'))
   const sessionsOf = async (): Promise<readonly SessionReport[]> => {
     const { sessions } = JSON.parse((await holdfast('sessions', '--json')).stdout)
-    return sessions.filter((one: { program: { pid: number } }) => one.program.pid === pid)
+    return sessions.filter((one: SessionReport) => one.program.pid === pid)
   }
-  await expect.poll(async () => (await sessionsOf()).length).toBe(2)
-  expect((await sessionsOf()).map(({ held }) => held).toSorted()).toEqual([0, 1])
+  const [before] = await sessionsOf()
+  const id = before.id.slice(0, 8)
+  expect(await sessionsOf()).toMatchObject([{ node: 'n3', held: 1 }])
   expect((await holdfast('status')).stdout).toContain('Programs: 1; locks held: 1, waited for: 0.')
-  const [second = '', first] = (await sessionsOf())
-    .toSorted((a, b) => a.held - b.held)
-    .map(({ node, session }) => `${node}/${session}`)
-  const { stderr } = await holdfast('end-session', second, '--yes')
-  expect(stderr).toContain(`holdfast end-session ${first}\n`)
-  expect(stderr).not.toContain('are free')
-  process.kill(pid)
-  await ended
+
+  expect((await holdfast('drain', 'n3')).code).toBe(0)
+  await holdfast('resume', 'n3')
+  await expect.poll(sessionsOf).toMatchObject([{ id: before.id, held: 1 }])
+  const [{ node, session }] = await sessionsOf()
+  expect(node).not.toBe('n3')
+  const shown = async (...words: readonly string[]): Promise<string> =>
+    (await holdfast(...words)).stdout
+  expect(await shown('sessions')).toMatch(new RegExp(`^${id} +${node} +sh `, 'm'))
+  expect(await shown('why', 'long')).toMatch(new RegExp(`as ${id}#\\d+ at ${node}\\.`))
+  for (const name of [id, `${node}/${session}`]) {
+    const row = new RegExp(`^default/long .* ${id}#\\d+ +${node} `, 'm')
+    expect(await shown('locks', '--wide', '--session', name)).toMatch(row)
+  }
+  await expect
+    .poll(() => [...logged('session-ended'), ...logged('session-opened')])
+    .toEqual(
+      expect.arrayContaining([
+        expect.stringContaining(`hands on session ${id} (n3/${before.session})`),
+        expect.stringContaining(`takes over session ${id} (${node}/${session})`),
+      ]),
+    )
+
+  expect((await holdfast('end-session', id, '--yes')).stderr).toContain('its locks are free')
+  expect((await ended).code).toBe(76)
+  for (const words of [['end-session'], ['locks', '--session']])
+    expect(await holdfast(...words, id)).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('no session'),
+    })
+})
+
+test('timing shows the timing, and changes single values of it', async () => {
+  expect((await holdfast('timing')).stdout).toBe('default\n')
+  expect((await holdfast('timing', 'graceMs=20000')).code).toBe(64)
+  expect((await holdfast('timing', 'graceMs=50')).code).toBe(0)
+  await expect
+    .poll(() => inJson('timing'))
+    .toMatchObject({ stdout: [{ timing: 'default graceMs=50' }] })
+  expect((await holdfast('timing', 'default')).code).toBe(0)
+  await expect.poll(async () => (await holdfast('timing')).stdout).toBe('default\n')
 })
 
 test('a drained node is shown, until it grants locks again', async () => {

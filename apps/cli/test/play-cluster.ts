@@ -20,6 +20,8 @@ export interface PlayOptions {
   readonly founders?: number
 }
 
+export type PlayCluster = Awaited<ReturnType<typeof launchPlayCluster>>
+
 /** Starts a cluster of real processes for one test file. Commands in this process find it, too. */
 export async function startPlayCluster(options: PlayOptions) {
   const cluster = await launchPlayCluster(options)
@@ -96,6 +98,8 @@ export async function launchPlayCluster({ nodes, flags = [], founders }: PlayOpt
     members,
     /** What a command is told by its environment. */
     access: { addresses, cluster: 'play', token: clientToken } satisfies Access,
+    /** What `connect` needs beside an address. */
+    login: { cluster: 'play', token: clientToken },
     nodes: started,
     /** The lines of the logs of all nodes. */
     log,

@@ -42,7 +42,7 @@ describe.runIf(isOnDemand).concurrent('on demand', () => {
   })
   test.each(alone.map((one) => [one.file, one] as const))('%s', (_file, one) => playAlone(one))
 
-  test('release takes a lock and its backup from a program that blocks', async () => {
+  test('release takes a lock from a program that blocks', async () => {
     await using cluster = await launchPlayCluster({ nodes: 3 })
     const holder = cluster.script(new URL('holder.ts', import.meta.url), ['job', 'EX', '600000'])
     await holder.said('held')

@@ -4,11 +4,11 @@ import { readdir, rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { beforeEach, expect } from 'vitest'
-import { launchPlayCluster } from './play-cluster.ts'
+import { launchPlayCluster, type PlayCluster } from './play-cluster.ts'
 import { onDemand } from './running.ts'
 
 const holderFile = new URL('./holder.ts', import.meta.url)
-let cluster: Awaited<ReturnType<typeof launchPlayCluster>>
+let cluster: PlayCluster
 
 beforeEach(async () => {
   cluster = await launchPlayCluster({ nodes: 3 })
@@ -96,9 +96,6 @@ onDemand(
     await using program = await cluster.connect(0, { mayBlockMs: 30_000 })
     await using rival = await cluster.connect(1)
     const locks = program.lockspace('test')
-    // On a busy machine the second session may open too late for the first lock.
-    await locks.request('early', (early) => expect.poll(() => early.backUp()).toBe(true))
-    // From here on the program does not run, so only `backUpFirst` can give these locks their backups.
     const converted = await locks.acquire('converted', { mode: 'PR' })
     const [lock] = await Promise.all([locks.acquire('blocked'), converted.convert('EX')])
     const node = cluster.nodes.get('n1')
@@ -120,8 +117,6 @@ onDemand(
     const options = { cluster: 'play', token: cluster.access.token, mayBlockMs: 60_000 }
     await using program = await connect(cluster.addressOf('n1'), options)
     const space = program.lockspace('test')
-    // The second session is open after this, however busy the machine is.
-    await space.request('early', (lock) => expect.poll(() => lock.backUp()).toBe(true))
     const lock = await space.acquire('computes')
     const ending = cluster.endNode('n1', 'SIGTERM')
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8_000)

@@ -1,4 +1,4 @@
-/** An operator takes locks that outlive their connection: persistent locks, orphans, and locks that move to another session. */
+/** An operator takes locks that outlive their connection: persistent locks, orphans, and locks whose session moves. */
 import { type Cluster, connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
 import { afterAll, expect, test } from 'vitest'
@@ -98,7 +98,7 @@ test('the commands explain the locks of a dead program, and wait for them', asyn
   for (const name of ['plain', 'lasting']) expect(await rival.tryAcquire(name)).toBeDefined()
 })
 
-/** Takes a lock that moves to another session of its program, just before the operator revokes it. */
+/** Takes a lock whose session moves just before the operator revokes it. */
 async function moving(
   { space, tunnel }: Awaited<ReturnType<typeof program>>,
   name: string,
@@ -106,8 +106,6 @@ async function moving(
 ) {
   const lock = await space.acquire(name, { mode })
   const { session } = lock.handle
-  // A lock without a token is known by its age.
-  await new Promise((resolve) => setTimeout(resolve, 1_000))
   const cluster = racing(async () => {
     tunnel.cut()
     await expect.poll(() => lock.handle.session).not.toBe(session)
@@ -115,21 +113,18 @@ async function moving(
   return { lock, session, cluster }
 }
 
-test.each(['EX', 'PR'] as const)(
-  'release follows a lock in %s to its next session',
-  async (mode) => {
-    await using mover = await program(`mover in ${mode}`)
-    const { lock, cluster } = await moving(mover, mode, mode)
-    expect(await force([mode], cluster)).toMatch(/exit 0$/)
-    expect(lock.signal.reason).toMatchObject({ reason: 'revoked' })
-  },
-)
+test.each(['EX', 'PR'] as const)('release follows a lock in %s over a move', async (mode) => {
+  await using mover = await program(`mover in ${mode}`)
+  const { lock, cluster } = await moving(mover, mode, mode)
+  expect(await force([mode], cluster)).toMatch(/exit 0$/)
+  expect(lock.signal.reason).toMatchObject({ reason: 'revoked' })
+})
 
-test('end-session does not call a lock free that has moved', async () => {
+test('end-session follows a session that moves', async () => {
   await using mover = await program('mover')
   const { lock, session, cluster } = await moving(mover, 'moved', 'EX')
-  expect(await end(session, cluster)).toContain(`end-session ${lock.handle.session}\nexit 75`)
-  expect(lock.held).toBe(true)
+  expect(await end(session, cluster)).toMatch(/its locks are free\nexit 0$/)
+  expect(lock.signal.reason).toMatchObject({ reason: 'revoked' })
 })
 
 test('release spares the next holder, also with the same program and lock number', async () => {

@@ -22,9 +22,16 @@ export class Tunnel {
     return `ws://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  cut(): void {
-    for (const socket of this.#sockets) socket.destroy()
+  /** Returns how many connections were open. */
+  cut(): number {
+    const open = [...this.#sockets].filter(({ destroyed }) => !destroyed)
+    for (const socket of open) socket.destroy()
     this.#sockets.clear()
+    return open.length
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
   }
 
   close(): void {

@@ -1,12 +1,12 @@
 import { connect } from '@holdfast/client'
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { createCallWriter, createEventReader } from '@holdfast/session/wire'
+import { createCallWriter } from '@holdfast/session/wire'
 import type { ChannelEvents, SendResult } from '@holdfast/transport'
-import { webSocketTransport } from '@holdfast/transport-ws'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { createGateway, GATEWAY_LIMITS } from '../src/gateway/gateway.ts'
 import { createNode, type Node, type NodeEvent } from '../src/index.ts'
+import { connectRaw } from './raw-client.ts'
 
 const token = 'a-token-for-the-clients'
 const frameBytesMax = 65_536
@@ -30,38 +30,7 @@ async function start(sessionLeaseMs = 3_600_000): Promise<void> {
 beforeEach(() => start())
 afterEach(() => node.close())
 
-/** A client that says what it likes. */
-async function rawClient() {
-  const transport = webSocketTransport({
-    identity: { cluster: 'holdfast', node: 'raw', incarnation: '0123456789abcdef', role: 'client' },
-    tokens: { client: token },
-  })
-  const channel = await transport.dial({ address: node.address })
-  const writer = createCallWriter({ frameBytesMax })
-  const reader = createEventReader({ frameBytesMax })
-  const heard: SessionEvent[] = []
-  const closed = new Promise<string>((resolve) => {
-    channel.receive({
-      onFrame(frame) {
-        const read = reader.decode(frame)
-        if (read.ok) heard.push(...read.items)
-      },
-      onClose: resolve,
-    })
-  })
-  return {
-    channel,
-    heard,
-    closed,
-    say(...calls) {
-      for (const frame of writer.encode(calls)) channel.send(frame)
-    },
-    async until(kind) {
-      await expect.poll(() => heard.some((event) => event.kind === kind)).toBe(true)
-      return heard.find((event) => event.kind === kind) as never
-    },
-  }
-}
+const rawClient = () => connectRaw(node.address, token)
 
 const request = (call: number, name = 'b'): SessionCall => ({
   kind: 'request',
@@ -193,14 +162,6 @@ test('a client that does not read is turned away', async () => {
   deliver({ kind: 'opened', session: 's', leaseMs: 1, node: 'n1' })
   await expect.poll(() => closed).toEqual(['the client does not read its answers'])
   expect([gone, abandoned]).toEqual([[], [1]])
-})
-
-test('the node does not end a connection while its client could take that for a crash', async () => {
-  const [plain, saved] = [fakeGateway('sent'), fakeGateway('sent')]
-  saved.deliver({ kind: 'saved', call: 1, keptMs: 600_000 })
-  for (const { deliver } of [saved, plain]) deliver({ kind: 'closed', reason: 'revoked' })
-  await expect.poll(() => plain.closed).toEqual(['session closed'])
-  expect(saved.closed).toEqual([])
 })
 
 /** A gateway with one channel, of which a test plays both sides. */

@@ -1,16 +1,20 @@
 /** The thread of the connections, with a fake clock and a node that only listens. */
 import { EventEmitter } from 'node:events'
 import { workerData } from 'node:worker_threads'
-import type { SessionCall, SessionPortEvents } from '@holdfast/session'
+import { CLIENT_LIMITS, type SessionCall, type SessionPortEvents } from '@holdfast/session'
 import { afterEach, expect, test, vi } from 'vitest'
 import '../src/connection/thread/connection-thread.ts'
 
 const node = vi.hoisted(() => ({
   send: vi.fn<(call: SessionCall) => void>(),
   receive: vi.fn<(events: SessionPortEvents) => void>(),
+  createPortOpener: vi.fn(),
 }))
 
-vi.mock('../src/connection/dial.ts', () => ({ dialOnce: async () => ({ port: node, at: 0 }) }))
+vi.mock('../src/connection/dial.ts', () => ({
+  dialOnce: async () => ({ port: node, at: 0 }),
+  createPortOpener: node.createPortOpener,
+}))
 vi.mock('node:worker_threads', async () => ({
   workerData: new (await import('node:events')).EventEmitter(),
 }))
@@ -30,7 +34,16 @@ async function open(): Promise<{
   events: SessionPortEvents | undefined
 }> {
   const port = Object.assign(new EventEmitter(), { postMessage: vi.fn() })
-  workerData.emit('message', { port, news: port, limits: { pingMsMax: 400, mayBlockMs: 9_000 } })
+  const dialing = { token: 'first', tokens: new Map() }
+  const limits = { ...CLIENT_LIMITS, mayBlockMs: 9_000 }
+  workerData.emit('message', {
+    port,
+    news: port,
+    addresses: [],
+    dialing,
+    limits,
+    asksForToken: true,
+  })
   await vi.advanceTimersByTimeAsync(0)
   port.emit('message', [])
   const events = node.receive.mock.lastCall?.[0]
@@ -45,7 +58,12 @@ test('the thread pings soon after the program has missed a ping, whatever else t
   vi.advanceTimersByTime(350)
   port.emit('message', [{ kind: 'unlock', call: 2, lock: 1 }])
   vi.advanceTimersByTime(150)
-  expect(node.send.mock.calls.map(([{ kind }]) => kind)).toEqual(['ping', 'unlock', 'ping'])
+  expect(node.send.mock.calls.map(([{ kind }]) => kind)).toEqual([
+    'ticket',
+    'ping',
+    'unlock',
+    'ping',
+  ])
 })
 
 test('the answer to a ping of the program goes to the program, and into the news for a program that blocks', async () => {
@@ -57,7 +75,10 @@ test('the answer to a ping of the program goes to the program, and into the news
   events?.onEvents([pong])
   await vi.advanceTimersByTimeAsync(0)
   expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
-  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'events', events: [pong] })
+  expect(port.postMessage).toHaveBeenCalledWith({
+    kind: 'events',
+    events: [{ ...pong, authorityMs: 0 }],
+  })
 })
 
 test('the news have the time of the program, also where each thread has its own clock', async () => {
@@ -70,19 +91,23 @@ test('the news have the time of the program, also where each thread has its own 
   expect(port.postMessage).toHaveBeenCalledWith({ kind: 'answered', at, authorityMs: 800 })
 })
 
-const backUp = { kind: 'continue', call: 2, session: 'n1/1', ticket: 'mine', locks: [1] }
+test('the thread pings no more for a session that an operator has revoked', async () => {
+  const { port, events } = await open()
+  events?.onEvents([{ kind: 'closed', reason: 'revoked' }])
+  events?.onClose('the node has closed the connection')
+  vi.advanceTimersByTime(5_000)
+  expect(node.send).not.toHaveBeenCalled()
+  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'ended', end: { reason: 'revoked' } })
+})
 
-test.each([
-  ['has the backups of a revoked session', 0, 'revoked', [backUp]],
-  ['has the backups of a session whose node has stopped', 1, 'node-stopped', [backUp]],
-  ['has the backups of another session', 1, 'revoked', [{ ...backUp, ticket: 'another' }]],
-  ['has gone on with its backups', 1, 'revoked', [backUp, { ...backUp, locks: undefined }]],
-] as const)('a session that %s gets %i pings', async (_, pings, reason, calls) => {
-  const [first, second] = [await open(), await open()]
-  first.port.emit('message', [{ kind: 'ticket', call: 1, ticket: 'mine', outliveMs: 1 }])
-  second.port.emit('message', calls)
-  first.events?.onEvents([{ kind: 'closed', reason }])
-  first.events?.onClose('the node has closed the connection')
-  vi.advanceTimersByTime(500)
-  expect(node.send.mock.calls.filter(([{ kind }]) => kind === 'ping')).toHaveLength(pings)
+test('the thread asks the program for its token before a dial, and takes the last one from a program that blocks', async () => {
+  const { port } = await open()
+  const { token } = node.createPortOpener.mock.lastCall[1]
+  const fresh = token()
+  expect(port.postMessage).toHaveBeenCalledWith({ kind: 'wants-token' })
+  port.emit('message', { token: 'second' })
+  expect(await fresh).toBe('second')
+  const last = token()
+  await vi.advanceTimersByTimeAsync(100)
+  expect(await last).toBe('second')
 })

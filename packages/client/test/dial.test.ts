@@ -150,6 +150,61 @@ test('a name with two addresses: the error has the cause of each', async () => {
   })
 })
 
+test.for([
+  ['always the same order', (records) => records],
+  ['another order each time', (records) => records.reverse()],
+])(
+  'each dial of a name begins with another record, when the resolver gives %s',
+  async ([, order], { skip }) => {
+    const reached: (string | undefined)[] = []
+    const listen = async (port: number, host: string) => {
+      const server = createServer((socket) => reached.push(socket.localAddress) && socket.destroy())
+      open.push(server)
+      await once(server.listen(port, host), 'listening').catch(() => skip(`${host} is not here`))
+      return (server.address() as AddressInfo).port
+    }
+    const port = await listen(await listen(0, '127.0.0.1'), '127.0.0.2')
+    const records = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }))
+    const lookup = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementation(((_, __, done) => setImmediate(done, null, [...order(records)])) as never)
+    open.push({ close: () => lookup.mockRestore() })
+    for (const scheme of ['ws', 'wss', 'tcp', 'tls'].flatMap((one) => [one, one]))
+      await expect(dial(`${scheme}://localhost:${port}`, { patienceMs: 0 })).rejects.toThrow()
+    expect([0, 2, 4, 6].map((at) => new Set(reached.slice(at, at + 2)).size)).toEqual([2, 2, 2, 2])
+  },
+)
+
+test.each([false, true])(
+  'a balancer is dialed again while its first node is silent (in a move: %s)',
+  async (isMoving) => {
+    const address = await door().listen()
+    const sockets: Socket[] = []
+    const balancer = createServer((near) => {
+      near.on('error', () => near.destroy())
+      if (sockets.push(near) === 1) return void near.resume()
+      const far = connect(Number(new URL(address).port), '127.0.0.1').on('error', () =>
+        near.destroy(),
+      )
+      near.pipe(far).pipe(near)
+    })
+    open.push({ close: () => balancer.close() })
+    await once(balancer.listen(0, '127.0.0.1'), 'listening')
+    const through = `ws://127.0.0.1:${(balancer.address() as AddressInfo).port}`
+    const openPort = createPortOpener([through], { token, patienceMs: 0 })
+    ;(await openPort(undefined, undefined, undefined, isMoving)).close('the test is over')
+    await expect.poll(() => sockets.every((socket) => socket.destroyed)).toBe(true)
+  },
+)
+
+test('a dial finds a node that the program hears of meanwhile', async () => {
+  const [given, named, others] = [await freeAddress(), await door().listen(), new Map()]
+  const openPort = createPortOpener([given], { token, patienceMs: 60_000 })
+  const port = await openPort(undefined, others, () => others.set(named, token), true)
+  port.close('the test is over')
+  expect(port).toMatchObject({ mayBreak: false })
+})
+
 test('the signal ends the waiting', async () => {
   const signal = AbortSignal.timeout(20)
   await expect(dial(await freeAddress(), { signal })).rejects.toThrow('timeout')

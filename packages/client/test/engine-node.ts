@@ -51,9 +51,7 @@ export function createEngineNode(seed = 1): EngineNode {
     const line = lines.get(session)
     if (call.kind === 'ping') line?.events.push({ ...call, kind: 'pong', authorityMs: 60_000 })
     else if (call.kind === 'close') end(session)
-    else if (call.kind === 'ticket') {
-      engine.handle({ kind: 'session-ticket', session, ticket: call.ticket }, now())
-    } else if (isForEngine(call)) engine.handle({ kind: 'call', session, call }, now())
+    else if (isForEngine(call)) engine.handle({ kind: 'call', session, call }, now())
   }
   const end = (session: number): void => {
     lines.delete(session)
@@ -138,5 +136,5 @@ function now(): number {
 }
 
 function isForEngine(call: SessionCall): call is SessionCall & EngineCall {
-  return !['order', 'introduce', 'revoke', 'give-up'].includes(call.kind)
+  return !['order', 'introduce', 'revoke', 'give-up', 'ticket'].includes(call.kind)
 }

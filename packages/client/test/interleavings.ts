@@ -14,10 +14,12 @@ const HANG_MS = 300_000
 export class Room<Guest> {
   readonly #inside = new Set<Guest>()
   readonly #mayEnter: (guest: Guest, inside: readonly Guest[]) => boolean
+  readonly #turnsMax: number
   /** The most guests that were inside at a time. */
   most = 0
 
-  constructor(mayEnter: (guest: Guest, inside: readonly Guest[]) => boolean) {
+  constructor(mayEnter: (guest: Guest, inside: readonly Guest[]) => boolean, turnsMax = 6) {
+    this.#turnsMax = turnsMax
     this.#mayEnter = mayEnter
   }
 
@@ -30,7 +32,7 @@ export class Room<Guest> {
     this.#inside.add(guest)
     this.most = Math.max(this.most, this.#inside.size)
     signal.addEventListener('abort', () => this.#inside.delete(guest))
-    for (let turns = random.below(6); turns > 0; turns -= 1) await turn()
+    for (let turns = random.below(this.#turnsMax); turns > 0; turns -= 1) await turn()
     this.#inside.delete(guest)
   }
 }

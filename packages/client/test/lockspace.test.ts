@@ -157,7 +157,6 @@ describe('a lost lock', () => {
     first.emit({ kind: 'leaving', forMs: 2_000 })
     await turn()
     const acquiringNext = cluster.lockspace('orders').acquire('b')
-    await second.next('continue')
     await second.grantNext()
     const next = await acquiringNext
     expect([old.held, next.held]).toEqual([true, true])
@@ -187,7 +186,6 @@ describe('a lost lock', () => {
     second.emit({ kind: 'leaving', forMs: 2_000 })
     await answerOpen(second)
     await answerOpen(third)
-    // The second session hands the request on, and the third one asks for its locks.
     await third.grantNext()
     expect((await acquiring).held).toBe(true)
   })

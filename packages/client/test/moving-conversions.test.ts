@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { SeveralNodes, until } from './several-nodes.ts'
 
-const limits = { pingMsMax: 20, backUpAfterMs: 600_000 }
+const limits = { pingMsMax: 20 }
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 /** A program on `n1`, which moves to `n2`, and another one on `n3`. */
@@ -26,11 +26,11 @@ async function untilHeard(nodes: SeveralNodes, line: number, kind: string): Prom
 }
 
 describe('a conversion right behind a down-conversion', () => {
-  test('is carried out, although the lock had its mode when it moved', async () => {
+  test('is carried out when both come during a move', async () => {
     await using play = await twoPrograms()
     const { nodes, mine, theirs } = play
     const lock = await mine.acquire('a', { useValue: true })
-    nodes.stalls = (_, { kind }) => kind === 'inherited'
+    nodes.stalls = (_, { kind }) => kind === 'replay'
     nodes.leave('n1')
     await until(() => nodes.stalled.length > 0)
     const both = Promise.all([lock.convert('NL'), lock.convert('EX')])
@@ -78,7 +78,7 @@ test('a conversion that was demoted before a move says so', async () => {
   const demoting = lock.handle.convert('EX', { demote: true })
   await up
   nodes.leave('n1')
-  await until(() => nodes.inherited === 1)
+  await until(() => nodes.moves === 1)
   await other.unlock()
   expect(await demoting).toMatchObject({ outcome: 'granted', demoted: true })
 })

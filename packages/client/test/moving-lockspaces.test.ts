@@ -1,12 +1,12 @@
-/** A lockspace is opened or left while the program changes its session. */
+/** A lockspace is opened or left while the session moves. */
 import { describe, expect, test } from 'vitest'
 import { CallRefusedError } from '../src/base/errors.ts'
 import { inTime, SeveralNodes, until } from './several-nodes.ts'
 
-async function start({ hasBackups = false } = {}) {
+async function start() {
   const nodes = new SeveralNodes(['n1', 'n2', 'n3'])
   nodes.outliveMs = 60_000
-  const limits = { pingMsMax: 20, backUpAfterMs: hasBackups ? 50 : 600_000 }
+  const limits = { pingMsMax: 20 }
   const cluster = await nodes.connect({ portsMax: 3, limits })
   return { nodes, cluster, [Symbol.asyncDispose]: () => cluster.close() }
 }
@@ -20,7 +20,7 @@ async function breakOpening(nodes: SeveralNodes, meanwhile: () => unknown): Prom
 }
 
 describe('when a connection breaks while a lockspace opens in it', () => {
-  test('a third session gets the locks and the calls, and no session is reported as closed', async () => {
+  test('a third node gets the locks and the calls, and no session is reported as closed', async () => {
     await using play = await start()
     const { nodes, cluster } = play
     const lock = await (await cluster.openLockspace('s', {})).acquire('a')
@@ -36,53 +36,22 @@ describe('when a connection breaks while a lockspace opens in it', () => {
     expect(await inTime(Promise.all(calls))).toMatchObject([{ held: true }, { outcome: 'granted' }])
     expect([lock.held, ends]).toEqual([true, []])
   })
-
-  test('a second session that has taken over is replaced', async () => {
-    await using play = await start({ hasBackups: true })
-    const { nodes, cluster } = play
-    const lock = await cluster.lockspace('s').acquire('a')
-    await until(() => nodes.inherited === 1, 'the backup')
-    await cluster.openLockspace('late', {})
-    await breakOpening(nodes, () => nodes.leave('n1'))
-    expect(await inTime(cluster.lockspace('s').acquire('b'))).toMatchObject({ held: true })
-    expect(lock.held).toBe(true)
-  })
-
-  test('another second session gets the backups', async () => {
-    await using play = await start({ hasBackups: true })
-    const { nodes, cluster } = play
-    await breakOpening(nodes, async () => (await cluster.openLockspace('s', {})).acquire('a'))
-    expect(await inTime(until(() => nodes.inherited === 1))).toBe(undefined)
-  })
 })
 
 test('a lockspace that opens while its node leaves is open afterwards', async () => {
   await using play = await start()
   const { nodes, cluster } = play
   await cluster.lockspace('t').acquire('a')
-  nodes.stalls = ({ node }, { kind }) => (node === 'n1' && kind === 'space') || kind === 'inherited'
+  nodes.stalls = ({ node }, { kind }) => (node === 'n1' && kind === 'space') || kind === 'replay'
   const opening = cluster.openLockspace('s', {})
   nodes.leave('n1')
-  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'inherited'))
+  await until(() => nodes.stalled.some(([, { kind }]) => kind === 'replay'))
   nodes.goOn()
   await opening
   expect(nodes.line(1).calls).toContainEqual(expect.objectContaining({ kind: 'open-space' }))
 })
 
 describe('leave', () => {
-  test('closes the lockspace in the second session, too', async () => {
-    await using play = await start({ hasBackups: true })
-    const { nodes, cluster } = play
-    const space = await cluster.openLockspace('s', {})
-    const lock = await space.acquire('a')
-    await until(() => nodes.inherited === 1, 'the backup')
-    await lock.unlock()
-    await space.leave()
-    await expect(cluster.openLockspace('s', { create: 'new' })).resolves.toMatchObject({
-      name: 's',
-    })
-  })
-
   test('waits for locks that are moving', async () => {
     await using play = await start()
     const { nodes, cluster } = play

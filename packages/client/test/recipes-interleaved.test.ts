@@ -29,7 +29,8 @@ test('requestAll: nobody shares a name, and nobody waits in a circle', async () 
 test('semaphore: never more than the slots, and as many as that', async () => {
   let most = 0
   await playSeeds(seeds, () => {
-    const room = new Room<object>((_, inside) => inside.length < 3)
+    // The guests stay long enough for two more to get in.
+    const room = new Room<object>((_, inside) => inside.length < 3, 40)
     return async ({ cluster, random, signal }) => {
       const exports = semaphore(cluster.lockspace('s'), 'exports', { slots: 3 })
       if (random.chance(1, 4)) {

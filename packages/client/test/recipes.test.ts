@@ -314,7 +314,8 @@ describe('runOnce', () => {
     await cluster.close()
     expect((await Promise.all(waiting)).toSorted()).toEqual([false, true])
     expect(next).toHaveBeenCalledOnce()
-    // The next night begins afresh.
+    // The next night begins afresh, when the node has read the last unlocks.
+    await expect.poll(() => node.lockCount).toBe(0)
     expect(await runOnce(there, 'nightly', next, options)).toBe(true)
   })
 

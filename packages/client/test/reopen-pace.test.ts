@@ -17,7 +17,7 @@ test('these pauses do not delay the move of a lock', async () => {
   nodes.outliveMs = 60_000
   await using cluster = await nodes.connect({ portsMax: 1 })
   for (let at = 0; at < 3; at += 1) {
-    nodes.cut(nodes.line(at))
+    nodes.line(at).client.onEvents([{ kind: 'closed', reason: 'session-expired' }])
     await cluster.ready()
   }
   const lock = await cluster.lockspace('s').acquire('a')
@@ -30,7 +30,7 @@ test('a session that is still opening ends when the program closes the cluster',
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.mute.add('n2')
   const cluster = await nodes.connect({ limits: { openMs: 600_000 } })
-  nodes.cut(nodes.line(0))
+  nodes.line(0).client.onEvents([{ kind: 'closed', reason: 'session-expired' }])
   const ready = cluster.ready().catch((error: unknown) => error)
   await until(() => nodes.lines.length === 2)
   expect(await inTime(cluster.close())).toBe(undefined)

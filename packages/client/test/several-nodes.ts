@@ -1,9 +1,15 @@
 /**
- * Several nodes with one lock engine, so that a program can have a first and a second session. A test decides which
- * node the next session is on, and what each node does.
+ * Several nodes with one lock engine, which reclaims the locks of a session that moves. A test decides which node the next
+ * connection is to, and what each node does. The rounds between nodes take no time here.
  */
 import { createLockEngine, type EngineCall, type EngineOutput } from '@holdfast/lock-engine'
-import type { SessionCall, SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
+import {
+  offerIn,
+  type SessionCall,
+  type SessionEvent,
+  type SessionPort,
+  type SessionPortEvents,
+} from '@holdfast/session'
 import { type Cluster, createCluster } from '../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../src/session/cluster-options.ts'
 
@@ -14,37 +20,41 @@ export interface Line {
   /** Calls other than pings, oldest first. */
   readonly calls: SessionCall[]
   isOpen: boolean
+  route?: Route
+  isReplaced?: boolean
+  isFreed?: boolean
+}
+
+interface Route {
+  readonly id: string
+  readonly number: number
 }
 
 export class SeveralNodes {
-  /** All sessions, oldest first. */
+  /** All connections, oldest first. */
   readonly lines: Line[] = []
-  /** The nodes of the next sessions. The last one stays. */
+  /** The nodes of the next connections. The last one stays. */
   next: string[]
   /** Nodes that may not act: they answer pings, and keep all other calls. */
   readonly withoutAuthority = new Set<string>()
   /** Nodes that say nothing any more. */
   readonly mute = new Set<string>()
   readonly leaving = new Set<string>()
-  /** From such an event on, the events of its session wait for `goOn`. */
+  /** From such an event on, the events of its connection wait for `goOn`. */
   stalls: (line: Line, event: SessionEvent) => boolean = () => false
-  /** Calls without a lock that the node refuses with `quota`. */
-  refuses: (line: Line, call: SessionCall) => boolean = () => false
   readonly stalled: [Line, SessionEvent][] = []
-  /** Each port waits for this before it opens. */
-  gate: Promise<unknown> = Promise.resolve()
   leaseMs = 60_000
   /** For how long a program may trust its locks after a ping. */
   authorityMs = 60_000
   outliveMs = 0
-  /** True when a session ends only with its call `close`, so that the node reads the calls before that. */
-  endsLate = false
+  /** Nodes of version 1 let no session move. */
+  version = 2
+  /** With true a busy session opens a spare connection by itself. */
+  hasOthers = false
   /** By how much the clock of the program is ahead, because the program stood still. */
   skipped = 0
-  /** How many locks have come to another session. */
-  inherited = 0
-  /** How many pongs the program has got. */
-  pongs = 0
+  /** How many moves have ended. */
+  moves = 0
   readonly #engine = createLockEngine()
   #sessions = 0
   #travelling = 0
@@ -80,10 +90,10 @@ export class SeveralNodes {
 
   connect(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
     return createCluster({
-      openPort: (signal) => this.#openPort(signal),
+      openPort: (signal) => this.openPort(signal),
       portsMax: 2,
       clock: { now: this.now, jumps: () => 0 },
-      limits: { pingMsMax: 5, backUpAfterMs: 5 },
+      limits: { pingMsMax: 5 },
       ...options,
     })
   }
@@ -92,10 +102,10 @@ export class SeveralNodes {
     return this.lines.filter(({ isOpen }) => isOpen)
   }
 
-  /** The session that was opened at this place, from 0. */
+  /** The connection that was opened at this place, from 0. */
   line(at: number): Line {
     const found = this.lines[at]
-    if (found === undefined) throw new Error(`there is no session ${at + 1}`)
+    if (found === undefined) throw new Error(`there is no connection ${at + 1}`)
     return found
   }
 
@@ -103,8 +113,7 @@ export class SeveralNodes {
     return this.#engine.lockCount
   }
 
-  async #openPort(signal: AbortSignal | undefined): Promise<SessionPort> {
-    await this.gate
+  async openPort(signal: AbortSignal | undefined): Promise<SessionPort> {
     signal?.throwIfAborted()
     const node = (this.next.length > 1 ? this.next.shift() : this.next[0]) as string
     this.#sessions += 1
@@ -127,9 +136,11 @@ export class SeveralNodes {
         if (line === undefined) early.push(call)
         else this.#hear(line, call)
       },
-      close: () => {
-        if (line !== undefined && !this.endsLate) this.end(line)
-      },
+      close: () =>
+        this.#carry(() => {
+          if (line !== undefined && this.outliveMs === 0) this.end(line)
+          else if (line !== undefined) line.isOpen = false
+        }),
     }
   }
 
@@ -146,9 +157,8 @@ export class SeveralNodes {
     }
     this.#carry(() => {
       if (this.mute.has(line.node) || !line.isOpen) return
-      if (event.kind === 'inherited') this.inherited += 1
-      if (event.kind === 'pong') this.pongs += 1
       line.client.onEvents([event])
+      if (event.kind === 'resumed') this.moves += 1
     })
   }
 
@@ -163,22 +173,62 @@ export class SeveralNodes {
       }
       line.calls.push(call)
       if (call.kind === 'close') this.end(line)
-      else if ('call' in call && this.refuses(line, call)) {
-        this.tell(line, { kind: 'refused', call: call.call, code: 'quota', reason: 'no room' })
-      } else if (call.kind !== 'introduce') this.#carryOut(line, call)
+      else this.#carryOut(line, call)
     })
   }
 
-  #carryOut({ node, session }: Line, call: SessionCall): void {
-    if (call.kind === 'ticket') {
-      this.#give({ kind: 'session-ticket', session, ticket: call.ticket })
-    } else if (call.kind === 'give-up') {
-      this.#give({ kind: 'locks-revoked', session, locks: call.locks, lost: call.lost ?? [] })
-    } else if (!this.withoutAuthority.has(node)) {
-      // All nodes share one engine, which numbers the sessions of all.
-      const named = call.kind === 'continue' && { session: `engine/${call.session.split('/')[1]}` }
-      this.#give({ kind: 'call', session, call: { ...call, ...named } as EngineCall })
+  #carryOut(line: Line, call: SessionCall): void {
+    const { node, session } = line
+    if (call.kind === 'ticket') this.#onTicket(line, offerIn(call.ticket))
+    else if (call.kind === 'attach') this.#onAttach(line, { id: call.secret, number: call.route })
+    else if (call.kind === 'confirm') this.#onConfirm(line, call.entries !== undefined)
+    else if (call.kind === 'reclaim' || call.kind === 'reclaims-end')
+      this.#give({ ...call, session })
+    else if (call.kind === 'give-up') this.#give({ ...call, kind: 'locks-revoked', session })
+    else if (!['introduce', 'spare'].includes(call.kind) && !this.withoutAuthority.has(node))
+      this.#give({ kind: 'call', session, call: call as EngineCall })
+  }
+
+  #onTicket(line: Line, offer: ReturnType<typeof offerIn>): void {
+    if (this.version === 1 || offer?.lasts !== true) return
+    const route = { id: offer.secret, number: 1 }
+    this.#give({ kind: 'session-route', session: line.session, route, replays: false })
+    this.#tellAttached(line, route)
+  }
+
+  #onAttach(line: Line, route: Route): void {
+    if (this.leaving.has(line.node)) this.tell(line, { kind: 'closed', reason: 'refused' })
+    else this.#tellAttached(line, route)
+  }
+
+  #tellAttached(line: Line, route: Route): void {
+    line.route = route
+    this.tell(line, { kind: 'attached', id: route.id, saves: false, hasOthers: this.hasOthers })
+  }
+
+  #onConfirm(line: Line, replays: boolean): void {
+    this.#give({
+      kind: 'session-route',
+      session: line.session,
+      route: line.route as Route,
+      replays,
+    })
+    for (const earlier of this.#earlier(line).filter(({ isReplaced }) => !isReplaced)) {
+      earlier.isReplaced = true
+      this.#give({ kind: 'session-replaced', session: earlier.session })
+      this.tell(earlier, { kind: 'closed', reason: 'continued' })
     }
+    this.tell(line, { kind: 'replay' })
+    if (!replays) this.#resume(line)
+  }
+
+  #earlier({ session, route }: Line): readonly Line[] {
+    return this.lines.filter((one) => one.session !== session && one.route?.id === route?.id)
+  }
+
+  #resume(line: Line): void {
+    this.tell(line, { kind: 'resumed' })
+    for (const earlier of this.#earlier(line)) this.#free(earlier)
   }
 
   #give(input: Parameters<ReturnType<typeof createLockEngine>['handle']>[0]): void {
@@ -200,17 +250,20 @@ export class SeveralNodes {
     const line = this.lines.find(({ session }) => session === output.session)
     if (line === undefined) return
     if (output.kind === 'event') this.tell(line, output.event)
-    else if (output.kind === 'session-continued') {
-      this.tell(line, { kind: 'closed', reason: 'continued' })
-    } else if (output.kind === 'session-taken') {
-      this.#engine.handle({ kind: 'session-closed', session: output.session }, this.now())
-    }
+    else if (output.kind !== 'route' || output.step === 'forgotten') return
+    else if (output.step === 'reclaimed') this.#resume(line)
+    else this.tell(line, { kind: 'closed', reason: 'refused', detail: output.reason })
   }
 
-  /** The node hears of the end of the connection. */
+  /** The node hears of the end of the connection, and frees the locks. */
   end(line: Line): void {
-    if (!line.isOpen) return
     line.isOpen = false
+    if (!line.isReplaced) this.#free(line)
+  }
+
+  #free(line: Line): void {
+    if (line.isFreed) return
+    line.isFreed = true
     this.#give({ kind: 'session-closed', session: line.session })
   }
 

@@ -6,7 +6,7 @@ import { SeveralNodes, until } from './several-nodes.ts'
 async function family() {
   const nodes = new SeveralNodes(['n1', 'n2'])
   nodes.outliveMs = 60_000
-  const cluster = await nodes.connect({ limits: { pingMsMax: 10_000, backUpAfterMs: 600_000 } })
+  const cluster = await nodes.connect({ limits: { pingMsMax: 10_000 } })
   const space = cluster.lockspace('s')
   const parent = await space.acquire('a')
   const child = await space.acquire('b', { parent })
@@ -60,16 +60,17 @@ test('a lock that passes the unlock, which waits behind conversions, goes with t
   expect(await whenFreed(nodes, space.acquire('c', { parent }))).toEqual([false, true])
 })
 
-test('a later lock goes with the subtree when the next session repeats the unlock', async () => {
+test('a later lock stays when the next node repeats the unlock', async () => {
   await using play = await family()
-  const { nodes, space, parent } = play
-  nodes.stalls = (_, { kind }) => kind === 'completion'
+  const { nodes, space, parent, child } = play
+  nodes.stalls = ({ node }, { kind }) => node === 'n1' && kind === 'completion'
   void parent.handle.unlock({ subtree: 'below' })
   const acquiring = space.acquire('c', { parent })
   await until(() => nodes.stalled.length === 2)
-  nodes.stalled.length = 0
   nodes.breakOff(nodes.line(0))
-  expect(await whenFreed(nodes, acquiring)).toEqual([false, true])
+  const later = await acquiring
+  await until(() => nodes.moves === 1)
+  expect([child.held, later.held, nodes.lockCount]).toEqual([false, true, 2])
 })
 
 test('a lock that the program asks for after the call stays', async () => {

@@ -22,6 +22,7 @@ export type {
   LockDetails,
   LockName,
   LockReport,
+  Noted,
   Outcome,
   RefusalCode,
   ValueBlock,
@@ -29,4 +30,5 @@ export type {
 export { refusalOf } from './model/events.ts'
 export { type LockMode, lockModes } from './model/lock-mode.ts'
 export { nameOfBytes, nameOfText, textOfName } from './model/names.ts'
+export type { LedgerEntry, LedgerPlace } from './model/route.ts'
 export type { SpaceAttributes } from './model/space-attributes.ts'

@@ -43,15 +43,15 @@ test.each(['moves', 'has a backup'])('a lock that %s keeps its age in the next s
   expect(minutesIn(world)).toEqual([1])
 })
 
-test('a lone lock keeps its age in the next start of its node', () => {
+test('an orphan keeps its age in the next start of its node', () => {
   const world = new World({ nodes: 1 })
   world.cluster.pass(120_000)
   const session = ticketed(world, 1)
-  world.hold(session, 'a', 'EX')
+  world.hold(session, 'a', 'EX', { persistent: true })
   world.cluster.pass(60_000)
-  world.hold(session, 'b', 'EX')
+  world.hold(session, 'b', 'EX', { persistent: true })
   const { locks = [] } =
-    session.process.engine.save([session.number], { withOrphans: true }).get(session.number) ?? {}
+    session.process.engine.save([], { withOrphans: true }).get(session.number) ?? {}
   const next = new World({ nodes: 1 }).session(1)
   const { engine } = next.process
   for (const lock of locks) engine.restore(next.number, lock, 0)

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { allBut } from './harness/cluster.ts'
 import { moveNote } from './harness/directory-node.ts'
-import { ticketed } from './harness/tickets.ts'
 import { bytesOf, type ConvertOptions, outcomes, World } from './harness/world.ts'
 
 const useValue = true
@@ -41,20 +40,20 @@ test('a lock that converts to a part of the resource does not vouch for the valu
   expect(reader.completions[1]).toMatchObject({ outcome: 'granted', value: { valid: false } })
 })
 
-test('a node that is left alone saves no mode that a lock has given up', () => {
+test('a node that is left alone saves no orphan in a mode that a lock has given up', () => {
   const world = new World({ nodes: 2, checksEachStep: true })
   world.hold(world.session(1), 'a', 'NL')
-  const session = ticketed(world, 2)
-  const [demoted, writer] = [world.hold(session, 'a', 'PR'), world.hold(session, 'a', 'PR')]
-  world.convert(demoted, 'EX', { demote: true })
-  world.convert(writer, 'EX', { atHead: true, noDeadlockWait: true })
+  const session = world.session(2)
+  const [demoted, writer] = [1, 2].map(() => world.hold(session, 'a', 'PR', { persistent: true }))
+  world.convert(demoted, 'EX', { demote: true, persistent: true })
+  world.convert(writer, 'EX', { atHead: true, noDeadlockWait: true, persistent: true })
   world.cluster.settle(unheard)
   world.cluster.deliverOne()
   world.halt(1, { mute: true })
   world.changeView()
   expect(outcomes(writer)).toEqual(['granted PR', 'granted EX'])
   const { locks = [] } =
-    session.process.engine.save([session.number], { withOrphans: false }).get(session.number) ?? {}
+    session.process.engine.save([], { withOrphans: true }).get(session.number) ?? {}
   expect(locks.map(({ mode }) => mode)).toEqual(['NL', 'EX'])
 })
 

@@ -62,6 +62,24 @@ testInOrders('the last node leaves while two others open it', 3, (world) => {
   if (found !== undefined && other().said === 'opened') expect(found).toBe(32)
 })
 
+describe.each([1, 2])('its only node is lost, and a new session at node %i asks first', (node) => {
+  testInOrders('the session that has moved keeps its attributes', 3, (world) => {
+    openAt(world, 3, { attributes: small })
+    world.settle()
+    world.halt(3, { mute: true })
+    const view = world.propose()
+    world.installAll(view)
+    const newcomers = [openAt(world, node), openAt(world, node, { create: 'existing' })]
+    world.settle()
+    const moved = openAt(world, 2, { attributes: small, again: true })
+    world.settle()
+    world.activateAll(view)
+    world.settle()
+    for (const call of [moved, ...newcomers])
+      expect(call()).toEqual({ said: 'opened', attributes: small })
+  })
+})
+
 describe('node 1 creates it, and node 3 is the master', () => {
   test.each(['granted', 'convert'])('the creator dies with %s in flight', (kind) => {
     const world = masteredBy3(3)

@@ -38,7 +38,7 @@ test.each<Row>([
   ['lock', 0, -1],
   ['ask', 1, 1.5],
   ['mode', 'NL', 'ex'],
-  ['flags', 2 ** 21 - 1, 2 ** 21],
+  ['flags', 2 ** 22 - 1, 2 ** 22],
   ['priority', 255, 256],
   ['owner', 'x'.repeat(64), 'x'.repeat(65)],
   ['value', value.bytes, new Uint8Array(1_025)],

@@ -35,7 +35,7 @@ export {
   TIMING_WAN,
   waitMs,
 } from './model/timing.ts'
-export { TIMINGS } from './model/timing-words.ts'
+export { nameTiming, TIMINGS } from './model/timing-words.ts'
 export type {
   Ghost,
   ProcessId,

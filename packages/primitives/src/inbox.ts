@@ -6,7 +6,7 @@ export interface LaneRules<Input> {
    * The lane of an input: the queue of its sender. `undefined`: the input goes before all lanes.
    */
   laneOf(input: Input): number | undefined
-  /** True when an input goes before the earlier ones of its own lane. */
+  /** True when an input goes before the other waiting ones of its own lane. Such inputs keep their order, too. */
   overtakes(input: Input): boolean
   /**
    * Called when a lane is empty again, after a `put` that returned `false`. Must not call `put`.
@@ -82,7 +82,7 @@ export class Inbox<Input> {
     const number = this.#rules.laneOf(input)
     const lane = number === undefined ? this.#first : this.#laneOf(number)
     if (lane.size === 0 && lane !== this.#first) this.#busy.addLast(lane)
-    if (this.#rules.overtakes(input)) lane.addFirst(input)
+    if (this.#rules.overtakes(input)) lane.addUrgent(input)
     else lane.addLast(input)
     this.#size += 1
     const { laneMax, allMax } = this.#limits
@@ -159,6 +159,8 @@ class Lane<Input> implements Queued<Lane<Input>> {
   before: Lane<Input> | undefined = undefined
   behind: Lane<Input> | undefined = undefined
   #items: (Input | undefined)[] = []
+  /** The inputs that overtake those in `#items`. */
+  readonly #urgent: Input[] = []
   #start = 0
   #end = 0
 
@@ -167,7 +169,7 @@ class Lane<Input> implements Queued<Lane<Input>> {
   }
 
   get size(): number {
-    return this.#end - this.#start
+    return this.#end - this.#start + this.#urgent.length
   }
 
   addLast(input: Input): void {
@@ -175,17 +177,12 @@ class Lane<Input> implements Queued<Lane<Input>> {
     this.#end += 1
   }
 
-  addFirst(input: Input): void {
-    if (this.#start === 0) {
-      this.#items.unshift(input)
-      this.#end += 1
-    } else {
-      this.#start -= 1
-      this.#items[this.#start] = input
-    }
+  addUrgent(input: Input): void {
+    this.#urgent.push(input)
   }
 
   take(): Input | undefined {
+    if (this.#urgent.length > 0) return this.#urgent.shift()
     if (this.#start === this.#end) return undefined
     const input = this.#items[this.#start]
     this.#items[this.#start] = undefined

@@ -241,8 +241,9 @@ function* onReceived(round: Round, from: NodeId, received: unknown, context: Con
 
 function* tryOpen(round: Round, context: Context): Script {
   if (round.open) return
-  if (!round.active) return // R2
   if (!hasAllTransfers(round)) return // R1
+  context.tables.transfersDone()
+  if (!round.active) return // R2
   yield* context.tables.open(context.now) ?? []
   round.open = true
   context.emit({ kind: 'recovered', epoch: round.view.epoch })

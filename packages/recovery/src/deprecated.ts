@@ -9,6 +9,7 @@ function withBothNames(view: RecoveryView): RecoveryView {
 
 /** The tables as the coordinator calls them. */
 export interface Tables extends Pick<LockTables, 'accept'> {
+  transfersDone(): void
   install(view: RecoveryView, now: number): Rest
   transfers(): Portion
   resume(): Rest
@@ -26,6 +27,7 @@ export function inSteps(tables: LockTables): Tables {
     },
     resume: () => restOf(tables.resume()),
     accept: (from, record) => tables.accept(from, record),
+    transfersDone: () => tables.transfersDone?.(),
     activate: (now) => restOf(tables.activate(now)),
     open: (now) => restOf(tables.open(now)),
   }

@@ -71,6 +71,8 @@ export interface LockTables {
   resume(): Unchecked<Rest>
   /** Takes one record, once. The record may be from an older view (R5). */
   accept(from: NodeId, record: unknown): void
+  /** Every member has sent its transfers for the installed view. May come more than once. */
+  transfersDone?(): void
   /** The view is active: frees the locks of lost members on resources that did not move. */
   activate(now: Instant): Unchecked<Rest>
   /**

@@ -1,8 +1,10 @@
+import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import { isPlainCall } from '@holdfast/lock-engine/rules'
 import {
   faultIn,
   isListOf,
   isShape,
+  isToken,
   isUnion,
   isWord,
   type Shape,
@@ -22,10 +24,12 @@ import {
   isResource,
   isSendableText,
   isValue,
+  isValueBlock,
   spaceAttributes,
 } from './check-words.ts'
-import { BACKUPS_MAX, REVOKED_MAX } from './limits.ts'
+import { REVOKED_MAX } from './limits.ts'
 import type { GrantTerms, LockFilter, SessionCall, SpaceAttributes } from './messages.ts'
+import { RECLAIMS_MAX } from './route/messages.ts'
 
 /** The words that a field of a call may be. */
 type Word<Kind extends SessionCall['kind'], Field extends string> =
@@ -88,6 +92,28 @@ const isFilter = isShape<LockFilter>(
 
 const numbers = { call: isCount, lock: isCount }
 
+const isEntry = isShape<LedgerEntry>(
+  { lock: isCount, resource: isResource, mode: isMode, notify: isFlag },
+  {
+    parent: isCount,
+    range: isRange,
+    owner: isOwner,
+    label: isLabel,
+    priority: isPriority,
+    noDeadlockBlock: isFlag,
+    persistent: isFlag,
+    alone: isFlag,
+    keep: isFlag,
+    token: isToken,
+    heldMs: isCount,
+    call: isCount,
+    adopted: isFlag,
+    value: isValueBlock,
+    noted: isShape<NonNullable<LedgerEntry['noted']>>({ sequence: isCount, valid: isFlag }, {}),
+  },
+)
+const isPlace = isShape<LedgerPlace>({ ...numbers, place: isCount, waitedMs: isCount }, {})
+
 const calls: Shapes<SessionCall> = {
   request: [
     { ...numbers, ...terms, resource: isResource, mode: isMode, useValue: isFlag, notify: isFlag },
@@ -128,6 +154,7 @@ const calls: Shapes<SessionCall> = {
       create: isWord<Word<'open-space', 'create'>>({ new: true, existing: true }),
       attributes: isAttributes,
       lifecycle: isFlag,
+      again: isFlag,
     },
   ],
   'leave-space': [
@@ -152,9 +179,24 @@ const calls: Shapes<SessionCall> = {
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],
   ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],
+  spare: [{ call: isCount }, {}],
+  attach: [
+    { call: isCount, secret: isTicket, route: isCount, locks: isCount, outliveMs: isMillis },
+    {},
+  ],
+  confirm: [{ call: isCount }, { entries: isCount }],
+  reclaim: [
+    {
+      call: isCount,
+      entries: isListOf(isEntry, RECLAIMS_MAX),
+      places: isListOf(isPlace, RECLAIMS_MAX),
+    },
+    {},
+  ],
+  'reclaims-end': [{ call: isCount }, {}],
   continue: [
     { call: isCount, session: isName, ticket: isTicket },
-    { locks: isListOf(isCount, BACKUPS_MAX) },
+    { locks: isListOf(isCount, RECLAIMS_MAX) },
   ],
   query: [
     {

@@ -1,6 +1,6 @@
+import type { Noted } from '@holdfast/lock-engine/messages'
 import {
   type Check,
-  isBytes,
   isFlag,
   isListOf,
   isShape,
@@ -19,6 +19,7 @@ import {
   isProgramName,
   isRange,
   isResource,
+  isValueBlock,
   spaceAttributes,
 } from './check-words.ts'
 import { REVOKED_MAX } from './limits.ts'
@@ -38,7 +39,6 @@ import type {
   SpaceAttributes,
   StoreReport,
   Trouble,
-  ValueBlock,
   VoteCount,
   WitnessReport,
 } from './messages.ts'
@@ -100,6 +100,7 @@ const isStatus = isShape<NodeStatus>(
     unfenced: isListOf(isName, 1_024),
     accessDiffers: isListOf(isName, 1_024),
     limitedUser: isName,
+    timing: isReason,
     store: isShape<StoreReport>(
       { name: isReason, outageMs: isUint() },
       {
@@ -113,9 +114,9 @@ const isStatus = isShape<NodeStatus>(
   },
 )
 
-const isValueBlock = isShape<ValueBlock>(
-  { bytes: isBytes(4_096), valid: isFlag, sequence: isUint() },
-  {},
+const isNoted = isShape<Noted>(
+  { sequence: isUint(), valid: isFlag },
+  { owner: isName, priority: isUint() },
 )
 
 const isQueue = isWord<LockReport['queue']>({ granted: true, converting: true, waiting: true })
@@ -135,7 +136,7 @@ const isSession = isShape<SessionReport>(
     held: isUint(),
     waiting: isUint(),
   },
-  {},
+  { id: isName },
 )
 
 const isLockName = isShape<LockName>(
@@ -147,7 +148,7 @@ const isLockName = isShape<LockName>(
     mode: isMode,
     forMs: isMillis,
   },
-  { program: isProgram },
+  { program: isProgram, sessionId: isName },
 )
 
 const isCounts = isShape<LockCounts>(
@@ -189,6 +190,7 @@ const isLock = isShape<LockReport>(
     value: isValueBlock,
     counts: isCounts,
     program: isProgram,
+    sessionId: isName,
     blockedBy: isListOf(isLockName, 1_024),
     moreBlockedBy: isFlag,
     blocks: isListOf(isLockName, 1_024),
@@ -245,12 +247,13 @@ const check = isUnion<SessionEvent>({
       demoted: isFlag,
       alternate: isFlag,
       also: isListOf(isUint(), 1_024),
+      noted: isNoted,
       reason: isReason,
       code: isCode,
     },
   ],
   blocking: [{ lock: isUint(), mode: isMode }, {}],
-  queued: [{ call: isUint(), lock: isUint() }, {}],
+  queued: [{ call: isUint(), lock: isUint() }, { place: isUint() }],
   lost: [{ lock: isUint() }, {}],
   inherited: [
     { lock: isUint(), mode: isMode },
@@ -261,7 +264,11 @@ const check = isUnion<SessionEvent>({
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
-  moving: [{}, {}],
+  attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
+  replay: [{}, {}],
+  resumed: [{}, {}],
+  moving: [{}, { doubts: isListOf(isUint(), 1_024) }],
+  moved: [{ session: isName, leaseMs: isLease, node: isName }, {}],
   revoking: [{ locks: isListOf(isUint(), REVOKED_MAX), detail: isReason }, {}],
   space: [
     { call: isUint(), space: isName, outcome: isWord<SpaceOutcome>({ opened: true, left: true }) },

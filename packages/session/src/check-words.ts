@@ -9,7 +9,7 @@
 import type { Check } from '@holdfast/primitives'
 import * as plain from '@holdfast/primitives'
 import { isShape, isWord, type Shape, worded } from '@holdfast/primitives'
-import type { LockMode, LockRange, ResourceName, SpaceAttributes } from './messages.ts'
+import type { LockMode, LockRange, ResourceName, SpaceAttributes, ValueBlock } from './messages.ts'
 
 export const isFlag: Check<boolean> = worded('true or false', plain.isFlag)
 export const isCount: Check<number> = worded('a whole number from 0', plain.isUint())
@@ -65,3 +65,8 @@ export const spaceAttributes: Shape<SpaceAttributes>[0] = {
   deadlockMs: isMillis,
   mastering: isMastering,
 }
+
+export const isValueBlock: Check<ValueBlock> = isShape<ValueBlock>(
+  { bytes: isValue, valid: isFlag, sequence: isCount },
+  {},
+)

@@ -6,7 +6,7 @@ export type EndReason =
   | LossReason
   | 'asked'
   | 'refused'
-  /** Another session of the same program continues this one. */
+  /** The session has moved to another connection. No program sees this reason. */
   | 'continued'
   /** The connection to the node broke, or no word of the node arrived in time. */
   | 'connection-lost'

@@ -3,7 +3,7 @@
 import type { ByteReader, ByteWriter, FixedForms } from '@holdfast/transport'
 import { lockModes, type SessionEvent } from './messages.ts'
 
-const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5 } as const
+const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7 } as const
 
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 
@@ -17,6 +17,13 @@ export const hotEvents: FixedForms<SessionEvent> = {
         to.uint(event.lock)
         to.oneOf(lockModes, event.mode)
         return 3
+      case 'queued':
+        if (event.place === undefined) return 0
+        to.byte(HEAD.queued)
+        to.uint(event.call)
+        to.uint(event.lock)
+        to.uint(event.place)
+        return 4
       case 'pong':
         to.byte(HEAD.pong)
         to.uint(event.call)
@@ -35,6 +42,8 @@ export const hotEvents: FixedForms<SessionEvent> = {
         return readCompletion(from, 'unlocked')
       case HEAD.blocking:
         return { kind: 'blocking', lock: from.uint(), mode: from.oneOf(lockModes) }
+      case HEAD.queued:
+        return { kind: 'queued', call: from.uint(), lock: from.uint(), place: from.uint() }
       case HEAD.pong:
         return { kind: 'pong', call: from.uint(), sent: from.uint(), authorityMs: from.millis() }
       default:

@@ -1,13 +1,14 @@
 /**
  * The calls and events between a client and a node, and the session as its program sees it. The session knows
- * which calls wait, which locks are held, and until when the program may trust them. It has no clock and no
- * connection. The subpath `wire` has the form of calls and events on a connection.
+ * which calls wait, which locks are held, and until when the program may trust them. A lasting session moves
+ * it from node to node. Neither has a clock or a connection. The subpath `wire` has the form of calls and events on a connection.
  */
 export { callFault } from './check-call.ts'
 export type { EndReason, LockEnd, SessionEnd } from './ends.ts'
 export type { ClientLimits } from './limits.ts'
 export { CLIENT_LIMITS, clientLimits, isClientLimits, REVOKED_MAX } from './limits.ts'
-export type { BackupState } from './machine/backups.ts'
+export type { BackupState, FormerSession, Trusted } from './machine/deprecated.ts'
+export type { SessionInput, SessionOutput } from './machine/inputs-outputs.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type { SessionMachine, SessionMachineOptions } from './machine/machine-face.ts'
 export { createSessionMachine } from './machine/session-machine.ts'
@@ -18,14 +19,10 @@ export type {
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
-  FormerSession,
   LockListener,
   Opened,
   RecoveryEvent,
-  SessionInput,
-  SessionOutput,
   StandInNews,
-  Trusted,
 } from './machine/session-words.ts'
 export { isForStandIn, STAND_IN_CALL, StandIn, type StandInLimits } from './machine/stand-in.ts'
 export type {
@@ -61,4 +58,6 @@ export type {
 export { lockModes, nameOfBytes, nameOfText, refusalOf, textOfName } from './messages.ts'
 export type { PlainRequest, SessionPort, SessionPortEvents } from './port.ts'
 export { visible, wordsOfProgram } from './program-words.ts'
+export { createLastingSession } from './route/lasting-session.ts'
+export type { LastingInput, LastingOutput, LastingSession } from './route/words.ts'
 export { offerIn, ticketOf } from './ticket.ts'

@@ -3,9 +3,6 @@ import { type Check, defined, isShape, type Millis, option } from '@holdfast/pri
 /** How many locks an operator can revoke at once: one lock, and those below it. */
 export const REVOKED_MAX = 1_024
 
-/** How many locks one call can name for which it wants backups. */
-export const BACKUPS_MAX = 256
-
 /** The limits of one session of a client. */
 export interface ClientLimits {
   /** How many calls may wait for their completion. The session refuses one more. Default 1,000,000. */
@@ -21,15 +18,9 @@ export interface ClientLimits {
   readonly guardMs: Millis
   /** How long a node may take to open a session, ms. Default 5,000. */
   readonly openMs: Millis
-  /**
-   * How long a lock is held, at least, before it gets a backup on another node, ms. Default 20. About 80 locks in a second get
-   * their backups so soon. Further locks get theirs within two pauses between pings.
-   */
+  /** A session that has had locks or requests at each ping for so long keeps a spare connection to another node, ms. Default 20. */
   readonly backUpAfterMs: Millis
-  /**
-   * How many locks may have a backup, which costs the nodes as much as a second lock. While a program holds more, only
-   * `lock.backUp()` takes new backups. Default 10,000.
-   */
+  /** @deprecated Limits nothing. */
   readonly backupsMax: number
 }
 

@@ -3,6 +3,7 @@
  * embedded program uses the same ones. `@holdfast/lock-engine` defines the calls on locks and lockspaces,
  * and this file defines the others.
  */
+
 import type {
   EngineCall,
   EngineEvent,
@@ -12,6 +13,7 @@ import type {
 } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
+import type { RouteCall, RouteEvent } from './route/messages.ts'
 import type { Program, SessionReport } from './session-report.ts'
 
 export type {
@@ -52,12 +54,15 @@ type EngineReport = Extract<EngineEvent, { readonly kind: 'report' }>
 /** A lock by its name, and the program that has it. */
 export interface LockName extends EngineLockName {
   readonly program?: Program
+  readonly sessionId?: string
 }
 
 /** A lock as its master sees it, and the program that has it or waits for it. */
 export interface LockReport extends MasterReport {
   /** For an orphan, the program that left it. Absent when the node of the session did not answer in time. */
   readonly program?: Program
+  /** The `id` of the session, as in `SessionReport`. */
+  readonly sessionId?: string
   readonly blockedBy?: readonly LockName[]
   readonly blocks?: readonly LockName[]
 }
@@ -79,20 +84,17 @@ export type SessionCall =
   | {
       readonly kind: 'revoke'
       readonly call: number
-      /** A session, such as `n1/3`, or one of its locks: `n1/3#5` is its lock with the number 5. */
+      /** A session by its id, by the first 8 or more digits of that, or as `n1/3`. With `#5`: its lock with the number 5. */
       readonly target: string
       /** The reason, for the program and for the log of its node. */
       readonly why?: string
     }
-  /**
-   * Answers `revoking`: the program has stopped using these locks. Without locks it follows `continued`: the program
-   * has made its waiting requests again, and gives up the other places that its former sessions had in queues.
-   */
+  /** Answers `revoking`: the program has stopped using these locks. */
   | {
       readonly kind: 'give-up'
       readonly call: number
       readonly locks: readonly number[]
-      /** Those of `locks` that the program has held and lost in a former session. Persistent ones stay as orphans. */
+      /** @deprecated Only clients of version 1 send it. */
       readonly lost?: readonly number[]
     }
   /**
@@ -101,24 +103,20 @@ export type SessionCall =
    */
   | { readonly kind: 'order'; readonly call: number; readonly order: string }
   /**
-   * Lets another session continue this one: a session that shows the ticket gets the locks of this one. Has
-   * no answer.
+   * Names the version of the client, and the secret of its session: see `ticket.ts`. A session that lasts hears `attached`.
    *
-   * `ticket` is a secret of 16 to 64 characters. `outliveMs` is how long the node keeps the locks after the
-   * connection has broken. The node never keeps them for longer than the program may trust them. With 0 it
-   * frees them at once, because it takes the end of the connection for the end of the program.
+   * `outliveMs` is how long the node keeps the locks after the connection has broken. The node never keeps them for longer
+   * than the program may trust them. With 0 it frees them at once, because it takes the end of the connection for the end
+   * of the program.
    */
   | {
       readonly kind: 'ticket'
       readonly call: number
-      /** Absent when no session may continue this one. */
       readonly ticket?: string
       readonly outliveMs: Millis
     }
-  /**
-   * Asks a node that is alone to write the session's locks to its disk, so that they survive its crash. Only for a session
-   * with a ticket whose `opened` has `saves`. The answer is `saved` or `refused`.
-   */
+  | RouteCall
+  /** Asks for what lets the locks survive a crash of the node: see `lock.backUp()`. The answer is `saved` or `refused`. */
   | { readonly kind: 'save'; readonly call: number }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
   | { readonly kind: 'ping'; readonly call: number; readonly sent: number }
@@ -128,7 +126,16 @@ export type SessionCall =
 /** Calls that the session makes by itself. */
 export type OwnCall = Extract<
   SessionCall,
-  { readonly kind: 'ping' | 'close' | 'ticket' | 'continue' | 'introduce' | 'give-up' }
+  {
+    readonly kind:
+      | 'ping'
+      | 'close'
+      | 'ticket'
+      | 'continue'
+      | 'introduce'
+      | 'give-up'
+      | RouteCall['kind']
+  }
 >
 
 /** Calls that name no lock and have an answer of their own. */
@@ -157,7 +164,7 @@ export type SessionEvent =
       /** How long the client may be silent. */
       readonly leaseMs: Millis
       readonly node: NodeName
-      /** The node has a disk and was started without peers, so the session may send `save`. */
+      /** @deprecated Only nodes of version 1 send it. */
       readonly saves?: boolean
     }
   | Exclude<EngineEvent, EngineReport>
@@ -171,17 +178,13 @@ export type SessionEvent =
   | { readonly kind: 'revoked'; readonly call: number }
   /** An operator takes these locks away. The node frees them when the program answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
-  /** The locks move to the session that continues this one. They now outlive the connection. Only pings get an answer. */
-  | { readonly kind: 'moving' }
-  /**
-   * The disk has the session's locks. If the node dies within half of `keptMs`, its next start keeps them for `keptMs`.
-   * They then get new tokens, and their values are not valid.
-   */
+  | RouteEvent
+  /** The locks survive a crash of the node. With a node that is alone, this is a promise of `keptMs` from the sending of `save`. */
   | {
       readonly kind: 'saved'
       readonly call: number
       readonly keptMs: Millis
-      /** The node or its next start keeps the locks for `keptMs`, whatever becomes of the connection. Needs an `outliveMs` of that length. */
+      /** @deprecated Only nodes of version 1 send it. */
       readonly outlives?: boolean
     }
   /** The newest view has the ordered change. */
@@ -196,9 +199,8 @@ export type SessionEvent =
       readonly version?: number
     }
   /**
-   * The node leaves the cluster. It grants this session no new locks, except below the session's own locks.
-   * It keeps the session's locks for `forMs` at most: finish, unlock, and open the heir on another
-   * node. With `saves` there is no other node, and this one means to save the session for its next start.
+   * The node leaves the cluster, and soon grants this session no new locks, except below the session's own locks. It keeps
+   * the locks for `forMs` at most: move the session to another node, or finish and unlock. Only nodes of version 1 send `saves`.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis; readonly saves?: boolean }
   /**
@@ -207,13 +209,13 @@ export type SessionEvent =
    */
   | {
       readonly kind: 'closed'
-      /** `continued`: another session continues this one. */
+      /** `continued`: the session has moved to another connection. */
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
       /** More about the reason, for people. */
       readonly detail?: string
       /**
-       * The node has saved the locks, and its next start keeps them for so long. So the program may go on trusting
-       * them, and continue the session there.
+       * The next start of the node waits so long for this session. So the program may go on trusting its locks, and
+       * reclaim them there.
        */
       readonly keptMs?: Millis
     }

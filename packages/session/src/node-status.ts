@@ -32,6 +32,8 @@ export interface NodeStatus {
   readonly unfenced?: readonly NodeName[]
   /** The members whose access files differ from that of this node. Absent when there is none. */
   readonly accessDiffers?: readonly NodeName[]
+  /** The agreed timing in the words of `holdfast timing`: `default graceMs=5000`. Absent without a view, and for older nodes. */
+  readonly timing?: string
   /** The user who has asked, if that user may not read all lockspaces. Lists of locks and sessions then leave some out. */
   readonly limitedUser?: string
   /** Present when the cluster agrees on its views through a store. Each member then has one vote. */

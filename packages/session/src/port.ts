@@ -48,8 +48,15 @@ export interface SessionPort {
    * port ends only with the program.
    */
   readonly outliveMs?: Millis
-  /** True when the port may end while both sides live, whatever `outliveMs` says. The session then does not rely on saved locks. */
+  /**
+   * False when the connection ends only with the program or the node. Otherwise, with `outliveMs` 0, the locks end with
+   * the connection, because its node may live and have freed them. Default true.
+   */
   readonly mayBreak?: boolean
+  /** True for a port that runs a lasting session, and so moves from connection to connection by itself. */
+  readonly lasts?: boolean
+  /** For such a port in another thread: further addresses, with their tokens. */
+  setOthers?(tokens: ReadonlyMap<string, string>): void
   /** Sends one call. Never throws. Does nothing after the end. */
   send(call: SessionCall): void
   /**
@@ -66,6 +73,8 @@ export type SessionPortEvents = OrOneByOne<PortReceiver, SessionEvent>
 interface PortReceiver {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
+  /** A port that lasts has got a promise. A port with `readNews` does not call this. */
+  onNews?(news: StandInNews): void
   /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */
   onClose(reason: string, isOwn?: boolean): void
 }

@@ -18,7 +18,9 @@ export interface Program {
 
 /** A session, and the program that has it. */
 export interface SessionReport {
-  /** The node that has the session. */
+  /** The session keeps it for life, whatever node it uses. Absent for clients and nodes of version 1. */
+  readonly id?: string
+  /** The present node of the session. */
   readonly node: NodeName
   /** The number of the session on that node: `3` of `n1/3`. */
   readonly session: string
@@ -27,10 +29,7 @@ export interface SessionReport {
   readonly forMs: Millis
   /** The time since the node last heard the session. */
   readonly silentMs: Millis
-  /**
-   * How many locks the session has. A backup of a lock of another session is not counted, so a second session of a
-   * program has none.
-   */
+  /** How many locks the session has. */
   readonly held: number
   /** How many new locks the session waits for. */
   readonly waiting: number

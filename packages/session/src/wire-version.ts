@@ -14,7 +14,8 @@ export class PeerVersion {
 
   /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
-    if (call.kind !== 'ticket' || offerIn(call.ticket) === undefined) return
+    const isOffer = call.kind === 'ticket' && offerIn(call.ticket) !== undefined
+    if (!isOffer && call.kind !== 'attach') return
     this.isNew = true
     this.#owesVersion = true
   }

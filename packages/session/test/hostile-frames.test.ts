@@ -41,7 +41,7 @@ const calls: readonly Row[] = [
 ]
 
 const events: readonly Row[] = [
-  ['type-refused', 'an unknown head', [1, 7, 1, 2]],
+  ['type-refused', 'an unknown head', [1, 8, 1, 2]],
   ['number-refused', 'an unknown mode', [1, 2, 1, 2, 6, 0]],
   ['number-refused', 'an unknown flag', [1, 2, 1, 2, 5, 2, ...TOKEN]],
   ['cut-short', 'a token that is not there', [1, 2, 1, 2, 5, 1]],

@@ -1,12 +1,8 @@
 import { CLIENT_LIMITS } from '../src/limits.ts'
+import type { SessionInput, SessionOutput } from '../src/machine/inputs-outputs.ts'
 import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-face.ts'
 import { createSessionMachine } from '../src/machine/session-machine.ts'
-import type {
-  CompletionEvent,
-  SessionInput,
-  SessionOutput,
-  StandInNews,
-} from '../src/machine/session-words.ts'
+import type { CompletionEvent, StandInNews } from '../src/machine/session-words.ts'
 import type { LockCall, PlainCall, SessionCall, SessionEvent } from '../src/messages.ts'
 
 const leaseMs = 1_000
@@ -27,8 +23,6 @@ export interface Bench {
   tick(now: number): readonly SessionOutput[]
   /** Tells what the stand-in did. */
   heard(news: StandInNews): void
-  /** Lets this session continue another one. */
-  continue(former: Bench, now: number): readonly SessionOutput[]
   disconnect(now: number): readonly SessionOutput[]
   put(call: LockCall | PlainCall): readonly SessionOutput[]
   /** Makes a call on a lock, ends it, and gives what came out at the end. */
@@ -83,8 +77,6 @@ export function bench(limits = CLIENT_LIMITS, options: SessionMachineOptions = {
     },
     tick: (now) => run(() => machine.handle({ kind: 'tick' }, now)),
     heard: (news) => machine.handle({ kind: 'heard', news }, 0),
-    continue: ({ machine: { former } }, now) =>
-      run(() => machine.handle({ kind: 'continue', former }, now)),
     disconnect: (now) => run(() => machine.handle({ kind: 'disconnected', reason: 'cut' }, now)),
   }
 }

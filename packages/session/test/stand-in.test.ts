@@ -85,21 +85,6 @@ test('while its locks may be trusted, a session goes on whatever end its stand-i
   expect(session.machine.ended).toBeUndefined()
 })
 
-test('an owner that wakes up after its node has saved the locks counts from the last answered ping', () => {
-  const saved = { kind: 'ended', end: { reason: 'node-stopped', keptMs: 5_000 } } as const
-  const session = holding()
-  session.heard({ kind: 'answered', at: 9_500, authorityMs: 200 })
-  session.heard(saved)
-  expect([session.trusts(9_500 + worth - 0.001), session.trusts(9_500 + worth)]).toEqual([
-    true,
-    false,
-  ])
-  const unanswered = bench(CLIENT_LIMITS)
-  unanswered.event(opened, 0)
-  unanswered.heard(saved)
-  expect(unanswered.trusts(1)).toBe(false)
-})
-
 test('an answer to a question from before a suspend counts no more', () => {
   const session = bench(CLIENT_LIMITS)
   session.event(opened, 0)

@@ -8,6 +8,7 @@ import {
   failureOfConnection,
   failureOfStatus,
   isDirect,
+  lookupInTurn,
   SUBPROTOCOLS,
   socketPathOf,
 } from '@holdfast/transport/sockets'
@@ -50,7 +51,7 @@ function connectTo({ target: { address }, options }: Dial, reader: FrameReader):
     throw new Error('the path of a socket is absolute, and has at most 103 bytes')
   }
   const host = hostname.replace(/^\[(.*)\]$/, '$1')
-  const place = { host, port: Number(port), onread }
+  const place = { host, port: Number(port), onread, lookup: lookupInTurn(address) }
   if (protocol === 'tcp:') return connect(place).setNoDelay()
   const name = isIP(host) === 0 ? { servername: host } : {}
   return connectSecurely({

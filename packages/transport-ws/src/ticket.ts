@@ -3,6 +3,7 @@ import {
   type Answer,
   answerChallenge,
   failureOfConnection,
+  lookupInTurn,
   SCHEME,
 } from '@holdfast/transport/sockets'
 import { failureOfResponse } from './failure.ts'
@@ -17,7 +18,7 @@ export interface Ticket {
 /** Asks the listener for a challenge and answers it. Rejects with `TransportError`. */
 export function askForTicket(address: string, token: string, signal: AbortSignal): Promise<Ticket> {
   const { Agent, get } = http()
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+  const agent = new Agent({ keepAlive: true, maxSockets: 1, lookup: lookupInTurn(address) })
   const url = new URL(address)
   url.protocol = 'http:'
   signal.addEventListener('abort', () => agent.destroy(), { once: true })

@@ -8,6 +8,7 @@ import {
   dialerTls,
   failureOfConnection,
   isDirect,
+  lookupInTurn,
   SUBPROTOCOLS,
 } from '@holdfast/transport/sockets'
 import type { ClientOptions, WebSocket } from 'ws'
@@ -78,7 +79,8 @@ function shakeHands(webSocket: WebSocket, dial: Dial, own: Answer | undefined): 
   })
 }
 
-function clientOptions({ options, limits }: Dial): ClientOptions & SocketSettings {
-  // The types of `ws` know only some of the options that it passes on to TLS.
-  return { ...socketSettings(limits), followRedirects: false, ...(dialerTls(options) as object) }
+function clientOptions({ options, limits, target }: Dial): ClientOptions & SocketSettings {
+  // The types of `ws` know only some of the options that it passes on to the socket.
+  const passedOn: object = { ...dialerTls(options), lookup: lookupInTurn(target.address) }
+  return { ...socketSettings(limits), followRedirects: false, ...passedOn }
 }

@@ -25,6 +25,6 @@ test('the client library keeps its guarantees, and a seed repeats its world', as
 })
 
 test('the programs meet a bug that is planted in the client library', async () => {
-  const [played] = await play(1, 1, 'former-not-continued')
+  const [played] = await play(1, 1, 'session-cannot-move')
   expect(played?.failure?.checker).toBe('programs')
 })

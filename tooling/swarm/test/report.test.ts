@@ -19,7 +19,13 @@ test('a run that did enough of everything is not idle', () => {
 
 test('a run that did nothing says so of everything it should have done', () => {
   const words = findIdleness(createCounts(), 200).join()
-  for (const what of ['grants', 'viewChanges', 'faults that never', 'rangeGrants', 'adoptions']) {
+  for (const what of [
+    'grants',
+    'viewChanges',
+    'faults that never',
+    'rangeGrants',
+    'reclaimedLocks',
+  ]) {
     expect(words).toContain(what)
   }
 })

@@ -5,11 +5,18 @@ import {
   type LockReport,
   type SessionReport,
 } from '@holdfast/client'
+import { lastingIdOf, nameOfSession, type OfSession, sessionOf } from '@holdfast/console/waits'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions, isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
+import {
+  findSessions,
+  isOtherProgram,
+  isSameProgram,
+  keyOfSession,
+  locateSession,
+} from './find-sessions.ts'
 import { assertSeesAllSessions } from './limited-user.ts'
 import { readLocksFlags } from './locks-flags.ts'
 import { whose } from './show.ts'
@@ -28,7 +35,7 @@ import {
 } from './taken-locks.ts'
 
 /** A session, or one of its locks. */
-type Target = Pick<LockReport, 'node' | 'session' | 'program'>
+type Target = OfSession & Pick<LockReport, 'program'>
 
 /** Resolves with the exit code when each lock of the session is free or an orphan. */
 export async function endSession(
@@ -37,11 +44,12 @@ export async function endSession(
   terminal: Terminal,
 ): Promise<number> {
   assertReason(why)
-  const { filter } = readLocksFlags({ session })
+  readLocksFlags({ session })
   await assertSeesAllSessions(cluster)
+  const filter = { session: await locateSession(cluster, session) }
   const taken = await listTaken(() => findLocks(cluster, filter))
   const all = await findSessions(cluster)
-  const open = all.find((one) => sessionId(one) === session)
+  const open = all.find((one) => sessionOf(one) === filter.session)
   const target = open ?? taken.locks[0]
   if (target === undefined)
     throw usageError(`there is no session ${session}; see holdfast sessions`)
@@ -56,6 +64,8 @@ export async function endSession(
   } else if (held.length > 0) {
     const sentence = `Session ${session} has no connection any more. Its program may trust ${namesOf(held)} for some seconds. This command waits.`
     terminal.tell(sentence, { event: 'waiting' })
+    // Otherwise the program could go on with these locks at another node.
+    if (yes === true && lastingIdOf(target) !== undefined) await revoke(cluster, target, why)
   }
   // The program may have got more locks while the operator read the question.
   const locks = [...taken.locks, ...(await findLocks(cluster, filter))]
@@ -63,31 +73,30 @@ export async function endSession(
   const stillHeld = left.filter(({ orphan }) => orphan !== true)
   if (stillHeld.length > 0)
     return tellHeld(terminal, `The program still holds ${namesOf(stillHeld)}.`, stillHeld)
-  const sessions = others.map(sessionId)
+  const sessions = others.map(sessionOf)
   const fields = { event: 'free', sessions, orphans: left.map(({ resource }) => resource) }
-  terminal.tell(`done: session ${session} has ended, ${restWords(sessions, left)}`, fields)
+  terminal.tell(
+    `done: session ${session} has ended, ${restWords(others.map(nameOfSession), left)}`,
+    fields,
+  )
   return EXIT.ok
 }
 
 /** The session may have ended by itself while the operator read the question. */
 async function revoke(cluster: Cluster, shown: Target, why: string | undefined): Promise<void> {
-  const session = sessionId(shown)
-  if (
-    (await findSessions(cluster)).some(
-      (one) => sessionId(one) === session && isOtherProgram(one, shown),
-    )
-  ) {
+  const session = keyOfSession(shown)
+  const findOpen = async (): Promise<SessionReport | undefined> =>
+    (await findSessions(cluster)).find((one) => keyOfSession(one) === session)
+  if (isOtherProgram((await findOpen()) ?? {}, shown))
     throw usageError(`session ${session} belongs to another program now; see holdfast sessions`)
-  }
   try {
     await cluster.revoke(session, why)
   } catch (error) {
-    if (!CallRefusedError.is(error)) throw error
-    if ((await findSessions(cluster)).some((one) => sessionId(one) === session)) throw error
+    if (!CallRefusedError.is(error) || (await findOpen()) !== undefined) throw error
   }
 }
 
-/** Returns the locks that stay. A program that has not heard of the end may go on with them in another session. */
+/** Returns the locks that stay. A program that has not heard of the end may go on with them at another node. */
 async function awaitEnd(
   cluster: Cluster,
   target: Target,
@@ -95,28 +104,27 @@ async function awaitEnd(
 ): Promise<readonly LockReport[]> {
   const find = async (): Promise<readonly LockReport[]> => {
     // In this order, the command cannot miss a lock that moves between two queries.
-    const found = [...(await findLocks(cluster, { session: sessionId(target) }))]
+    const found = [...(await findLocks(cluster, { session: sessionOf(target) }))]
     for (const sibling of siblingsOf(target, await findSessions(cluster))) {
-      found.push(...(await findLocks(cluster, { session: sessionId(sibling) })))
+      found.push(...(await findLocks(cluster, { session: sessionOf(sibling) })))
     }
     return found
   }
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     const stillHeld = left.filter(({ orphan }) => orphan !== true)
-    // In another session, a lock may be a backup that is about to end.
-    const hasMoved = stillHeld.every((lock) => sessionId(lock) !== sessionId(target))
+    const hasMoved = stillHeld.every((lock) => sessionOf(lock) !== sessionOf(target))
     if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
   }
   return await findLookalikes(taken, find)
 }
 
-/** The other sessions of the same program. */
+/** The other sessions of the same program, and this one after a move. */
 function siblingsOf(target: Target, all: readonly SessionReport[]): readonly SessionReport[] {
-  return all.filter((one) => sessionId(one) !== sessionId(target) && isSameProgram(one, target))
+  return all.filter((one) => sessionOf(one) !== sessionOf(target) && isSameProgram(one, target))
 }
 
 function siblingWords(sibling: SessionReport): string {
-  const id = sessionId(sibling)
+  const id = nameOfSession(sibling)
   const use = `locks held: ${sibling.held}, waited for: ${sibling.waiting}`
   return `The program also has session ${id} (${use}). To end that one: holdfast end-session ${id}`
 }

@@ -1,16 +1,43 @@
 /** Finds and compares sessions for the commands of an operator. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
+import { lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/waits'
+import { usageError } from '../io/exit-code.ts'
+import { findLocks } from './find-locks.ts'
 
 /** The open sessions. A session whose connection has ended is not among them, although its locks may stay for some seconds. */
 export async function findSessions(cluster: Cluster): Promise<readonly SessionReport[]> {
-  const found: SessionReport[] = []
-  for await (const session of cluster.sessions()) found.push(session)
-  return found
+  // A session that moves while the nodes answer may come twice.
+  const found = new Map<string, SessionReport>()
+  for await (const session of cluster.sessions()) {
+    const key = keyOfSession(session)
+    if (session.forMs < (found.get(key)?.forMs ?? Number.POSITIVE_INFINITY)) found.set(key, session)
+  }
+  return [...found.values()]
 }
 
-/** `n1/3`, as tables and commands name a session. */
-export function sessionId({ node, session }: Pick<SessionReport, 'node' | 'session'>): string {
-  return `${node}/${session}`
+/** Equal for all that belongs to one session, also over a move. `revoke` takes it. */
+export function keyOfSession(of: OfSession): string {
+  return lastingIdOf(of) ?? sessionOf(of)
+}
+
+/** True for the beginning of an id, as tables show it. */
+export function isId(typed: string): boolean {
+  return /^[\da-f]{8,64}$/.test(typed)
+}
+
+/** The present name of a session at its node, for a query. Throws `ExitError` for an id that fits no session, or several. */
+export async function locateSession(cluster: Cluster, typed: string): Promise<string> {
+  if (!isId(typed)) return typed
+  const isWanted = (of: OfSession): boolean => lastingIdOf(of)?.startsWith(typed) === true
+  const open = (await findSessions(cluster)).filter(isWanted)
+  if (open.length > 1) {
+    const ids = open.map(keyOfSession).join('\n  ')
+    throw usageError(`${typed} fits ${open.length} sessions. Name one of them:\n  ${ids}`)
+  }
+  // The locks of a session stay for some seconds after its connection has ended.
+  const [found] = open.length > 0 ? open : await findLocks(cluster, {}, { isWanted, most: 1 })
+  if (found === undefined) throw usageError(`there is no session ${typed}; see holdfast sessions`)
+  return sessionOf(found)
 }
 
 type OfProgram = Pick<LockReport, 'program'>

@@ -2,6 +2,7 @@ import { type LockQueryFilter, nameOfBytes, type ResourceAddress } from '@holdfa
 import { defined } from '@holdfast/primitives'
 import { usageError } from '../io/exit-code.ts'
 import { readGivenName, readGivenSpace } from '../io/given-name.ts'
+import { isId } from './find-sessions.ts'
 
 export interface LocksFlags {
   readonly space?: string
@@ -40,16 +41,16 @@ export function readResource(typed: {
 }
 
 function assertSession(session: string): void {
-  if (/^.+\/\d+$/.test(session)) return
-  throw usageError(`${session} is no session: write it as the table shows it, such as n1/3`)
+  if (isId(session) || /^.+\/\d+$/.test(session)) return
+  throw usageError(
+    `${session} is no session: write it as the table shows it, such as 3f9a61c2 or n1/3`,
+  )
 }
 
 function lockIn({ lock, session }: LocksFlags): number | undefined {
   if (lock === undefined) return undefined
   if (session === undefined) {
-    throw usageError(
-      `--lock ${lock} needs the session that gave it this number: add --session n1/3`,
-    )
+    throw usageError(`--lock ${lock} needs the session that gave it this number: add --session`)
   }
   const number = /^\d+$/.test(lock) ? Number(lock) : Number.NaN
   if (Number.isSafeInteger(number)) return number

@@ -1,4 +1,5 @@
 import type { LockName, LockReport } from '@holdfast/client'
+import { nameOfSession, type OfSession, sessionOf } from '@holdfast/console/waits'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import type { Column } from '../io/fit-table.ts'
 import {
@@ -30,7 +31,8 @@ export const LOCK_COLUMNS: readonly Column<LockReport>[] = [
   { heading: 'MASTER', cell: ({ master }) => master, turn: 1 },
   { heading: 'QUEUE', cell: (lock) => writeQueue(lock) + markOf(lock) },
   { heading: 'MODE', cell: writeModes },
-  { heading: 'LOCK', cell: idOf, turn: 4 },
+  { heading: 'LOCK', cell: nameOfLock, turn: 4 },
+  { heading: 'NODE', cell: ({ node }) => node, turn: 3.5 },
   { heading: 'SINCE', cell: ({ forMs }) => formatMillis(forMs) },
   {
     heading: 'PROGRAM',
@@ -59,9 +61,16 @@ export function byResourceAndQueue(a: LockReport, b: LockReport): number {
   return order || (a.position ?? 0) - (b.position ?? 0) || b.forMs - a.forMs
 }
 
-/** The name of a lock: `n1/3#5` is lock 5 of session n1/3. */
-export function idOf({ node, session, lock }: Pick<LockName, 'node' | 'session' | 'lock'>): string {
-  return `${node}/${session}#${lock}`
+type OfLock = OfSession & Pick<LockName, 'lock'>
+
+/** A lock at its present node: `n1/3#5` is lock 5 of session n1/3. */
+export function idOf(of: OfLock): string {
+  return `${sessionOf(of)}#${of.lock}`
+}
+
+/** The name of a lock for people: `3f9a61c2#5`. A lock keeps it when its session moves. */
+export function nameOfLock(of: OfLock): string {
+  return `${nameOfSession(of)}#${of.lock}`
 }
 
 function markOf({ orphan, persistent, kept }: LockReport): string {
@@ -73,7 +82,7 @@ function markOf({ orphan, persistent, kept }: LockReport): string {
 function namesIn(names: readonly LockName[] = []): string {
   const first = names.slice(0, namesMax).map((one) => {
     const program = one.program === undefined ? '' : ` ${writeProgram(one)}`
-    return `${idOf(one)}${program} ${one.mode} ${formatMillis(one.forMs)}`
+    return `${nameOfLock(one)}${program} ${one.mode} ${formatMillis(one.forMs)}`
   })
   return names.length > namesMax ? `${first.join(', ')} and more` : first.join(', ')
 }

@@ -4,6 +4,7 @@ import {
   type LockQueryFilter,
   type LockReport,
 } from '@holdfast/client'
+import { defined } from '@holdfast/primitives'
 import type { Access } from '../access/access.ts'
 import { openCluster } from '../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
@@ -11,6 +12,7 @@ import { cutTable, fitTable } from '../io/fit-table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { awaitMembers } from '../io/trouble.ts'
 import { whileGranting } from './find-locks.ts'
+import { locateSession } from './find-sessions.ts'
 import { assertReadable } from './limited-user.ts'
 import { type LocksFlags, type LocksQuery, readLocksFlags } from './locks-flags.ts'
 import { byResourceAndQueue, idOf, LOCK_COLUMNS } from './locks-table.ts'
@@ -31,11 +33,13 @@ const pageSize = 1_000
 export async function locks({ access, terminal, flags }: LocksRequest): Promise<number> {
   const { filter, space } = readLocksFlags(flags)
   await using cluster = await openCluster(access)
-  if (nodeOf(flags) !== undefined) await awaitMembers(cluster)
+  if ((flags.node ?? flags.session) !== undefined) await awaitMembers(cluster)
   if (space !== undefined) await assertReadable(cluster, space)
   const named = flags.resource && { names: flags.resource, space: flags.space }
   const meant = named && (await findMeant(cluster, named, terminal))
-  const query = { filter: { ...filter, ...(meant && { resource: meant.resource }) }, space }
+  const session = flags.session && (await locateSession(cluster, flags.session))
+  const located = defined<LockQueryFilter>({ ...filter, session, resource: meant?.resource })
+  const query = { filter: located, space }
   let isPartial = false
   const list: List = (more = {}) =>
     listOf(cluster, { ...query, filter: { ...query.filter, ...more } }, () => {
@@ -143,5 +147,5 @@ async function explain(error: unknown, cluster: Cluster, flags: LocksFlags): Pro
 
 /** The node that `--node` or `--session` names. */
 function nodeOf({ node, session }: LocksFlags): string | undefined {
-  return node ?? session?.slice(0, session.lastIndexOf('/'))
+  return node ?? /^(.+)\/\d+$/.exec(session ?? '')?.[1]
 }

@@ -58,6 +58,13 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
       await on(flags, members)
     })
   for (const order of orderCommands) addOrder(program, order, on)
+  withAccess(program.command('timing'))
+    .description('show or change the timing of the whole cluster')
+    .argument('[words...]', 'default, fast or wan, or single values, as in graceMs=5000')
+    .action(async (words: readonly string[], flags: GlobalOptions) => {
+      const { timing } = await import('./timing.ts')
+      await on(flags, (cluster, terminal) => timing(cluster, words, terminal))
+    })
 }
 
 function addViews(program: Command, on: On): void {
@@ -71,7 +78,7 @@ function addViews(program: Command, on: On): void {
     })
 
   withAccess(program.command('sessions'))
-    .description('show the connected programs, their hosts and the number of their locks')
+    .description('show the connected programs, their nodes and the number of their locks')
     .option(...wideFlag)
     .action(async (flags: GlobalOptions) => {
       const { sessions } = await import('./sessions.ts')
@@ -153,24 +160,13 @@ const orderCommands: readonly OrderCommand[] = [
     words: ['<node>', 'its name, or none'],
     done: (node) => `ties go to ${node === 'none' ? 'nobody' : node}`,
   },
-  {
-    name: 'timing',
-    about: 'change the timing of the whole cluster',
-    words: [
-      '<words...>',
-      'default, fast or wan, and each value that differs, as in promiseMs=5000',
-    ],
-    done: (timing) =>
-      `all nodes use the timing ${timing}; nodes that are started with another one stop`,
-  },
 ]
 
 function addOrder(program: Command, { name, about, words, done }: OrderCommand, on: On): void {
   withAccess(program.command(name))
     .description(about)
     .argument(...words)
-    .action(async (given: string | readonly string[], flags: GlobalOptions) => {
-      const text = [given].flat().join(' ')
+    .action(async (text: string, flags: GlobalOptions) => {
       const order = `${name} ${text}`
       const { giveOrder } = await import('./give-order.ts')
       await on(flags, async (cluster, terminal) => {
@@ -184,7 +180,7 @@ function addOrder(program: Command, { name, about, words, done }: OrderCommand, 
 function addActs(program: Command, on: On): void {
   withAccess(program.command('end-session'))
     .description('take all locks of a program that hangs, and notify it')
-    .argument('<session>', 'as `holdfast sessions` names it: n1/3')
+    .argument('<session>', 'as `holdfast sessions` names it: 3f9a61c2, or n1/3')
     .option(...whyFlag)
     .option(...yesFlag)
     .addHelpText('after', exitCodeHelp)

@@ -1,11 +1,11 @@
 /** `holdfast release`: takes one lock from all programs that have it, and frees its orphans. */
 import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
+import { nameOfSession, sessionOf } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { sessionId } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
 import { whoHas, whose } from './show.ts'
@@ -52,12 +52,12 @@ export async function release(
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     if (waitedMs >= PATIENCE_MS) return tellHeld(terminal, `${name} is still held.`, left)
     for (const lock of left) await revoker.revoke(lock)
-    for (const locks of Map.groupBy(left, sessionId).values()) await revoker.endIfSilent(locks)
+    for (const locks of Map.groupBy(left, sessionOf).values()) await revoker.endIfSilent(locks)
   }
   const lookalikes = await findLookalikes(taken, find)
   if (lookalikes.length > 0) {
     const sentence = `The same program holds ${name} in another session now. To take that lock, repeat this command.`
-    terminal.tell(sentence, { event: 'held', sessions: lookalikes.map(sessionId) })
+    terminal.tell(sentence, { event: 'held', sessions: lookalikes.map(sessionOf) })
     return EXIT.busy
   }
   // After an adoption, the orphans below this lock no longer depend on it, so they may remain.
@@ -109,8 +109,8 @@ class Revoker {
    */
   async endIfSilent(taken: readonly LockReport[]): Promise<void> {
     const lock = taken.find((one) => this.#isOverdue(one))
-    if (lock === undefined || this.#silentSessions.has(sessionId(lock))) return
-    const session = sessionId(lock)
+    if (lock === undefined || this.#silentSessions.has(sessionOf(lock))) return
+    const session = sessionOf(lock)
     this.#silentSessions.add(session)
     const all = await findLocks(this.#cluster, { session })
     const rest = all.filter((one) => !taken.some((gone) => gone.lock === one.lock))
@@ -119,10 +119,11 @@ class Revoker {
     const isParent = (one: LockReport): boolean =>
       one.granted === 'NL' && one.queue === 'granted' && isBelow(lock, one)
     const others = rest.filter((one) => !isBelow(one, lock) && !isParent(one))
-    const silence = `${whose(lock)} does not answer. Its session ${session}`
+    const name = nameOfSession(lock)
+    const silence = `${whose(lock)} does not answer. Its session ${name}`
     const fields = { event: 'no-answer', sessions: [session] }
     if (others.length > 0) {
-      const way = `This command waits. To take all these locks now: holdfast end-session ${session}`
+      const way = `This command waits. To take all these locks now: holdfast end-session ${name}`
       this.#terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${way}`, fields)
       return
     }

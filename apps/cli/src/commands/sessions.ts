@@ -1,12 +1,13 @@
 import { hostname } from 'node:os'
 import type { Cluster, SessionReport } from '@holdfast/client'
+import { nameOfSession } from '@holdfast/console/waits'
 import { visible } from '@holdfast/session'
 import { EXIT } from '../io/exit-code.ts'
 import { type Column, cutTable, fitTable } from '../io/fit-table.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { wordsOfTrouble } from '../io/trouble.ts'
-import { findSessions, sessionId } from './find-sessions.ts'
+import { findSessions } from './find-sessions.ts'
 
 /** Shows the sessions of the cluster. Resolves with the exit code: 69 when some may be missing. */
 export async function sessions(cluster: Cluster, terminal: Terminal): Promise<number> {
@@ -42,7 +43,8 @@ export function moreSessions(count: number): string {
 }
 
 const COLUMNS: readonly Column<SessionReport>[] = [
-  { heading: 'SESSION', cell: sessionId },
+  { heading: 'SESSION', cell: nameOfSession },
+  { heading: 'NODE', cell: ({ node }) => node, turn: 2.5, widthMin: 8, keepsEnd: true },
   { heading: 'PROGRAM', cell: programOf, turn: 4, widthMin: 10, keepsEnd: true },
   {
     heading: 'HOST',

@@ -1,11 +1,12 @@
 import type { Cluster, LockReport } from '@holdfast/client'
+import { lastingIdOf, nameOfSession, type OfSession } from '@holdfast/console/waits'
 import { writeBytes, writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
 import { writeLabel, writeProgram, writeRanges } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { byResourceAndQueue, idOf } from './locks-table.ts'
+import { byResourceAndQueue, nameOfLock } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
 
 /** Shows one lock in words. */
@@ -43,7 +44,7 @@ function valueWords(value: LockReport['value']): readonly string[] {
   return [`Its value is ${bytes}${value.valid ? '' : ', and not valid: a writer lost the lock'}.`]
 }
 
-/** Describes the holder of a lock: `billing-7 on host-3 (pid 412), in EX for 12.0 s, as n1/3#5`. */
+/** Describes the holder of a lock: `billing-7 on host-3 (pid 412), in EX for 12.0 s, as 3f9a61c2#5 at n1`. */
 export function whoHas(lock: LockReport): string {
   const { granted, token, forMs, queue } = lock
   // During a conversion the report has the time of the conversion.
@@ -59,7 +60,8 @@ export function whoWants(lock: LockReport): string {
 }
 
 function nameOf(lock: LockReport): string {
-  return lock.label === undefined ? idOf(lock) : `${idOf(lock)} "${writeLabel(lock)}"`
+  const name = nameOfLock(lock) + (lastingIdOf(lock) === undefined ? '' : ` at ${lock.node}`)
+  return lock.label === undefined ? name : `${name} "${writeLabel(lock)}"`
 }
 
 /** ` (0-99)`, or nothing for the whole resource. */
@@ -69,7 +71,7 @@ export function rangeOf(lock: LockReport): string {
 }
 
 /** The program of a lock. For an orphan, the program that left it. */
-export function whose(lock: Pick<LockReport, 'program' | 'orphan' | 'node' | 'session'>): string {
-  const who = writeProgram(lock) || `session ${lock.node}/${lock.session}`
+export function whose(lock: OfSession & Pick<LockReport, 'program'>): string {
+  const who = writeProgram(lock) || `session ${nameOfSession(lock)}`
   return lock.orphan === true ? `an orphan that ${who} left` : who
 }

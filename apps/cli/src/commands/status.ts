@@ -19,7 +19,7 @@ const LONG_MS = 5_000
 const CIRCLES_MAX = 3
 
 interface Use {
-  /** How many programs are connected, without this command. Some have a second session, for backups of their locks. */
+  /** How many programs are connected, without this command. */
   readonly programs: number
   readonly held: number
   readonly waiting: number

@@ -1,11 +1,12 @@
-/** Follows the locks that an operator takes, until they are free. Meanwhile a lock may move to another session of its program. */
+/** Follows the locks that an operator takes, until they are free. Meanwhile a session may move to another node. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LockReport } from '@holdfast/client'
+import { lastingIdOf, nameOfSession, sessionOf } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import { releaseCommand } from '../io/lock-words.ts'
 import type { Terminal } from '../io/terminal.ts'
-import { isOtherProgram, isSameProgram, sessionId } from './find-sessions.ts'
+import { isOtherProgram, isSameProgram } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 
 /** How long a command waits for the locks, in ms. */
@@ -61,13 +62,18 @@ function isGranted({ granted }: LockReport): boolean {
 }
 
 /**
- * Compares two locks with one number. A lock that moves keeps its number. A later grant to another connection of the program
- * may have that number, too. But that grant has a new token, and is younger than the operator's list.
+ * Compares two locks with one number. A lock that moves keeps its number, and the id of its session tells the rest. With an
+ * older client, a later grant to another connection may have that number, too. But that grant has a new token, and is younger than the operator's list.
  */
 function isSameLock(lock: LockReport, taken: LockReport, listAgeMs: number): boolean {
-  if (sessionId(lock) === sessionId(taken)) return !isOtherProgram(lock, taken)
+  if (sessionOf(lock) === sessionOf(taken)) return !isOtherProgram(lock, taken)
+  if (haveIds(lock, taken)) return lock.sessionId === taken.sessionId
   if (!isAlike(lock, taken)) return false
   return lock.forMs > listAgeMs || (lock.token !== undefined && lock.token === taken.token)
+}
+
+function haveIds(...locks: readonly LockReport[]): boolean {
+  return locks.every((lock) => lastingIdOf(lock) !== undefined)
 }
 
 function isAlike(lock: LockReport, taken: LockReport): boolean {
@@ -76,14 +82,16 @@ function isAlike(lock: LockReport, taken: LockReport): boolean {
   )
 }
 
-/** The locks with the program, name and number of a taken lock. Each is a new grant or has moved: the operator must decide. */
+/** The locks of older clients with the program, name and number of a taken lock. Each is a new grant or has moved: the operator must decide. */
 export async function findLookalikes(
   { locks, waiting }: Taken,
   find: Find,
 ): Promise<readonly LockReport[]> {
   const waited = new Set(waiting.map(idOf))
   const granted = (await find()).filter((lock) => isGranted(lock) && !waited.has(idOf(lock)))
-  return granted.filter((lock) => locks.some((taken) => isAlike(lock, taken)))
+  return granted.filter((lock) =>
+    locks.some((taken) => !haveIds(lock, taken) && isAlike(lock, taken)),
+  )
 }
 
 export function assertReason(why = ''): void {
@@ -104,8 +112,9 @@ export function orphanWords(orphans: readonly LockReport[]): string {
 
 /** Tells the operator that the locks are not free, and which commands would take them. Returns the exit code. */
 export function tellHeld(terminal: Terminal, lead: string, left: readonly LockReport[]): number {
-  const sessions = [...new Set(left.map(sessionId))]
-  const ways = sessions.map((session) => `holdfast end-session ${session}`).join('; ')
+  const sessions = [...new Set(left.map(sessionOf))]
+  const names = [...new Set(left.map(nameOfSession))]
+  const ways = names.map((session) => `holdfast end-session ${session}`).join('; ')
   terminal.tell(`${lead} To go on: ${ways}`, { event: 'held', sessions })
   return EXIT.busy
 }

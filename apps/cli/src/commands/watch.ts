@@ -6,7 +6,7 @@ import {
   SessionClosedError,
   type SessionReport,
 } from '@holdfast/client'
-import type { Wait } from '@holdfast/console/waits'
+import { sessionOf, type Wait } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { parseDuration } from '../io/duration.ts'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
@@ -19,7 +19,7 @@ import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { delay } from '../io/timer.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions, sessionId } from './find-sessions.ts'
+import { findSessions } from './find-sessions.ts'
 import { blockerOf, circleWords, type Waits, waitsIfKnown } from './find-waits.ts'
 import { addressOf } from './named-lock.ts'
 import { busiestFirst, moreSessions, sessionTable } from './sessions.ts'
@@ -92,7 +92,7 @@ async function look(cluster: Cluster): Promise<Look> {
 async function inJson(cluster: Cluster, { status, waits, sessions }: Look): Promise<string> {
   const calls = (waits?.waits ?? []).map(({ call }) => call)
   for (const [at, call] of calls.slice(0, DETAILED_MAX).entries()) {
-    const filter = { resource: addressOf(call.resource), session: sessionId(call), lock: call.lock }
+    const filter = { resource: addressOf(call.resource), session: sessionOf(call), lock: call.lock }
     const [detailed] = await findLocks(cluster, { ...filter, details: true })
     if (detailed?.wanted !== undefined) calls[at] = detailed
   }

@@ -1,12 +1,12 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { runsInside } from '@holdfast/console/waits'
+import { nameOfSession, runsInside, sessionOf } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
 import { releaseCommand } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions, sessionId } from './find-sessions.ts'
+import { findSessions } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
 import { rangeOf, whoHas, whose, whoWants } from './show.ts'
@@ -51,7 +51,7 @@ async function followFrom(
   let inTheWay = await firstInTheWay(cluster, locks)
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
     const { holder, isAhead } = inTheWay
-    const session = sessionId(holder)
+    const session = sessionOf(holder)
     // A request that is ahead in the queue depends only on its own grant. A holder depends on its whole session.
     const party = isAhead ? idOf(holder) : session
     if (seen.has(party)) return { steps, isCircle: true }
@@ -73,7 +73,7 @@ function stateOf(
   limitedUser: string | undefined,
 ): Pick<Step, 'isConnected' | 'isHidden'> {
   if (holder.orphan === true) return { isConnected: false }
-  if (sessions.some((one) => sessionId(one) === sessionId(holder))) return { isConnected: true }
+  if (sessions.some((one) => sessionOf(one) === sessionOf(holder))) return { isConnected: true }
   const isHidden = limitedUser !== undefined && holder.program?.user === undefined
   return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
 }
@@ -86,8 +86,8 @@ async function longestWaitOf(
 ): Promise<LockReport | undefined> {
   const inside = holder.program === undefined ? [] : runsInside(holder.program, sessions)
   const locks = await Promise.all(
-    [holder, ...inside.filter(({ waiting }) => waiting > 0)].map(({ node, session }) =>
-      findLocks(cluster, { session: `${node}/${session}`, details: true }),
+    [holder, ...inside.filter(({ waiting }) => waiting > 0)].map((one) =>
+      findLocks(cluster, { session: sessionOf(one), details: true }),
     ),
   )
   return longest(locks.flat().filter(({ queue }) => queue !== 'granted'))
@@ -114,7 +114,7 @@ async function firstInTheWay(
 async function inTheWayOf(cluster: Cluster, waiter: LockReport): Promise<InTheWay | undefined> {
   const [first, ...rest] = waiter.blockedBy ?? []
   if (first === undefined) return undefined
-  const session = sessionId(first)
+  const session = sessionOf(first)
   const [holder] = await findLocks(cluster, { session, lock: first.lock, details: true })
   if (holder === undefined) return undefined
   if (holder.queue !== 'granted' && holder.granted !== first.mode)
@@ -160,18 +160,18 @@ function waitWords(holder: LockReport, wait: LockReport): string {
 }
 
 function endWords({ holder, isConnected, isHidden }: Step): readonly string[] {
-  const { node, session, orphan, resource } = holder
+  const { orphan, resource } = holder
   if (orphan === true) return [`To free it: ${releaseCommand(resource)}`]
   if (isHidden) return [`  ${whose(holder)} waits for no lock that you may read.`]
   if (!isConnected) {
     const fate = holder.persistent === true ? 'becomes an orphan' : 'is free'
     return [
-      `  Its session ${sessionId(holder)} has no connection any more.`,
+      `  Its session ${nameOfSession(holder)} has no connection any more.`,
       `The lock ${fate} within some seconds, unless the program connects again.`,
     ]
   }
   return [
     `  ${whose(holder)} waits for no lock: all others wait until it is done.`,
-    `If it hangs: holdfast end-session ${node}/${session}`,
+    `If it hangs: holdfast end-session ${nameOfSession(holder)}`,
   ]
 }

@@ -123,7 +123,10 @@ const order: Fields<FieldsOf<'order'>> = {
 const revoke: Fields<FieldsOf<'revoke'>> = {
   target: {
     word: 'target',
-    kind: textKind('TARGET', 'a session or a lock as `holdfast locks` names it: n1/3 or n1/3#5'),
+    kind: textKind(
+      'TARGET',
+      'a session or a lock as `holdfast locks` names it: 3f9a61c2, 3f9a61c2#5',
+    ),
     about: 'the session or lock to revoke',
     place: 1,
   },

@@ -73,6 +73,9 @@ export interface WaitRow extends LockRow {
 
 export interface SessionRow {
   readonly id: string
+  /** As commands take it. A session keeps it when it moves. */
+  readonly name: string
+  readonly node: string
   readonly program: string
   readonly user: string
   readonly forMs: number

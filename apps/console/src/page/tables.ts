@@ -53,7 +53,7 @@ export function locksTable({ rows, hasMore, isPartial }: LockList): Content {
 }
 
 const SESSIONS: readonly Column<SessionRow>[] = [
-  ['Session', ({ id }) => id, 'short'],
+  ['Session', ({ name, node }) => html`${name}<small>at ${node}</small>`, 'short'],
   ['Program', ({ program, user }) => html`${program}${user && html`<small>user ${user}</small>`}`],
   ['Open', ({ forMs }) => duration(forMs), 'number'],
   ['Silent', ({ silentMs }) => duration(silentMs), 'number'],

@@ -3,7 +3,7 @@ import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { visible, wordsOfProgram } from '@holdfast/session'
 import type { LockLink, LockRow, SessionRow } from '../model/answers.ts'
-import { keyOf, sessionOf } from '../waits/waits.ts'
+import { keyOf, nameOfSession, sessionOf } from '../waits/waits.ts'
 
 export function linkOf(resource: ResourceName): LockLink {
   return { key: keyOf(resource), name: writeResource(resource) }
@@ -26,15 +26,24 @@ export function lockRow(lock: LockReport): LockRow {
 }
 
 export function sessionRow(session: SessionReport): SessionRow {
-  const { program, forMs, silentMs, held, waiting } = session
+  const { node, program, forMs, silentMs, held, waiting } = session
   const names = { program: programOf(session), user: visible(program.user ?? '') }
-  return { id: sessionOf(session), ...names, forMs, silentMs, held, waiting }
+  return {
+    id: sessionOf(session),
+    name: nameOfSession(session),
+    node,
+    ...names,
+    forMs,
+    silentMs,
+    held,
+    waiting,
+  }
 }
 
 function programOf(of: LockReport | SessionReport): string {
-  return of.program === undefined ? `session ${sessionOf(of)}` : wordsOfProgram(of.program)
+  return of.program === undefined ? `session ${nameOfSession(of)}` : wordsOfProgram(of.program)
 }
 
 export function shortProgramOf(of: LockReport): string {
-  return of.program === undefined ? `session ${sessionOf(of)}` : visible(of.program.name)
+  return of.program === undefined ? `session ${nameOfSession(of)}` : visible(of.program.name)
 }

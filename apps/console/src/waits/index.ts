@@ -2,5 +2,5 @@
 export type { Circle, Step } from './circles.ts'
 export { CIRCLE_MS, findCircles } from './circles.ts'
 export { runsInside } from './runs.ts'
-export type { Wait } from './waits.ts'
-export { findWaits } from './waits.ts'
+export type { OfSession, Wait } from './waits.ts'
+export { findWaits, lastingIdOf, nameOfSession, sessionOf } from './waits.ts'

@@ -1,5 +1,5 @@
 /** Finds the blockers of each waiting call. A master could name them, but would read the whole queue for each call. */
-import type { LockReport, ResourceName } from '@holdfast/client'
+import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
 import { isCompatible, overlaps } from '@holdfast/lock-engine/rules'
 
 /** A request or a conversion that waits. */
@@ -55,8 +55,23 @@ function isWaiting({ queue }: LockReport): boolean {
   return queue !== 'granted'
 }
 
+/** The session at its present node, as queries name it: `n1/3`. */
 export function sessionOf({ node, session }: Pick<LockReport, 'node' | 'session'>): string {
   return `${node}/${session}`
+}
+
+/** A session, a lock, or a lock that blocks another. */
+export type OfSession = Pick<LockReport, 'node' | 'session' | 'sessionId' | 'orphan'> &
+  Pick<SessionReport, 'id'>
+
+/** The id that the session keeps for life. An orphan has outlived its session, and an older client has no id. */
+export function lastingIdOf({ id, sessionId, orphan }: OfSession): string | undefined {
+  return orphan === true ? undefined : (id ?? sessionId)
+}
+
+/** The name of a session for people: the first 8 digits of its id, or else `n1/3`. */
+export function nameOfSession(of: OfSession): string {
+  return lastingIdOf(of)?.slice(0, 8) ?? sessionOf(of)
 }
 
 /** One text for each resource, whatever bytes its names have. */

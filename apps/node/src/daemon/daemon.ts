@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path'
 import { readTokenFile } from '@holdfast/driver'
+import { TIMINGS } from '@holdfast/membership'
 import { defined } from '@holdfast/primitives'
 import { clientTokenPath } from '../host/client-token.ts'
 import { NodeError } from '../options/errors.ts'
@@ -153,7 +154,7 @@ function stopOrders(endWithStdin: boolean, onReload: (() => void) | undefined): 
 }
 
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
-  const { name, cluster, host, port, peers, votes, weight, locksMax } = settings
+  const { name, cluster, host, port, peers, votes, weight, locksMax, timing, graceMs } = settings
   const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
   const { dataDir = store === undefined ? join('.holdfast', name) : undefined } = settings
   // Node and clients may share the setting that names the token in the data folder. The first start makes that file.
@@ -183,7 +184,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
       restartMs: settings.restartMs,
       ...(locksMax === undefined ? {} : { locksMax }),
     },
-    timing: settings.timing,
+    timing: graceMs === undefined ? timing : { ...TIMINGS[timing ?? 'default'], graceMs },
     tieBreaker: settings.tieBreaker,
     votersMax: settings.votersMax,
     socketPath: settings.socketPath && resolve(settings.socketPath),

@@ -32,6 +32,9 @@ const asUser = ({
   readonly tokenId?: string
 }): string => (user === undefined ? '' : ` as user ${user} (token ${tokenId})`)
 
+const nameOf = ({ session, id }: { readonly session: string; readonly id?: string }): string =>
+  id === undefined ? session : `${id.slice(0, 8)} (${session})`
+
 const endings: Readonly<Record<string, string>> = {
   asked: 'the client closed it',
   gone: 'its connection ended',
@@ -60,7 +63,9 @@ const words: WordsByKind = {
   installed: info(({ epoch, members }) => `installs view ${epoch}: ${members.join(', ')}`),
   activated: info(({ epoch }) => `sees that view ${epoch} is active`),
   recovered: info(({ epoch }) => `has recovered all locks in view ${epoch}`),
-  'authority-lost': warn(() => 'may not act, as no quorum supports it; it ends its sessions'),
+  'authority-lost': warn(
+    () => 'may not act, as no quorum supports it; its programs must use another node',
+  ),
   'authority-regained': info(() => 'may act: a quorum supports it'),
   'leader-changed': info(({ leader }) =>
     leader === undefined ? 'has no leader' : `has the leader ${leader}`,
@@ -86,11 +91,11 @@ const words: WordsByKind = {
   ),
   'locks-saved': info(
     ({ locks, programs, keptMs }) =>
-      `has saved ${locks} locks of ${programs} programs; they keep them if it is back within ${seconds(keptMs)}`,
+      `stops with ${locks} locks of ${programs} programs; they keep them if it is back within ${seconds(keptMs)}`,
   ),
   'locks-restored': info(
     ({ locks, programs, keptMs }) =>
-      `keeps ${locks} locks for ${programs} programs of its last start, for ${seconds(keptMs)} at most`,
+      `has restored ${locks} orphans, and waits for ${programs} programs of its last start, for ${seconds(keptMs)} at most`,
   ),
   'disk-hangs': error(
     () => 'waits for its disk, which does not answer; it cannot vote or lead meanwhile',
@@ -118,12 +123,14 @@ const words: WordsByKind = {
   ),
   'session-opened': info(
     (event) =>
-      `opens session ${event.session} for ${event.client}${at(event.from)}${asUser(event)}`,
+      `${event.isMoving ? 'takes over' : 'opens'} session ${nameOf(event)} for ${event.client}${at(event.from)}${asUser(event)}`,
   ),
-  'session-ended': info(
-    ({ session, client, forMs, reason, detail }) =>
-      `ends session ${session} of ${client} after ${seconds(forMs)}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`,
-  ),
+  'session-ended': info((event) => {
+    const { client, forMs, reason, detail } = event
+    const session = `session ${nameOf(event)} of ${client} after ${seconds(forMs)}`
+    if (reason === 'continued') return `hands on ${session}: it has moved to another connection`
+    return `ends ${session}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`
+  }),
   revoked: warn(
     ({ target, resource, program, detail }) =>
       `takes ${target}${resource === undefined ? '' : ` on ${resource}`} from ${program}, ${detail}`,

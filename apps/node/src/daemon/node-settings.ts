@@ -33,6 +33,7 @@ interface EntrySettings {
   readonly tieBreaker?: string
   readonly votersMax?: number
   readonly timing?: 'default' | 'fast' | 'wan'
+  readonly graceMs?: number
 }
 
 /** For a cluster that agrees through a store. */

@@ -191,6 +191,12 @@ export const settings: readonly Setting[] = [
     ...word(timingName),
   },
   {
+    key: 'graceMs',
+    about:
+      'for a new cluster: lets locks survive a crash of all nodes for so long, and delays each takeover as much, ms',
+    ...number(whole(0, 10_000)),
+  },
+  {
     key: 'clientToken',
     about: 'what clients must show (default: made at the first start, in the data folder)',
     ...secret,

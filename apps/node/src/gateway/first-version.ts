@@ -24,6 +24,7 @@ function statusOf({
   accessDiffers: _,
   limitedUser: __,
   store: ___,
+  timing: ____,
   ...known
 }: NodeStatus): NodeStatus {
   return known

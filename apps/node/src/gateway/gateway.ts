@@ -88,11 +88,6 @@ class ClientChannel implements Reader {
   #stuck = false
   readonly #peer = new PeerVersion()
   /**
-   * A client with saved locks may miss its last events, and take the end of the connection for a crash. An early end would make
-   * the node keep those locks for longer (W4 of `machine/restart/saving-ahead.ts`). So the node waits until the promise of W1 has expired.
-   */
-  #closingMs = CLOSING_MS
-  /**
    * Why the node does not read from this client: many of its calls wait for the node, or many answers wait for
    * the client.
    */
@@ -173,7 +168,7 @@ class ClientChannel implements Reader {
     this.#watch.onEvent(event)
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
-    if (event.kind === 'saved') this.#closingMs = Math.max(CLOSING_MS, event.keptMs / 2)
+
     const known = this.#peer.isNew ? event : forFirstVersion(event)
     if (this.#events.push(known) === 1) queueMicrotask(() => this.#flush())
   }
@@ -190,9 +185,9 @@ class ClientChannel implements Reader {
     }
     this.#gateway.onSent()
     // The client closes the channel when it has read that event. The node does not wait for longer than
-    // `#closingMs`.
+    // `CLOSING_MS`.
     if (events.some(({ kind }) => kind === 'closed')) {
-      setTimeout(() => this.#end('session closed'), this.#closingMs).unref()
+      setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()
     }
   }
 
@@ -204,7 +199,7 @@ class ClientChannel implements Reader {
   #onStuck(): void {
     this.#stuck = true
     const reason = 'the client does not read its answers'
-    setTimeout(() => this.turnAway(reason), this.#closingMs).unref()
+    setTimeout(() => this.turnAway(reason), CLOSING_MS).unref()
   }
 
   /**
@@ -243,6 +238,11 @@ const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'introduce',
   'ticket',
   'give-up',
+  'spare',
+  'attach',
+  'confirm',
+  'reclaim',
+  'reclaims-end',
 ])
 
 /** True for the one event that ends a call. Pongs, `queued` and the end of the session do not count. */

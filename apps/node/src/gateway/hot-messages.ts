@@ -12,6 +12,7 @@
  *   8 granted    lock ask sequence takenOver (uint), mode,
  *                valid and whether a token follows (flags), token (uint63)
  *   9 unlocked   lock ask (uint)
+ *  10 convert    as 4, and then call (uint)
  */
 import {
   counterMax,
@@ -32,6 +33,7 @@ const HEAD = {
   appointed: 7,
   granted: 8,
   unlocked: 9,
+  numberedConvert: 10,
 } as const
 
 type Message<Kind> = Extract<LockMessage, { readonly kind: Kind }>
@@ -46,13 +48,15 @@ export const hotMessages: FixedForms<unknown> = {
       case 'request':
         return writeRequest(to, message)
       case 'convert':
-        to.byte(HEAD.convert)
+        to.byte(message.call === undefined ? HEAD.convert : HEAD.numberedConvert)
         to.uint(message.lock)
         to.uint(message.takenOver)
         to.uint(message.ask)
         to.uint(message.flags, flagsMax)
         to.oneOf(lockModes, message.mode)
-        return 6
+        if (message.call === undefined) return 6
+        to.uint(message.call)
+        return 7
       case 'unlock':
         to.byte(HEAD.unlock)
         to.uint(message.lock)
@@ -89,11 +93,20 @@ export const hotMessages: FixedForms<unknown> = {
         return readRequest(from, 'lookup', lock)
       case HEAD.request:
         return readRequest(from, 'request', lock)
-      case HEAD.convert: {
+      case HEAD.convert:
+      case HEAD.numberedConvert: {
         const takenOver = from.uint()
         const ask = from.uint()
         const flags = from.uint(flagsMax)
-        return { kind: 'convert', lock, takenOver, ask, mode: from.oneOf(lockModes), flags }
+        const convert = {
+          kind: 'convert',
+          lock,
+          takenOver,
+          ask,
+          mode: from.oneOf(lockModes),
+          flags,
+        } as const
+        return head === HEAD.convert ? convert : { ...convert, call: from.uint() }
       }
       case HEAD.unlock: {
         const takenOver = from.uint()

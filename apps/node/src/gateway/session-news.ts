@@ -1,16 +1,27 @@
-import type { Instant, Millis } from '@holdfast/primitives'
-import { type SessionCall, type SessionEvent, visible, wordsOfProgram } from '@holdfast/session'
+import { defined, type Instant, type Millis } from '@holdfast/primitives'
+import {
+  offerIn,
+  type SessionCall,
+  type SessionEvent,
+  visible,
+  wordsOfProgram,
+} from '@holdfast/session'
 import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
+import { idOfSecret } from './session-id.ts'
 
 export type SessionNews =
-  | ({ readonly kind: 'session-opened' } & SessionProgram)
+  | ({
+      readonly kind: 'session-opened'
+      /** Present when the session comes from another connection, with its locks. */
+      readonly isMoving?: true
+    } & SessionProgram)
   | ({
       readonly kind: 'session-ended'
       readonly forMs: Millis
       /**
-       * `asked`: the client has closed it. `gone`: its connection has ended. Any other value is the node's
-       * reason for ending it.
+       * `asked`: the client has closed it. `gone`: its connection has ended. `continued`: it has moved to
+       * another connection. Any other value is the node's reason for ending it.
        */
       readonly reason: string
       /** Details of the reason, for people. */
@@ -18,8 +29,10 @@ export type SessionNews =
     } & SessionProgram)
 
 interface SessionProgram {
-  /** The name of the session in `holdfast locks`: `n1/3`. */
+  /** The name of the session at this node: `n1/3`. */
   readonly session: string
+  /** The session keeps it for life. Commands show its first 8 digits. Absent for a client of version 1. */
+  readonly id?: string
   /** The program that has the session, in words: `billing-7 on host-3 (pid 412)`. */
   readonly client: string
   /** The address of its connection. Absent when the transport does not know it. */
@@ -35,8 +48,11 @@ export class SessionWatch {
   readonly #tell: (news: SessionNews) => void
   #client: string
   #opened: { readonly session: string; readonly since: Instant } | undefined
-  /** The opening is reported with the first call, which names the program. */
+  /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
   #isAnnounced = false
+  /** True for a spare connection and for an `attach`. These have no session until the client confirms. */
+  #isMoving = false
+  #id: string | undefined
 
   constructor(channel: Channel, tell: (news: SessionNews) => void) {
     this.#channel = channel
@@ -46,8 +62,12 @@ export class SessionWatch {
 
   onCall(call: SessionCall): void {
     if (this.#isAnnounced) return
+    const offer = call.kind === 'ticket' ? offerIn(call.ticket) : undefined
+    const secret = call.kind === 'attach' ? call.secret : offer?.secret
+    if (secret !== undefined) this.#id = idOfSecret(secret)
     if (call.kind === 'introduce') this.#client = wordsOfProgram(call)
-    this.#announce()
+    else if (call.kind === 'spare' || call.kind === 'attach') this.#isMoving = true
+    else if (call.kind === 'confirm' || !this.#isMoving) this.#announce()
   }
 
   onEvent(event: SessionEvent): void {
@@ -61,10 +81,12 @@ export class SessionWatch {
   #announce(): void {
     this.#isAnnounced = true
     const program = this.#program()
-    if (program !== undefined) this.#tell({ kind: 'session-opened', ...program })
+    if (program === undefined) return
+    this.#tell({ kind: 'session-opened', ...program, ...(this.#isMoving && { isMoving: true }) })
   }
 
   onEnd(reason: string, detail?: string): void {
+    if (this.#isMoving && !this.#isAnnounced) return
     if (!this.#isAnnounced) this.#announce()
     const program = this.#program()
     if (program === undefined || this.#opened === undefined) return
@@ -78,6 +100,6 @@ export class SessionWatch {
     const { from } = this.#channel
     if (this.#opened === undefined) return undefined
     const { session } = this.#opened
-    return { session, client: this.#client, ...(from === undefined ? {} : { from }) }
+    return defined<SessionProgram>({ session, id: this.#id, client: this.#client, from })
   }
 }

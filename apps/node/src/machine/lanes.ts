@@ -7,7 +7,8 @@ import type { NodeInput } from './inputs.ts'
  * sends.
  *
  * The inputs of one session keep their order, its end included: an unlock before the end must count. Only a
- * ping passes the calls of its session. Otherwise a session with many calls would look dead.
+ * ping passes the calls of its session. Otherwise a session with many calls would look dead. A ping does
+ * not pass the inputs that begin its session, because its promise depends on them.
  */
 export const nodeLanes: LaneRules<NodeInput> = {
   laneOf(input) {
@@ -22,5 +23,9 @@ export const nodeLanes: LaneRules<NodeInput> = {
         return undefined
     }
   },
-  overtakes: (input) => input.kind === 'session-call' && input.call.kind === 'ping',
+  overtakes(input) {
+    if (input.kind !== 'session-call') return input.kind === 'session-opened'
+    const { kind } = input.call
+    return kind === 'ping' || kind === 'ticket' || kind === 'attach'
+  },
 }

@@ -12,6 +12,7 @@
  * - The layer does one portion of the waiting work for each input of the node.
  * - While a link is crowded, calls and long work wait. They could fill the link, and the peer would be evicted.
  */
+
 import {
   createLockEngine,
   defaultLimits,
@@ -38,6 +39,8 @@ import {
 import { nameOf, toRecoveryView } from './engine-view.ts'
 import type { Outbox } from './outbox.ts'
 import { PeerLinks } from './peer-links.ts'
+import { isRouteMessage } from './routes/route-messages.ts'
+import type { Routes } from './routes/routes.ts'
 
 /** The outputs of the engine for one session. */
 export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
@@ -47,6 +50,7 @@ export interface LockLayerContext {
   readonly self: NodeName
   readonly membership: Membership
   readonly outbox: Outbox
+  readonly routes: Routes
   isActing(): boolean
   /** Gives the engine the next call that had to wait. Returns false when there is none. */
   giveCall(now: Instant): boolean
@@ -112,15 +116,17 @@ export class LockLayer {
       const others = view.members.filter(({ node }) => node !== self)
       this.links.install(others, view.epoch)
       const forLocks = toRecoveryView(view, self)
+      this.#node.routes.install(view, now)
       if (forLocks !== undefined)
         this.recovery.handle({ kind: 'view-installed', view: forLocks }, now)
     }
   }
 
   #activate(now: Instant): boolean {
-    const { membership } = this.#node
+    const { membership, routes } = this.#node
     const epoch = membership.view?.epoch ?? 0
-    if (epoch === this.#activated || !membership.mayTakeOver(now)) return false // N3
+    if (epoch === this.#activated || !routes.calm.areAllDone(epoch) || !membership.mayTakeOver(now))
+      return false // N3
     this.#activated = epoch
     this.recovery.handle({ kind: 'view-activated', epoch }, now)
     return true
@@ -129,8 +135,10 @@ export class LockLayer {
   // --- time -------------------------------------------------------------------------------------
 
   deadline(now: Instant): Instant | undefined {
-    if (this.#piecesLeft <= 0 && this.#takesMessages) return now
+    const { routes } = this.#node
+    if ((this.#piecesLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
     return earliestOf(
+      routes.calm.deadline(now),
       this.takesCalls ? this.engine.deadline() : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
@@ -158,11 +166,13 @@ export class LockLayer {
   work(now: Instant): void {
     this.routeOutputs(now)
     this.#piecesLeft = this.#portion
-    if (this.#takesMessages && this.#activate(now)) this.routeOutputs(now)
     while (this.#piecesLeft > 0 && this.#takesMessages) {
+      this.#node.routes.work(now)
+      if (this.#activate(now)) this.routeOutputs(now)
+      if (!this.#takesMessages) return
       const hadCall = this.takesCalls && this.#node.giveCall(now)
       const hadMessage = this.#deliver(now)
-      if (!hadCall && !hadMessage) return
+      if (!hadCall && !hadMessage && !this.#node.routes.hasWork) return
       this.#piecesLeft -= this.engine.isSpent ? this.#portion : 1
       this.routeOutputs(now)
     }
@@ -175,7 +185,8 @@ export class LockLayer {
     if (isForRecovery(message)) {
       this.#piecesLeft -= transferRecordsMax
       this.recovery.handle({ kind: 'received', from, message }, now)
-    } else if (!this.#node.takeQuestion(from, message, now)) {
+    } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
+    else if (!this.#node.takeQuestion(from, message, now)) {
       this.engine.handle({ kind: 'received', from, epoch, message }, now)
     }
     return true

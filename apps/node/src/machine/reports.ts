@@ -10,6 +10,7 @@ import type {
   View,
   VoterStatus,
 } from '@holdfast/membership'
+import { nameTiming } from '@holdfast/membership'
 import { defined, type Instant, type NodeName } from '@holdfast/primitives'
 import type {
   LockReport,
@@ -73,14 +74,14 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const ghosts = source.hasFence && isInactive ? status.ghosts : []
   const unfenced = [...new Set(ghosts.map(({ node }) => node))]
   const accessDiffers = releases.withOtherAccess(view)
+  const timing = view && nameTiming(view.timing)
   return {
     node: self,
-    ...(release === undefined ? {} : { release }),
+    ...defined<Pick<NodeStatus, 'release' | 'timing' | 'leader'>>({ release, timing, leader: status.leader }),
     state,
     epoch: view?.epoch ?? 0,
     // A witness takes nothing over, and only knows what the leader has announced.
     active: source.isWitness ? view !== undefined && !isInactive : membership.mayTakeOver(now),
-    ...(status.leader === undefined ? {} : { leader: status.leader }),
     members: view === undefined ? [] : status.members.map((one) => memberReport(one, releases)),
     ...(witnesses.length === 0 ? {} : { witnesses }),
     votes: {

@@ -98,7 +98,7 @@ export const optionFields: Fields<NodeOptions> = {
   accessFile: text,
   tls: tlsSchema,
   timing: z
-    .union([timingName, each(TIMINGS.default, amount)])
+    .union([timingName, each(TIMINGS.default, amount).extend({ graceMs: amount.optional() })])
     .describe(
       `${Object.keys(TIMINGS).join(', ')}, or an object with the numbers ${Object.keys(TIMINGS.default).join(', ')}`,
     ),

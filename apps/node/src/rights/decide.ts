@@ -44,6 +44,14 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   save: anybody,
   close: anybody,
   ticket: anybody,
+  spare: anybody,
+  // Only the program of the session knows its secret.
+  attach: anybody,
+  confirm: anybody,
+  // A master that has taken a tree over cannot check that the session had the lock.
+  reclaim: ({ user }, { entries }) =>
+    entries.map(({ resource }) => toLock(user, resource.space)).find(Boolean),
+  'reclaims-end': anybody,
   // Only the program of the earlier session knows its ticket.
   continue: anybody,
 }

@@ -29,6 +29,7 @@ import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.
 import { hotMessages } from '../gateway/hot-messages.ts'
 import type { EngineNow } from '../gateway/local-port.ts'
 import { PeerWatch } from '../gateway/peer-news.ts'
+import { idOfSecret } from '../gateway/session-id.ts'
 import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
@@ -197,6 +198,7 @@ export class Start {
       markedAt: this.#parts.markedAt,
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),
+      idOf: idOfSecret,
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     })
     this.#machine = machine

@@ -73,6 +73,7 @@ export class MachineCluster {
     const address = (node: string): string => `sim://${node}`
     const others = this.#names.filter((other) => other !== name)
     const machine = createNodeMachine({
+      idOf: (secret) => secret.slice(0, 32),
       ...options,
       membership: {
         cluster: 'test',
@@ -242,13 +243,11 @@ export class MachineCluster {
       const packet = this.stalled.has(`${from.name}>${to.node}`) ? heartbeats : output.packet
       if (this.#cut.has(from.name) || this.#cut.has(to.node)) return
       const source = { node: from.name, incarnation: from.incarnation }
-      this.#later(this.latencyMs, () =>
-        this.give(to.node, { kind: 'packet', from: source, packet }),
-      )
+      this.later(this.latencyMs, () => this.give(to.node, { kind: 'packet', from: source, packet }))
     } else if (output.kind === 'store') {
       const { write, record } = output
       this.records.set(from.name, record)
-      this.#later(this.diskMs, () => this.give(from.name, { kind: 'stored', write }))
+      this.later(this.diskMs, () => this.give(from.name, { kind: 'stored', write }))
     } else if (output.kind === 'session') {
       const heard = from.events.get(output.session) ?? []
       heard.push(output.event)
@@ -258,7 +257,7 @@ export class MachineCluster {
     }
   }
 
-  #later(delayMs: number, run: () => void): void {
+  later(delayMs: number, run: () => void): void {
     this.#events.push({ at: this.now + delayMs, run })
     this.#events.sort((a, b) => a.at - b.at)
   }

@@ -1,32 +1,26 @@
-/** A node that is alone saves locks for its next start. The names K1 to K7 and W1 to W6 are those of `restart/`. */
+/** Locks survive the restart of a node that is alone. The names K1 to K6 are those of `restart/saved-record.ts`. */
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
+import { Program } from './program.ts'
 
-const ticket = 'a-ticket-of-this-test'
-const resource = { space: 'test', name: 'job' }
-const terms = { noQueue: false, useValue: true, notify: false } as const
 const bytes = Uint8Array.of(7)
+const conversion = { kind: 'convert', lock: 1, noQueue: false, queueFair: false, useValue: true }
 
 /** A program has written a value, and holds the lock in PR. */
-function held(options: StartOptions = {}): {
-  readonly cluster: MachineCluster
-  readonly holder: number
-} {
+function held(options: StartOptions = {}, outliveMs = 0) {
   const cluster = new MachineCluster(['n1'])
   cluster.start('n1', options)
   cluster.ready()
-  const holder = cluster.session('n1')
-  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 0 })
-  cluster.call('n1', holder, { kind: 'request', lock: 1, resource, mode: 'EX', ...terms })
-  const down = { lock: 1, mode: 'PR', noQueue: false, queueFair: false, useValue: true } as const
-  cluster.call('n1', holder, { kind: 'convert', ...down, value: bytes })
+  const holder = new Program(cluster, ['n1'], outliveMs)
+  holder.take(1, 'job', { useValue: true })
+  holder.await(holder.call({ ...conversion, mode: 'PR', value: bytes }))
   return { cluster, holder }
 }
 
 function stop(cluster: MachineCluster, permanent = false): void {
   cluster.give('n1', { kind: 'leave', permanent, timeOfDay: 0 })
-  cluster.runUntil(() => cluster.nodes.get('n1')?.machine.stopped === true)
+  cluster.untilStopped('n1')
 }
 
 /** The disk then needs another 450 ms. */
@@ -38,266 +32,167 @@ function beginToSave(cluster: MachineCluster): void {
 }
 
 function startAgain(cluster: MachineCluster, options: StartOptions = {}): void {
+  cluster.crash('n1')
   cluster.start('n1', { record: cluster.records.get('n1'), ...options })
-  cluster.runUntil(() => cluster.nodes.get('n1')?.facts.some(isRecovered) === true)
 }
 
-const isRecovered = ({ fact }: { fact: { kind: string } }): boolean => fact.kind === 'recovered'
+const hasRecovered = (cluster: MachineCluster): boolean =>
+  cluster.nodes.get('n1')?.facts.some(({ fact }) => fact.kind === 'recovered') === true
 
-/** What a new reader gets, and after how many ms. */
-function read(cluster: MachineCluster): { readonly value: unknown; readonly ms: number } {
-  const reader = cluster.session('n1')
-  const call = cluster.call('n1', reader, {
-    kind: 'request',
-    lock: 1,
-    resource,
-    mode: 'PR',
-    ...terms,
-  })
-  const ms = cluster.runUntil(() => cluster.completion('n1', reader, call) !== undefined)
-  return { value: cluster.completion('n1', reader, call)?.value, ms }
+const hasSaved = ({ records }: MachineCluster): boolean => 'saved' in Object(records.get('n1'))
+
+const lastHeard = (cluster: MachineCluster, { at }: Program) =>
+  cluster.heard('n1', at.session).at(-1)
+
+/** The answer to a new program that asks for the lock, and does not queue. */
+function look(cluster: MachineCluster, mode: string) {
+  cluster.runUntil(() => hasRecovered(cluster))
+  const other = new Program(cluster, ['n1'])
+  const answer = other.take(1, 'job', { mode, useValue: true, noQueue: true })
+  other.call({ kind: 'close' })
+  return answer
 }
 
-test('K1: the promise comes only when the disk has the locks, and no call is carried out meanwhile', () => {
-  const { cluster, holder } = held()
-  beginToSave(cluster)
-  const unlock = cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
-  cluster.run(300)
-  expect(cluster.kindsHeard('n1', holder)).not.toContain('closed')
-  cluster.run(200)
-  expect(cluster.heard('n1', holder).at(-1)).toMatchObject({ kind: 'closed', keptMs: 10_000 })
-  expect(cluster.answer('n1', holder, unlock)).toBeUndefined()
-})
+/** Returns the kind of the answer to `lock.backUp()`. */
+const save = (program: Program) => program.await(program.call({ kind: 'save' }))?.kind
 
-test('K1: a write that fails, and a node that leaves for good, promise nothing', () => {
-  const failing = held()
-  beginToSave(failing.cluster)
-  failing.cluster.give('n1', { kind: 'store-failed', write: 0, reason: 'the disk is full' })
-  const gone = held()
-  stop(gone.cluster, true)
-  for (const { cluster, holder } of [failing, gone]) {
-    expect(cluster.heard('n1', holder).at(-1)).toEqual({ kind: 'closed', reason: 'node-stopped' })
-  }
-})
-
-test('only the ticket continues a saved session, and then the record forgets it', () => {
-  const { cluster, holder } = held()
-  stop(cluster)
-  startAgain(cluster)
-  const [thief, heir] = [cluster.session('n1'), cluster.session('n1')]
-  const session = `n1/${holder}`
-  cluster.call('n1', thief, { kind: 'continue', session, ticket: 'a-guess-of-a-thief' })
-  expect(cluster.records.get('n1')).toHaveProperty('saved')
-  cluster.call('n1', heir, { kind: 'continue', session, ticket })
-  cluster.run(10)
-  expect(cluster.kindsHeard('n1', thief)).toEqual(['opened', 'continued'])
-  expect(cluster.kindsHeard('n1', heir)).toEqual(['opened', 'inherited', 'continued'])
-  expect(cluster.records.get('n1')).not.toHaveProperty('saved')
-})
-
-test('K2: the node stays for the part of its last promise that the next start does not cover', () => {
-  const { cluster, holder } = held({ limits: { restartMs: 100 } })
-  cluster.call('n1', holder, { kind: 'ping', sent: 0 })
-  const pong = cluster.heard('n1', holder).find((event) => event.kind === 'pong')
-  const askedAt = cluster.now
-  stop(cluster)
-  expect(cluster.now - askedAt + 100).toBeGreaterThanOrEqual(pong?.authorityMs ?? Number.NaN)
-})
-
-test.each([
-  ['of another release', { saved: 'unreadable' }, undefined],
-  ['in another record', { saved: undefined }, 0],
-  ['that are newer than those of this record', {}, 60_000],
-])('K3: after saved locks %s, all calls wait for the longest promise', (_, field, markedAt) => {
-  const { cluster } = held()
-  stop(cluster)
-  const startedAt = cluster.now
-  startAgain(cluster, {
-    record: { ...(cluster.records.get('n1') as object), ...field },
-    markedAt,
-  })
-  read(cluster)
-  expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)
-})
-
-test('K4: no other node joins while a program may trust a saved lock', () => {
-  const { cluster } = held()
-  stop(cluster)
-  const startedAt = cluster.now
-  startAgain(cluster)
-  cluster.start('n2')
-  cluster.runUntil(() => cluster.nodes.get('n1')?.machine.view?.members.length === 2)
-  expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)
-})
-
-test('K5: a saved value is valid in the next start, and not in the one after it', () => {
-  const { cluster } = held()
-  stop(cluster)
-  startAgain(cluster)
-  expect(read(cluster)).toMatchObject({ ms: 0, value: { bytes, valid: true } })
-  cluster.crash('n1')
-  startAgain(cluster)
-  expect(read(cluster).value).toMatchObject({ bytes, valid: false })
-})
-
-test('K5: a record from a backup brings a value that is not valid, and a new token', () => {
-  const { cluster, holder } = held()
-  const up = { lock: 1, mode: 'PW', noQueue: false, queueFair: false, useValue: true } as const
-  const before = cluster.completion(
-    'n1',
-    holder,
-    cluster.call('n1', holder, { kind: 'convert', ...up }),
-  )
-  stop(cluster)
-  startAgain(cluster, { timeOfDay: 15_000 })
-  const heir = cluster.session('n1')
-  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
-  const lock = cluster.heard('n1', heir).find((event) => event.kind === 'inherited')
-  expect(lock?.value).toMatchObject({ bytes, valid: false })
-  expect(lock?.token).toBeGreaterThan(before?.token ?? Number.NaN)
-})
-
-test('a value is not valid when its writer is not saved', () => {
-  const { cluster, holder } = held()
-  const down = { lock: 1, mode: 'NL', noQueue: false, queueFair: false, useValue: false } as const
-  cluster.call('n1', holder, { kind: 'convert', ...down })
-  cluster.take('n1', cluster.session('n1'), 1, 'job')
-  stop(cluster)
-  startAgain(cluster)
-  expect(read(cluster).value).toMatchObject({ bytes, valid: false })
-})
-
-function orphansIn(cluster: MachineCluster): number | undefined {
-  const { engine } = cluster.nodes.get('n1')?.machine ?? {}
-  return engine?.held().filter(({ orphan }) => orphan).length
+function orphansIn(cluster: MachineCluster): number {
+  const locks = cluster.machine('n1').engine.held()
+  return locks.filter(({ orphan }) => orphan).length
 }
-
-test('K6: orphans come back however late the next start is, but not after a start that may have freed them', () => {
-  const { cluster, holder } = held()
-  const gone = cluster.session('n1')
-  const persistent = { kind: 'request', mode: 'EX', persistent: true, ...terms } as const
-  cluster.call('n1', gone, { ...persistent, lock: 1, resource: { ...resource, name: 'left' } })
-  cluster.call('n1', gone, { kind: 'close' })
-  cluster.call('n1', holder, { ...persistent, lock: 2, resource: { ...resource, name: 'held' } })
-  stop(cluster)
-  startAgain(cluster, { timeOfDay: 3_600_000 })
-  cluster.run(100)
-  const record = cluster.records.get('n1')
-  expect(orphansIn(cluster)).toBe(1)
-  cluster.run(10_000)
-  expect(orphansIn(cluster)).toBe(2)
-  cluster.crash('n1')
-  startAgain(cluster, { record })
-  cluster.run(11_000)
-  expect(orphansIn(cluster)).toBe(0)
-})
-
-test('K7: a second stop saves the locks of a program that has not come back, for as long as it may trust them', () => {
-  const { cluster, holder } = held()
-  stop(cluster)
-  const trustedUntil = cluster.now + 10_000
-  startAgain(cluster, { limits: { restartMs: 100 } })
-  const other = cluster.session('n1')
-  cluster.call('n1', other, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
-  cluster.request('n1', other, 1, 'later')
-  stop(cluster)
-  expect(cluster.heard('n1', other).at(-1)).toMatchObject({ kind: 'closed', keptMs: 100 })
-  startAgain(cluster)
-  cluster.run(trustedUntil - cluster.now)
-  const heir = cluster.session('n1')
-  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
-  const lock = cluster.heard('n1', heir).find((event) => event.kind === 'inherited')
-  expect(lock?.value).toMatchObject({ bytes, valid: true })
-})
-
-test('a session that only waits has its place after all holders have come back', () => {
-  const { cluster, holder } = held()
-  const waiter = cluster.session('n1')
-  const own = 'a-ticket-of-the-waiter'
-  cluster.call('n1', waiter, { kind: 'ticket', ticket: own, outliveMs: 0 })
-  cluster.call('n1', waiter, { kind: 'request', lock: 1, resource, mode: 'EX', ...terms })
-  stop(cluster)
-  startAgain(cluster)
-  const [first, second] = [cluster.session('n1'), cluster.session('n1')]
-  cluster.call('n1', first, { kind: 'continue', session: `n1/${holder}`, ticket })
-  cluster.run(10)
-  cluster.call('n1', first, { kind: 'unlock', lock: 1 })
-  cluster.call('n1', second, { kind: 'continue', session: `n1/${waiter}`, ticket: own })
-  expect(cluster.kindsHeard('n1', second)).toEqual(['opened', 'inherited', 'continued'])
-})
-
-test('the node saves its locks also when the view of its departure takes longer than the time to drain', () => {
-  const { cluster, holder } = held({ limits: { drainMs: 100 } })
-  cluster.give('n1', { kind: 'leave' })
-  const { machine } = cluster.nodes.get('n1') ?? {}
-  // Stands for the takeover of very many locks.
-  const slow = vi.spyOn(machine?.recovery as Recovery, 'describe').mockReturnValue('busy')
-  cluster.run(500)
-  slow.mockRestore()
-  cluster.runUntil(() => machine?.stopped === true)
-  expect(cluster.heard('n1', holder).at(-1)).toMatchObject({ kind: 'closed', keptMs: 10_000 })
-})
-
-test('a lockspace keeps its attributes, although another program opens it first', () => {
-  const { cluster, holder } = held()
-  const open = { kind: 'open-space', space: 'test' } as const
-  cluster.call('n1', holder, { ...open, attributes: { valueBytes: 8 } })
-  stop(cluster)
-  startAgain(cluster)
-  const other = cluster.session('n1')
-  const call = cluster.call('n1', other, open)
-  cluster.run(10)
-  expect(cluster.answer('n1', other, call)).toMatchObject({ attributes: { valueBytes: 8 } })
-})
-
-test('a program with two copies of one lock does not cost the others their locks', () => {
-  const { cluster, holder } = held()
-  const [first, second] = [cluster.session('n1'), cluster.session('n1')]
-  const own = 'a-ticket-of-the-first'
-  cluster.call('n1', first, { kind: 'ticket', ticket: own, outliveMs: 0 })
-  cluster.call('n1', second, { kind: 'ticket', ticket: 'a-ticket-of-the-second', outliveMs: 0 })
-  cluster.request('n1', first, 1, 'twice')
-  cluster.call('n1', second, { kind: 'continue', session: `n1/${first}`, ticket: own, locks: [1] })
-  cluster.call('n1', second, { kind: 'continue', session: 'nobody/1', ticket: own })
-  stop(cluster)
-  startAgain(cluster)
-  const heir = cluster.session('n1')
-  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
-  expect(cluster.kindsHeard('n1', heir)).toContain('inherited')
-})
-
-test('an operator cannot revoke a session while the disk writes its locks', () => {
-  const { cluster, holder } = held()
-  const operator = cluster.session('n1')
-  beginToSave(cluster)
-  const call = cluster.call('n1', operator, { kind: 'revoke', target: `n1/${holder}` })
-  expect(cluster.answer('n1', operator, call)).toMatchObject({ kind: 'refused' })
-})
 
 function leaveOrphans(cluster: MachineCluster, count: number): number {
   const session = cluster.session('n1')
   for (let lock = 1; lock <= count; lock += 1) {
-    const named = { lock, resource: { ...resource, name: `left-${lock}` } }
-    cluster.call('n1', session, {
-      kind: 'request',
-      mode: 'EX',
-      persistent: true,
-      ...named,
-      ...terms,
-    })
+    const resource = { space: 'test', name: `left-${lock}` }
+    cluster.request('n1', session, lock, { resource, persistent: true })
   }
   return session
 }
 
-test('K6: a node that has saved its orphans refuses a purge, because they would come back', () => {
+// --- an orderly stop -----------------------------------------------------------------------------------
+
+test('the next start opens as soon as the program is back with its lock and value, and forgets the list', () => {
+  const { cluster, holder } = held()
+  stop(cluster)
+  const startedAt = cluster.now
+  startAgain(cluster)
+  expect(look(cluster, 'PR')).toMatchObject({ value: { bytes, valid: true } })
+  expect(cluster.now - startedAt).toBeLessThan(1_000)
+  expect([look(cluster, 'EX')?.outcome, holder.moves]).toEqual(['denied', 1])
+  expect(hasSaved(cluster)).toBe(false)
+})
+
+test('K1: the promise comes only when the disk has the list, and no call is carried out meanwhile', () => {
+  const { cluster, holder } = held()
+  const first = { at: holder.at }
+  beginToSave(cluster)
+  const unlock = holder.call({ kind: 'unlock', lock: 1 })
+  cluster.run(300)
+  expect(cluster.kindsHeard('n1', first.at.session)).not.toContain('closed')
+  cluster.run(200)
+  expect(lastHeard(cluster, first)).toMatchObject({ kind: 'closed', keptMs: 10_000 })
+  expect(holder.answer(unlock)).toBeUndefined()
+  cluster.diskMs = 0
+  startAgain(cluster)
+  expect(holder.await(unlock)).toMatchObject({ outcome: 'unlocked' })
+})
+
+test('K1: a write that fails, and a node that leaves for good, promise nothing', () => {
+  const [failing, gone] = [held(), held()]
+  const ends = [failing, gone].map(
+    ({ cluster, holder: { at } }) =>
+      () =>
+        lastHeard(cluster, { at }),
+  )
+  beginToSave(failing.cluster)
+  failing.cluster.give('n1', { kind: 'store-failed', write: 0, reason: 'the disk is full' })
+  stop(gone.cluster, true)
+  for (const end of ends) expect(end()).toMatchObject({ kind: 'closed' })
+  for (const end of ends) expect(end()).not.toHaveProperty('keptMs')
+})
+
+test.each(['stays', 'breaks while the disk writes'])(
+  'K2: the node stays for the part of its last promise that the next start does not cover, when the connection %s',
+  (fate) => {
+    const { cluster, holder } = held({ limits: { restartMs: 100 } }, 10_000)
+    const { session } = holder.at
+    beginToSave(cluster)
+    holder.isFrozen = true
+    const pong = cluster.answer('n1', session, cluster.ping('n1', session))
+    if (fate !== 'stays') cluster.give('n1', { kind: 'session-gone', session })
+    expect(pong?.authorityMs).toBeGreaterThan(1_000)
+    expect(cluster.untilStopped('n1') + 100).toBeGreaterThanOrEqual(pong?.authorityMs)
+  },
+)
+
+test.each([
+  ['of another release', { saved: 'unreadable' }, undefined],
+  ['in another record', { saved: undefined }, 0],
+  ['that is newer than that of this record', {}, 60_000],
+])('after a list %s, all calls wait for the longest promise', (_, field, markedAt) => {
+  const { cluster } = held()
+  stop(cluster)
+  const startedAt = cluster.now
+  startAgain(cluster, { record: { ...Object(cluster.records.get('n1')), ...field }, markedAt })
+  look(cluster, 'PR')
+  expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)
+})
+
+test('K4: no other node joins while a program may trust the last start', () => {
+  const { cluster, holder } = held()
+  stop(cluster)
+  holder.isFrozen = true
+  const startedAt = cluster.now
+  startAgain(cluster)
+  cluster.start('n2')
+  cluster.runUntil(() => cluster.machine('n1').view?.members.length === 2)
+  expect(cluster.now - startedAt).toBeGreaterThanOrEqual(10_000)
+})
+
+test.each([
+  [0, true],
+  [15_000, false],
+])('K5: %i ms after the save, the value of a lock in NL is valid: %s', (timeOfDay, valid) => {
+  const { cluster, holder } = held()
+  holder.await(holder.call({ ...conversion, mode: 'NL' }))
+  stop(cluster)
+  startAgain(cluster, { timeOfDay })
+  expect(look(cluster, 'PR')?.value).toMatchObject(valid ? { bytes, valid } : { valid })
+})
+
+test('a value is not valid when its writer does not come back', () => {
+  const { cluster, holder } = held()
+  holder.await(holder.call({ ...conversion, mode: 'NL' }))
+  cluster.take('n1', cluster.session('n1'), 1, 'job')
+  stop(cluster)
+  startAgain(cluster)
+  expect(look(cluster, 'PR')?.value).toMatchObject({ bytes, valid: false })
+})
+
+test('K6: orphans come back however late the next start is, but not after a start that may have freed them', () => {
   const { cluster, holder } = held()
   cluster.call('n1', leaveOrphans(cluster, 1), { kind: 'close' })
-  // The node stays after the save, for its promise to a program that it cannot save.
-  const unsaved = cluster.session('n1')
-  cluster.request('n1', unsaved, 1, 'other')
-  cluster.call('n1', unsaved, { kind: 'ping', sent: 0 })
+  stop(cluster)
+  holder.isFrozen = true
+  startAgain(cluster, { timeOfDay: 3_600_000 })
+  cluster.runUntil(() => hasRecovered(cluster))
+  expect(orphansIn(cluster)).toBe(1)
+  startAgain(cluster)
+  cluster.run(11_000)
+  expect(orphansIn(cluster)).toBe(0)
+})
+
+test('K6: a node that has saved its orphans refuses a purge, because they would come back', () => {
+  const { cluster, holder } = held()
+  const { session } = holder.at
+  cluster.call('n1', leaveOrphans(cluster, 1), { kind: 'close' })
+  // The node stays after the save, for its promise to a program that it cannot list.
+  const unlisted = cluster.session('n1')
+  cluster.request('n1', unlisted, 1, 'other')
+  cluster.ping('n1', unlisted)
   cluster.give('n1', { kind: 'leave' })
-  cluster.runUntil(() => cluster.kindsHeard('n1', holder).includes('closed'))
+  cluster.runUntil(() => cluster.kindsHeard('n1', session).includes('closed'))
   const operator = cluster.session('n1')
   const purge = cluster.call('n1', operator, { kind: 'purge' })
   expect(cluster.answer('n1', operator, purge)).toMatchObject({ kind: 'refused' })
@@ -312,168 +207,150 @@ test('the node saves all orphans of a session whose end takes several turns', ()
   cluster.now += 1
   stop(cluster)
   startAgain(cluster)
-  cluster.run(100)
+  cluster.runUntil(() => hasRecovered(cluster))
   expect(orphansIn(cluster)).toBe(100)
 })
 
-test('no request loses a deadlock to a saved request that its program has not made again', () => {
+test.each(['stop', 'crash'])(
+  'after a further %s the node still waits for a program that has not come back, and still has the orphans',
+  (how) => {
+    const { cluster, holder } = held()
+    cluster.call('n1', leaveOrphans(cluster, 1), { kind: 'close' })
+    stop(cluster)
+    cluster.run(20)
+    holder.isFrozen = true
+    startAgain(cluster, { limits: { restartMs: 100 } })
+    cluster.run(500)
+    if (how === 'stop') stop(cluster)
+    startAgain(cluster)
+    cluster.run(500)
+    // A stop may have lasted until the program's trust has ended.
+    const mayTrust = cluster.now < holder.trustedUntil
+    holder.isFrozen = false
+    expect(look(cluster, 'EX')?.outcome).toBe(mayTrust ? 'denied' : 'granted')
+    if (how === 'stop') expect(orphansIn(cluster)).toBe(1)
+  },
+)
+
+test('a waiter keeps its place, although a later one is back sooner', () => {
   const { cluster, holder } = held()
-  const other = cluster.session('n1')
-  const own = 'a-ticket-of-the-other'
-  cluster.call('n1', other, { kind: 'ticket', ticket: own, outliveMs: 0 })
-  cluster.request('n1', other, 1, 'second')
-  cluster.request('n1', holder, 2, 'second')
+  const [first, second] = [new Program(cluster, ['n1']), new Program(cluster, ['n1'])]
+  const calls = [first.request(1, 'job'), second.request(1, 'job')]
   stop(cluster)
+  cluster.run(20)
+  first.isFrozen = true
   startAgain(cluster)
-  const heir = cluster.session('n1')
-  cluster.call('n1', heir, { kind: 'continue', session: `n1/${other}`, ticket: own })
-  cluster.run(10)
-  const call = cluster.request('n1', heir, 2, 'job')
-  cluster.run(3_000)
-  expect(cluster.completion('n1', heir, call)).toBeUndefined()
+  holder.call({ kind: 'unlock', lock: 1 })
+  cluster.run(1_000)
+  first.isFrozen = false
+  expect(first.await(calls[0])).toMatchObject({ outcome: 'granted' })
+  expect(second.answer(calls[1])).toBeUndefined()
 })
 
-/** Returns the kind of the node's answer. */
-function save(cluster: MachineCluster, session: number): string | undefined {
-  const call = cluster.call('n1', session, { kind: 'save' })
-  cluster.runUntil(() => cluster.answer('n1', session, call) !== undefined)
-  return cluster.answer('n1', session, call)?.kind
-}
+test('the node saves its list also when the view of its departure takes longer than the time to drain', () => {
+  const { cluster, holder } = held({ limits: { drainMs: 100 } })
+  const { at } = holder
+  cluster.give('n1', { kind: 'leave' })
+  // Stands for the takeover of very many locks.
+  const recovery = cluster.machine('n1').recovery as Recovery
+  const slow = vi.spyOn(recovery, 'describe').mockReturnValue('busy')
+  cluster.run(500)
+  slow.mockRestore()
+  cluster.untilStopped('n1')
+  expect(lastHeard(cluster, { at })).toMatchObject({ kind: 'closed', keptMs: 10_000 })
+})
 
-const hasSaved = ({ records }: MachineCluster): boolean => 'saved' in Object(records.get('n1'))
-
-test('W3: after a crash the next start keeps a saved lock for its program, and does not believe the value', () => {
+test('a lockspace keeps its attributes, although another program opens it first', () => {
   const { cluster, holder } = held()
-  expect(save(cluster, holder)).toBe('saved')
-  cluster.crash('n1')
+  const open = { kind: 'open-space', space: 'own' } as const
+  holder.await(holder.call({ ...open, attributes: { valueBytes: 8 } }))
+  stop(cluster)
+  cluster.run(20)
+  holder.isFrozen = true
   startAgain(cluster)
-  const heir = cluster.session('n1')
-  cluster.call('n1', heir, { kind: 'continue', session: `n1/${holder}`, ticket })
-  cluster.run(10)
-  const inherited = { kind: 'inherited', lock: 1, mode: 'PR', value: { bytes, valid: false } }
-  expect(cluster.heard('n1', heir)[1]).toMatchObject(inherited)
+  cluster.run(500)
+  const other = new Program(cluster, ['n1'])
+  const call = other.call(open)
+  cluster.run(500)
+  holder.isFrozen = false
+  expect(other.await(call)).toMatchObject({ attributes: { valueBytes: 8 } })
 })
 
-test('W1: the record forgets the locks when they are free, or when the promise has expired', () => {
-  const [freed, kept] = [held(), held()]
-  for (const { cluster, holder } of [freed, kept]) save(cluster, holder)
-  freed.cluster.call('n1', freed.holder, { kind: 'unlock', lock: 1 })
-  expect(freed.cluster.runUntil(() => !hasSaved(freed.cluster))).toBeLessThan(10)
-  expect(kept.cluster.runUntil(() => !hasSaved(kept.cluster))).toBeCloseTo(5_000, -2)
+test('an operator cannot revoke a session while the disk writes the list', () => {
+  const { cluster, holder } = held()
+  const operator = cluster.session('n1')
+  beginToSave(cluster)
+  const call = cluster.call('n1', operator, { kind: 'revoke', target: holder.id })
+  expect(cluster.answer('n1', operator, call)).toMatchObject({ kind: 'refused' })
+})
+
+// --- a crash -------------------------------------------------------------------------------------------
+
+test.each([
+  [true, 'denied'],
+  [false, 'granted'],
+])('a program has asked for a save: %s, so after a crash a rival is %s', (asks, outcome) => {
+  const { cluster, holder } = held()
+  if (asks) expect(save(holder)).toBe('saved')
+  for (const _ of [1, 2]) {
+    startAgain(cluster)
+    expect(look(cluster, 'EX')?.outcome).toBe(outcome)
+    expect(cluster.now < holder.trustedUntil).toBe(asks)
+    cluster.run(1_000)
+  }
+})
+
+test('the list forgets a session when it closes, or when its promise has expired', () => {
+  const [closed, silent] = [held(), held()]
+  for (const { holder } of [closed, silent]) save(holder)
+  closed.holder.call({ kind: 'close' })
+  expect(closed.cluster.runUntil(() => !hasSaved(closed.cluster))).toBeLessThan(10)
+  silent.holder.isFrozen = true
+  expect(silent.cluster.runUntil(() => !hasSaved(silent.cluster))).toBeCloseTo(10_000, -3)
 })
 
 test.each(['open', 'revoked'])(
-  'W4: the node ends the connection of a session that is %s, and keeps the saved locks as the next start would',
+  'the node keeps the locks of a listed session that is %s and silent, for as long as the next start would',
   (state) => {
     const { cluster, holder } = held()
-    cluster.ping('n1', holder)
-    save(cluster, holder)
-    const target = `n1/${holder}`
-    if (state === 'revoked') cluster.call('n1', cluster.session('n1'), { kind: 'revoke', target })
-    cluster.give('n1', { kind: 'session-abandoned', session: holder })
+    save(holder)
+    holder.isFrozen = true
+    const revoke = { kind: 'revoke', target: holder.id } as const
+    if (state === 'revoked') cluster.call('n1', cluster.session('n1'), revoke)
+    const { engine } = cluster.machine('n1')
     cluster.run(9_900)
-    expect([cluster.machine('n1').engine.holds(holder), hasSaved(cluster)]).toEqual([true, true])
+    expect([engine.holds(holder.at.session), hasSaved(cluster)]).toEqual([true, true])
     cluster.run(200)
-    expect(cluster.machine('n1').engine.holds(holder)).toBe(false)
+    expect(engine.holds(holder.at.session)).toBe(false)
   },
 )
 
-test.each([
-  [10_000, true],
-  [9_999, undefined],
-])(
-  'W6: with outliveMs %i the node keeps the saved locks of a silent program: %s',
-  (outliveMs, outlives) => {
-    const { cluster, holder } = held()
-    cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs })
-    cluster.ping('n1', holder)
-    save(cluster, holder)
-    const saved = cluster.heard('n1', holder).find((event) => event.kind === 'saved')
-    cluster.run(9_900)
-    const isKept = cluster.machine('n1').engine.holds(holder) && hasSaved(cluster)
-    expect([saved?.outlives, isKept]).toEqual([outlives, outlives === true])
-    cluster.run(200)
-    expect(cluster.machine('n1').engine.holds(holder)).toBe(false)
-  },
-)
-
-test('W6: the end of the connection does not begin the wait for a revoked program anew', () => {
-  const { cluster, holder } = held()
-  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
-  save(cluster, holder)
-  cluster.call('n1', cluster.session('n1'), { kind: 'revoke', target: `n1/${holder}` })
-  cluster.run(5_000)
-  cluster.give('n1', { kind: 'session-abandoned', session: holder })
-  expect(cluster.runUntil(() => !cluster.machine('n1').engine.holds(holder))).toBeCloseTo(5_000, -2)
-})
-
-test('W6: a stop does not wait for a saved program that is gone, because the next start does', () => {
-  const { cluster, holder } = held()
-  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
-  save(cluster, holder)
-  cluster.give('n1', { kind: 'session-gone', session: holder })
+test('a stop does not wait for a listed program that is gone, because the next start does', () => {
+  const { cluster, holder } = held({}, 10_000)
+  save(holder)
+  holder.isFrozen = true
+  holder.cut()
   const since = cluster.now
   stop(cluster)
   expect([cluster.now - since < 2_500, hasSaved(cluster)]).toEqual([true, true])
 })
 
-test('the node refuses to save a persistent lock, too many locks, and any lock while another node knocks', () => {
-  const [persistent, many, knocked] = [held(), held(), held()]
-  const other = { space: 'test', name: 'other' }
-  persistent.cluster.take('n1', persistent.holder, 2, { resource: other, persistent: true })
-  for (let lock = 2; lock <= 1_001; lock += 1) many.cluster.take('n1', many.holder, lock, `${lock}`)
+test('the node lists no session while another node knocks', () => {
+  const { cluster, holder } = held()
   const from = { node: 'n2', incarnation: '0000000000000000' }
-  knocked.cluster.give('n1', { kind: 'packet', from, packet: { datagrams: [] } })
-  for (const { cluster, holder } of [persistent, many, knocked]) {
-    expect([save(cluster, holder), hasSaved(cluster)]).toEqual(['refused', false])
-  }
+  cluster.give('n1', { kind: 'packet', from, packet: { datagrams: [] } })
+  expect([save(holder), hasSaved(cluster)]).toEqual(['refused', false])
 })
 
 test.each([{ restartMs: 3_000 }, { sessionLeaseMs: 3_000 }])(
-  'W5: the node refuses to save when the next start would come too late: %o',
+  'a save is refused when the next start would come too late: %o',
   (limits) => {
-    const { cluster, holder } = held({ limits })
-    expect(save(cluster, holder)).toBe('refused')
+    expect(save(held({ limits }).holder)).toBe('refused')
   },
 )
 
-test('W1: the node refuses a save whose promise has expired while the disk wrote', () => {
+test('a save is refused when the disk is too slow for the mark', () => {
   const { cluster, holder } = held()
   cluster.diskMs = 6_000
-  expect(save(cluster, holder)).toBe('refused')
-})
-
-test('W3: no save of another program writes a persistent lock, which an heir would get without that flag', () => {
-  const { cluster, holder } = held()
-  save(cluster, holder)
-  cluster.take('n1', holder, 2, { resource: { ...resource, name: 'other' }, persistent: true })
-  const other = cluster.session('n1')
-  cluster.call('n1', other, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
-  cluster.take('n1', other, 1, 'later')
-  expect(save(cluster, other)).toBe('refused')
-  cluster.run(5_000)
-  expect(save(cluster, other)).toBe('saved')
-})
-
-test('W3: the record has no lock of a session that was refused in the same write', () => {
-  const { cluster, holder } = held()
-  const refused = cluster.session('n1')
-  cluster.call('n1', refused, { kind: 'ticket', ticket: 'a-ticket-of-the-other', outliveMs: 0 })
-  cluster.take('n1', refused, 1, { resource: { ...resource, name: 'other' }, persistent: true })
-  // The first write makes the next two calls wait together.
-  for (const session of [holder, refused]) cluster.call('n1', session, { kind: 'save' })
-  save(cluster, holder)
-  cluster.crash('n1')
-  startAgain(cluster)
-  cluster.take('n1', cluster.session('n1'), 1, 'other')
-})
-
-test('K2: the node also stays for a program whose connection breaks while the disk writes', () => {
-  const { cluster, holder } = held({ limits: { restartMs: 100 } })
-  cluster.call('n1', holder, { kind: 'ticket', ticket, outliveMs: 10_000 })
-  beginToSave(cluster)
-  cluster.ping('n1', holder)
-  const pong = cluster.heard('n1', holder).find((event) => event.kind === 'pong')
-  cluster.give('n1', { kind: 'session-gone', session: holder })
-  expect(cluster.untilStopped('n1') + 100).toBeGreaterThanOrEqual(pong?.authorityMs ?? Number.NaN)
+  expect(save(holder)).toBe('refused')
 })

@@ -5,7 +5,8 @@ import { webLocks } from '@holdfast/client/web-locks'
 import { expect, test } from 'vitest'
 import { decide } from '../../src/rights/decide.ts'
 import { User } from '../../src/rights/user.ts'
-import { billing, dashboard, ops, payroll, startTeams, user } from './teams.ts'
+import { attachRaw } from '../raw-client.ts'
+import { billing, dashboard, ops, payroll, startTeams, tokenOf, user } from './teams.ts'
 
 const salary = new TextEncoder().encode('salary')
 const asText = (value) => JSON.stringify(value, (_, v) => (typeof v === 'bigint' ? `${v}` : v))
@@ -53,6 +54,21 @@ test('each call on the lockspace of another team is forbidden, and changes nothi
   expect([own.held, secret.held]).toEqual([true, true])
   await own.convert('PR')
   expect(await (await as('ops')).locks()).toHaveLength(3)
+})
+
+test('a reclaim in the lockspace of another team is forbidden, and its route never serves', async () => {
+  const { node, secret, told, as } = await scene()
+  const client = await attachRaw(node.address, tokenOf('billing'), 'a-secret-of-the-billing', 2)
+  const entries = ['billing', 'payroll'].map((space, lock) => ({
+    lock,
+    resource: { space, name: 'secret' },
+    mode: 'PR',
+    notify: false,
+  }))
+  client.say({ kind: 'reclaim', call: 1, entries, places: [] }, { kind: 'reclaims-end', call: 2 })
+  expect(await client.until('resumed', 'closed')).toMatchObject({ reason: 'refused' })
+  expect(told('forbidden')).toMatchObject([{ call: 'reclaim', lockspace: 'payroll' }])
+  expect([secret.held, (await (await as('ops')).locks()).length]).toEqual([true, 3])
 })
 
 test('recipes and web locks pass the refusal on, and do not try for ever', async () => {

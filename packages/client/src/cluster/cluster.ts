@@ -51,7 +51,7 @@ export interface Cluster extends AsyncDisposable {
   /** The sessions of the whole cluster with their programs, page by page. */
   sessions(): AsyncIterable<SessionReport>
   /**
-   * Takes the session `n1/3` from its program, or only its lock `n1/3#5`. Rejects with `CallRefusedError`.
+   * Takes a session from its program: by its `id`, or as `n1/3`. With `#5` it takes only that lock. Rejects with `CallRefusedError`.
    *
    * The program is notified at once by `lock.signal`. Others are granted the locks when the program can no
    * longer trust them. The log of the node has the name of your program, and `why`.
@@ -73,7 +73,7 @@ export interface Cluster extends AsyncDisposable {
    */
   onLeaving(callback: (leaving: LeavingNode) => unknown): () => void
   /**
-   * Sets a callback for the end of a session that no other one continues. The locks of that session are lost by
+   * Sets a callback for the end of a session. A move to another node is none. The locks of that session are lost by
    * then. Returns a function that removes the callback.
    */
   onClosed(callback: (end: SessionEnd) => unknown): () => void

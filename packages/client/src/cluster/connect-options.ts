@@ -24,14 +24,12 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
    * thread of its own, which keeps the locks meanwhile. A program that hangs loses them up to 3 s after this
    * time. Default 0: the locks are lost when the program blocks for about 2.5 s.
    *
-   * A blocked program gives no lock back when others want it, and opens no other session. With their backups its locks
-   * survive the death of one node. A node that stops in order waits for the program, for up to a minute.
-   * After `enqueue`, or the conversion of a lock with locks below it, the program must run for a second before it blocks.
+   * The thread also moves the session when its node fails or leaves. A blocked program gives no lock back when others want it.
    */
   readonly mayBlockMs?: Millis
   /**
-   * For a program with one address. The program asks that node for the others. It takes backups of its locks there,
-   * and moves there when its node leaves or dies. Default true.
+   * For a program with one address. The program asks that node for the others, so that its session can move there.
+   * Default true.
    */
   readonly follow?: boolean
 }

@@ -48,10 +48,19 @@ async function connectTo(
   const { signal, mayBlockMs = 0, follow = true, ...clusterOptions } = others
   const list = readAddresses(addresses)
   const dial =
-    mayBlockMs > 0 ? createThreadDial({ ...clientLimits(options.limits), mayBlockMs }) : dialOnce
+    mayBlockMs > 0
+      ? createThreadDial(
+          {
+            ...clientLimits(options.limits),
+            mayBlockMs,
+            lasts: options.reconnect ?? true,
+          },
+          token,
+        )
+      : dialOnce
   const openPort = createPortOpener(list, options, dial)
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
-  const defaults = { portsMax: list.length, backUpFirst: mayBlockMs > 0, ...following }
+  const defaults = { portsMax: list.length, ...following }
   return await createCluster({ ...defaults, ...clusterOptions, openPort }, signal)
 }

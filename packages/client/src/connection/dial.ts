@@ -39,8 +39,8 @@ export interface DialOptions {
    */
   readonly patienceMs?: Millis
   /**
-   * How long the locks of this program outlive a broken connection, in ms, so that the program can go on with
-   * them over another one. Default 10,000, and 0 for a connection on loopback without a tunnel or a proxy.
+   * How long the locks of this program outlive a broken connection, in ms, so that the session can move to
+   * another one. Default 10,000, and 0 for a connection on loopback without a tunnel or a proxy.
    *
    * Locks never outlive the program's trust in them, which is 3 s with the default timing. A node cannot tell a
    * broken connection from a killed program. So a killed program blocks others for that long, too. With 0 the
@@ -52,11 +52,13 @@ export interface DialOptions {
 
 const PATIENCE_MS = 5_000
 export const OUTLIVE_MS = 10_000
+/** A node promises no more than `outliveMs`, and a program could trust no lock on less than this. So less counts as 0. */
+const OUTLIVE_MS_MIN = 100
 
 /**
  * Returns a function that opens a port on the first node that answers. That function rejects with
- * `ConnectError` or with the signal's reason. Its next call begins with another node, because the last session
- * was lost or refused. `others` are further addresses, which a node has named, with their tokens.
+ * `ConnectError` or with the signal's reason. Its next call begins with another address, because the last node
+ * has failed or refused. `others` are further addresses, which a node has named, with their tokens.
  */
 export function createPortOpener(
   addresses: readonly string[],
@@ -66,6 +68,7 @@ export function createPortOpener(
   signal: AbortSignal | undefined,
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
+  isMoving?: boolean,
 ) => Promise<SessionPort> {
   const { token: source, ...fixed } = options
   const dialing = {
@@ -75,21 +78,22 @@ export function createPortOpener(
   const { patienceMs = PATIENCE_MS } = options
   let inOrder = options.order === 'random' ? shuffled(addresses) : addresses
   let hasConnected = false
-  return async (signal, tokens = new Map(), onFailed = undefined) => {
-    const others = [...tokens.keys()]
-    const known = new Set([...addresses, ...others])
-    inOrder = [
-      ...others.filter((one) => !inOrder.includes(one)),
-      ...inOrder.filter((one) => known.has(one)),
-    ]
-    const patience = { patienceMs, isUrgent: hasConnected, signal, onFailed }
-    const { port, at } = await dialUntilPatienceEnds(async () => {
+  return async (signal, tokens = new Map(), onFailed = undefined, isMoving = false) => {
+    const patience = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
+    const { port, at, tried } = await dialUntilPatienceEnds(async () => {
       const token = typeof source === 'function' ? await freshToken(source, signal) : source
-      const mayChange = typeof source === 'function' && hasConnected
-      return await dial(inOrder, { ...dialing, token, mayChange, tokens }, signal)
+      const mayChange = typeof source === 'function' && (hasConnected || isMoving)
+      // The program may hear of further nodes while it dials.
+      const others = [...tokens.keys()]
+      const tried = [
+        ...others.filter((one) => !inOrder.includes(one)),
+        ...inOrder.filter((one) => addresses.includes(one) || tokens.has(one)),
+      ]
+      const dialed = await dial(tried, { ...dialing, token, mayChange, tokens, isMoving }, signal)
+      return { ...dialed, tried }
     }, patience)
     hasConnected = true
-    inOrder = [...inOrder.slice(at + 1), ...inOrder.slice(0, at + 1)]
+    inOrder = [...tried.slice(at + 1), ...tried.slice(0, at + 1)]
     return port
   }
 }
@@ -112,6 +116,8 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   readonly token?: string | undefined
   /** True when the next dial may have another token. */
   readonly mayChange?: boolean
+  /** True when a session has about a second to find another node. */
+  readonly isMoving?: boolean
   /** The addresses that a node has named. Their tokens count when the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
 }
@@ -161,10 +167,10 @@ interface Patience {
 }
 
 /** Repeats the dial while waiting may help. */
-async function dialUntilPatienceEnds(
-  dial: () => Promise<Dialed>,
+async function dialUntilPatienceEnds<Result extends Dialed>(
+  dial: () => Promise<Result>,
   { patienceMs, isUrgent, signal, onFailed }: Patience,
-): Promise<Dialed> {
+): Promise<Result> {
   const since = performance.now()
   for (let round = 0; ; round += 1) {
     const outcome = await dial().catch((error: unknown) => {
@@ -186,14 +192,14 @@ async function dialUntilPatienceEnds(
 /** A long pause within this time could outlast the program's trust in its locks, in ms. */
 const HURRY_MS = 3_000
 
-/** After this time the client tries the next address, too, in ms. A program trusts its locks for about 2.5 s. */
-const HEAD_START_MS = 1_000
+/** After this time the client tries the next address, too, in ms. */
+const HEAD_START_MS = { first: 1_000, moving: 250 }
 
 export const dialOnce: Dial = async (addresses, dialing, signal) => {
   if (addresses.length === 0) throw new ConnectError([finalFailure('', 'no address was given')])
   const outcome = await firstToAnswer(
     addresses.map((address) => (over) => dialOne(address, dialing, over)),
-    HEAD_START_MS,
+    dialing.isMoving === true ? HEAD_START_MS.moving : HEAD_START_MS.first,
     signal,
   )
   if ('port' in outcome) return outcome
@@ -230,7 +236,8 @@ async function dialOne(
     const mayBreak = !endsWithProgram(address, channel)
     const usualMs = mayBreak ? OUTLIVE_MS : 0
     // Infinity cannot be sent.
-    const sentMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
+    const askedMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
+    const sentMs = askedMs < OUTLIVE_MS_MIN ? 0 : askedMs
     return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak }
   } catch (error) {
     await transport.close()

@@ -7,9 +7,13 @@ import { eitherSignal } from '../base/on-abort.ts'
 /** Dials one address. Rejects with the reason of the signal when that aborts. */
 type DialOne = (signal: AbortSignal) => Promise<SessionPort | ConnectAttempt>
 
+/** So many further dials may begin while a node is silent. */
+const REDIALS_MAX = 4
+
 /**
- * Begins each dial when the one before has failed, or has had its head start, as browsers do (RFC 8305). Resolves with
- * the first port and its index, and ends the other dials. Resolves with the failures, in order, when all have failed.
+ * Begins each dial when the one before has failed, or has had its head start, as browsers do (RFC 8305). While a node stays
+ * silent, the dials begin again in turn, because one address may stand for many nodes. Resolves with the first port and its
+ * index, and ends the other dials. Resolves with the failures, in order, when all have failed.
  */
 export async function firstToAnswer(
   dials: readonly DialOne[],
@@ -23,26 +27,29 @@ export async function firstToAnswer(
   let begun = 0
   let stopTimer: (() => void) | undefined
   return await new Promise<Awaited<ReturnType<typeof firstToAnswer>>>((resolve, reject) => {
-    const take = (outcome: SessionPort | ConnectAttempt, at: number): void => {
-      if ('mayPass' in outcome) {
-        failures[at] = outcome
-        failed += 1
-        if (failed === dials.length) resolve(failures)
-        else beginNext()
-      } else if (decided.signal.aborted) outcome.close('another node has answered first')
+    const take = (outcome: SessionPort | ConnectAttempt, turn: number): void => {
+      if ('mayPass' in outcome) onFailed(outcome, turn)
+      else if (decided.signal.aborted) outcome.close('another node has answered first')
       else {
         decided.abort()
-        resolve({ port: outcome, at })
+        resolve({ port: outcome, at: turn % dials.length })
       }
     }
+    const onFailed = (attempt: ConnectAttempt, turn: number): void => {
+      // A further dial does not lengthen the wait.
+      if (turn >= dials.length) return
+      failures[turn] = attempt
+      failed += 1
+      if (failed === dials.length) resolve(failures)
+      else if (begun < dials.length) beginNext()
+    }
     const beginNext = (): void => {
-      const at = begun
-      const dial = dials[at]
-      if (dial === undefined || decided.signal.aborted) return
+      const turn = begun
+      if (turn === dials.length + REDIALS_MAX || decided.signal.aborted) return
       begun += 1
       stopTimer?.()
       stopTimer = waitByTimer(headStartMs, beginNext)
-      dial(over).then((outcome) => take(outcome, at), reject)
+      dials[turn % dials.length]?.(over).then((outcome) => take(outcome, turn), reject)
     }
     beginNext()
   }).finally(() => {

@@ -27,11 +27,6 @@ export class OpenSpaces {
     this.#bySpace.delete(space)
   }
 
-  /** Resolves when the session has opened the lockspace. `undefined` when it was never asked to. */
-  openingIn(session: Session, lockspace: ReopenableSpace): Promise<void> | undefined {
-    return this.#in(session).get(lockspace)
-  }
-
   /** Opens the lockspaces that this session does not have yet. Resolves when it has all. */
   async reopenIn(session: Session): Promise<void> {
     const there = this.#in(session)

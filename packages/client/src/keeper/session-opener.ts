@@ -1,13 +1,9 @@
-import { randomBytes } from 'node:crypto'
-import type { SessionPort } from '@holdfast/session'
-import {
-  type ClientLimits,
-  clientLimits,
-  type SessionMachineOptions,
-  ticketOf,
-} from '@holdfast/session'
+import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
+import { countingJumps } from '../base/deprecated.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
+import { eitherSignal } from '../base/on-abort.ts'
+import { LastingPort } from '../connection/lasting-port.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { openSession, type Session } from '../session/session.ts'
 import type { SessionClock } from '../session/session-driver.ts'
@@ -18,7 +14,8 @@ import { ReopenPace } from './reopen-pace.ts'
 interface Keeper {
   readonly reconnect: boolean
   readonly onCallbackError: (error: unknown) => void
-  readonly backUp: (first: Session, lock: number) => Promise<boolean>
+  /** Finds other nodes. `onChange` comes before their trial has ended. */
+  readonly learn: (session: Session, onChange?: () => void) => Promise<void>
   /** The opener calls this function with each new session, before any caller gets that session. */
   onOpened(session: Session): void
 }
@@ -70,16 +67,13 @@ export class SessionOpener {
     if (this.#isClosed) throw new SessionClosedError({ reason: 'asked' })
   }
 
-  /** Opens a session on the next node that accepts it. `formers` counts the sessions that wait to be continued. */
-  async openAny(addresses: number, formers: number): Promise<Session> {
-    // Earlier failures must not delay a move for long: the trust in the locks runs out meanwhile.
-    const moveMs = Math.max(this.pace.movePauseMs, (formers - 1) * BROKEN_PAUSE_MS)
-    const pauseMs = formers === 0 ? this.pace.pauseMs : moveMs
-    if (pauseMs > 0) await this.pause(pauseMs)
+  /** Opens a session on the next node that accepts it. */
+  async openAny(addresses: number): Promise<Session> {
+    if (this.pace.pauseMs > 0) await this.pause(this.pace.pauseMs)
     const since = this.clock.now()
     for (let failures = 1; ; failures += 1) {
       try {
-        return await this.openOne()
+        return await this.#openOne()
       } catch (error) {
         const mayPass = isStopping(error) && this.clock.now() - since < STOPPING_MS
         if (this.#isClosed || (failures >= addresses && !mayPass)) throw error
@@ -88,44 +82,53 @@ export class SessionOpener {
     }
   }
 
-  async openOne(): Promise<Session> {
+  async #openOne(): Promise<Session> {
     const { signal } = this.#closing
-    const first = this.#openSignal
-    const port = await this.#options.openPort(
-      first === undefined ? signal : AbortSignal.any([signal, first]),
-      this.#options.others?.tokens,
-      (error) => {
-        this.failure = error
-      },
-    )
-    this.failure = undefined
-    const { onCallbackError, backUp, reconnect } = this.#keeper
+    const first = await this.#dial(eitherSignal(this.#openSignal, signal))
+    const { onCallbackError, learn } = this.#keeper
     const { name, backUpFirst = false } = this.#options
-    const limits = this.#limits
+    const shared = { limits: this.#limits, clock: this.clock, numbers: this.#numbers }
     const session = await openSession({
-      port,
-      limits,
-      clock: this.clock,
+      ...shared,
+      port: this.#lasting(first),
       name,
       onCallbackError,
-      backUp,
+      learn,
       backUpFirst,
       signal,
-      ...(reconnect ? { machine: this.#survivalOn(port) } : {}),
     })
     this.#keeper.onOpened(session)
+    // A thread must know the other nodes before the program has a lock, because the program may block from then on.
+    if (first.setOthers === undefined) return session
+    await new Promise<void>((resolve) => void learn(session, resolve).then(resolve))
+    if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     return session
   }
 
-  #survivalOn({ outliveMs = 0, mayBreak = false }: SessionPort): SessionMachineOptions {
-    const ticket = ticketOf({ secret: randomBytes(24).toString('hex'), lasts: false })
-    const backups = (this.#options.portsMax ?? 1) > 1 || this.#options.others !== undefined
-    return { survival: { ticket, outliveMs }, numbers: this.#numbers, backups, mayBreak }
+  async #dial(signal: AbortSignal, onFailedMove?: () => void): Promise<SessionPort> {
+    const { openPort, others } = this.#options
+    const onFailed = (error: ConnectError): void => {
+      this.failure = error
+      onFailedMove?.()
+    }
+    const port = await openPort(signal, others?.tokens, onFailed, onFailedMove !== undefined)
+    this.failure = undefined
+    return port
+  }
+
+  /** A program in the node's own process ends with that node. A port with a thread moves by itself. */
+  #lasting(first: SessionPort): SessionPort {
+    if (!this.#keeper.reconnect || first.shortcut !== undefined || first.readNews !== undefined)
+      return first
+    const clock = countingJumps(this.clock)
+    return new LastingPort({
+      first,
+      dial: (signal, onFailed) => this.#dial(signal, onFailed),
+      limits: this.#limits,
+      clock,
+    })
   }
 }
-
-/** Each connection that breaks during a move adds this pause. It is short, because the trust in the locks runs out. */
-const BROKEN_PAUSE_MS = 20
 
 /** A node that stops may accept a connection and end it at once. It may take this long until it is gone. */
 const STOPPING_MS = 2_000

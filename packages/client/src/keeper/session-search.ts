@@ -72,7 +72,7 @@ export class SessionSearch {
 
   get #isSpareOpen(): boolean {
     const spare = this.#spare
-    return spare !== undefined && spare.ended === undefined && !spare.asFormer.isAdrift
+    return spare !== undefined && spare.ended === undefined
   }
 
   #take(session: Session): void {
@@ -81,7 +81,7 @@ export class SessionSearch {
     else {
       this.#spare = session
       session.onEnd(() => this.#forgetAnswer(session))
-      session.onAdrift(() => this.#forgetAnswer(session))
+
       void session.authorityOrEnd.then(() => {
         if (session.canGrant) this.#end(session)
       })
@@ -107,7 +107,7 @@ export class SessionSearch {
   }
 
   async #pause(round: number): Promise<void> {
-    const { addresses, signal } = this.#options
+    const { signal } = this.#options
     const spare = this.#spare
     if (spare === undefined) return
     const end = spare.authorityOrEnd
@@ -117,8 +117,7 @@ export class SessionSearch {
     if (this.#isOver || !this.#isSpareOpen) return
     this.#isAnswered = true
     this.#answer.resolve(spare)
-    // Another session on the only node would bring no news.
-    if (addresses === 1) return await end
+    // Also a single address may lead to another node next time.
     const pauseMs = Math.min(PAUSE_MS_MAX, growingPauseMs(50, round, 6))
     await Promise.race([end, delay(pauseMs, undefined, { signal }).catch(() => undefined)])
   }

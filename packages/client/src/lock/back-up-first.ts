@@ -1,6 +1,6 @@
 /**
- * The option `backUpFirst`: a call that grants a lock ends only when the lock has its backup. So the lock survives the death
- * of its node from the moment at which the program gets it.
+ * The option `backUpFirst`: a call that grants a lock ends only after `lock.backUp()`. So the lock survives the crash of
+ * a node that is alone from the moment at which the program gets it.
  */
 import { performance } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
@@ -17,7 +17,7 @@ interface Granted {
 }
 
 /**
- * Call this when a call begins. The returned function waits for a backup, for at most a second and within the limits of that
+ * Call this when a call begins. The returned function waits for `lock.backUp()`, for at most a second and within the limits of that
  * call. It never rejects.
  */
 export function backupWait({

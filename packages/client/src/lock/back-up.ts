@@ -1,10 +1,10 @@
-/** Waits for the backup of one lock: see `Lock.backUp`. `second-session.ts` asks the second node for the backup. */
+/** Waits until a lock would survive the crash of its node: see `Lock.backUp`. */
 import { isShape, type Millis } from '@holdfast/primitives'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions, isTimeLeft } from '../base/check-options.ts'
 import type { LockRecord } from './lock-record.ts'
 
-/** How long a program waits for the backup of a lock. */
+/** How long a program waits in `lock.backUp()`. */
 export interface BackUpOptions {
   /** In ms. The client goes on trying after that. Default 1,000. */
   readonly timeoutMs?: number
@@ -15,11 +15,11 @@ export const BACK_UP_MS: Millis = 1_000
 const isBackUpOptions = isShape<BackUpOptions>({}, { timeoutMs: isTimeLeft })
 
 export async function backUp(lock: LockRecord, options: BackUpOptions): Promise<boolean> {
-  assertOptions(isBackUpOptions, options, 'a backup')
+  assertOptions(isBackUpOptions, options, '`backUp`')
   lock.assertHeld()
   const late = Promise.withResolvers<false>()
   const stop = waitByTimer(options.timeoutMs ?? BACK_UP_MS, () => late.resolve(false))
-  const hasBackup = await Promise.race([lock.home.backUp(lock.number), late.promise]).finally(stop)
+  const isSafe = await Promise.race([lock.home.backUp(), late.promise]).finally(stop)
   lock.assertHeld()
-  return hasBackup
+  return isSafe
 }

@@ -1,13 +1,11 @@
 /**
  * The conversions of one lock that have no answer yet.
  *
- * A node answers a down-conversion at once, so a program may send the next conversion right behind it. But if the lock
- * moved to another session then, its state would tell the outcome of only one conversion. So the next conversion waits
- * here for the answer to the down-conversion, and so do all calls behind it.
+ * A node refuses a conversion while another one has no answer, and a down-conversion may need one from the master. So the
+ * next conversion waits here for the answer to a down-conversion, and so do all calls behind it.
  */
 import { type Claim, isDown, whileConverting } from '@holdfast/lock-engine/rules'
 import type { CompletionEvent, LockCall } from '@holdfast/session'
-import type { Session } from '../session/session.ts'
 
 type Settle = (completion: CompletionEvent) => void
 type Send = (call: LockCall, settle: Settle) => void
@@ -15,7 +13,6 @@ type Convert = Extract<LockCall, { readonly kind: 'convert' }>
 
 /** The lock that is converted. */
 export interface ConvertedLock {
-  readonly home: Session
   /** The mode and the range by the last answer. */
   readonly claim: Claim
 }
@@ -54,15 +51,13 @@ export class Conversions {
   }
 
   #convert(call: Convert, settle: Settle): void {
-    const { home, claim: from } = this.#lock
+    const { claim: from } = this.#lock
     const to = { mode: call.mode, range: call.range ?? from.range }
     const behind: [LockCall, Settle][] | undefined = isDown(from, to) ? [] : undefined
     this.#behind = behind
     this.#send(call, (completion) => {
       this.#open.delete(call)
-      // The lock may have been demoted in its former session, and the next one does not know that.
-      const mayBeDemoted = call.demote === true && this.#lock.home !== home
-      settle(mayBeDemoted ? { ...completion, demoted: true } : completion)
+      settle(completion)
       if (behind === undefined) return
       this.#behind = undefined
       for (const waiting of behind) this.put(...waiting)

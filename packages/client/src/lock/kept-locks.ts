@@ -86,7 +86,7 @@ export class KeptLocks {
 export class KeptLock implements KeptLockLink {
   readonly resource: ResourceName
   readonly #all: KeptLocks
-  #home: Session
+  readonly #home: Session
   readonly #number: number
   readonly #mode: LockMode
   /** The present use; `undefined` while no task uses the lock. */
@@ -158,11 +158,6 @@ export class KeptLock implements KeptLockLink {
   heardBlocking(wanted: LockMode): void {
     this.end()
     this.#use?.heardBlocking(wanted)
-  }
-
-  heardMoved(home: Session): void {
-    this.#home = home
-    this.#use?.heardMoved(home)
   }
 
   heardUnlocked(): void {

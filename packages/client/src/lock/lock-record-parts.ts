@@ -1,8 +1,15 @@
 /** The types and helpers of `LockRecord`. */
-import type { LockCall, LockEnd, LockMode, LockRange, ValueBlock } from '@holdfast/session'
+import type {
+  LockCall,
+  LockEnd,
+  LockListener,
+  LockMode,
+  LockRange,
+  ValueBlock,
+} from '@holdfast/session'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'
 import { runCallbackSafely } from '../base/tell-callback.ts'
-import type { MovableLockListener, Session } from '../session/session.ts'
+import type { Session } from '../session/session.ts'
 import type { Conversions } from './conversions.ts'
 import type { Completion } from './lock-handle.ts'
 import type { TreePlace } from './tree-place.ts'
@@ -38,7 +45,7 @@ export interface Extras {
 }
 
 /** The kept lock, as the record of one use sees it. It passes the lock's events on to the present use. */
-export interface KeptLockLink extends MovableLockListener {
+export interface KeptLockLink extends LockListener {
   /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
   endUse(): boolean
   /** Stops keeping the lock. After the present use the program unlocks it like any other. */

@@ -1,6 +1,7 @@
 /** The client's record of one lock: it makes the calls on the lock, and follows the node's events. */
+
 import { type Claim, canWrite, forgetsWhatItBlocks } from '@holdfast/lock-engine/rules'
-import type { CompletionEvent, LockEnd } from '@holdfast/session'
+import type { CompletionEvent, LockEnd, LockListener } from '@holdfast/session'
 import {
   type LockCall,
   type LockMode,
@@ -13,7 +14,7 @@ import { queueMicrotask } from '@holdfast/transport/timers'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
 import { ContextAbortController, inContext } from '../base/tell-callback.ts'
-import type { MovableLockListener, Session } from '../session/session.ts'
+import type { Session } from '../session/session.ts'
 import { Conversions } from './conversions.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
@@ -29,11 +30,10 @@ import { traceEnd } from './traces.ts'
 import { TreePlace, willBeRefused } from './tree-place.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
-export class LockRecord implements LockHandle, MovableLockListener {
+export class LockRecord implements LockHandle, LockListener {
   number: number
   readonly resource: ResourceName
-  /** The session that has the lock. Another session inherits the lock when the connection breaks or the node leaves. */
-  home: Session
+  readonly home: Session
 
   #mode: LockMode
   #token: bigint | undefined
@@ -98,7 +98,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
     if (this.#kept === undefined) {
       if (!this.home.freeNow(this.number)) return false
     } else {
-      if (!this.#isTrusted() || !this.#kept.endUse()) return false
+      if (!this.home.trusted() || !this.#kept.endUse()) return false
       // The lock gets a new number for its next use, so that late calls on this handle cannot change that use.
       this.#kept = undefined
       this.number = this.home.nextNumber()
@@ -171,21 +171,12 @@ export class LockRecord implements LockHandle, MovableLockListener {
   }
 
   get held(): boolean {
-    return this.#phase === 'granted' && !this.#isUnlocking && this.#isTrusted()
+    return this.#phase === 'granted' && !this.#isUnlocking && this.home.trusted()
   }
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
   get #isUnlocking(): boolean {
     return this.#unlocksPending > 0 || this.#extras?.place?.isUnlockingAbove === true
-  }
-
-  /**
-   * `trusted` looks at the clock. When the deadline has passed, it calls `heardLost` before it returns, or
-   * `heardMoved` when the second session goes on with the lock.
-   */
-  #isTrusted(): boolean {
-    const { home } = this
-    return home.trusted() || (this.home !== home && this.home.trusted())
   }
 
   get signal(): AbortSignal {
@@ -304,7 +295,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
     else conversions.put(call, finish)
   }
 
-  #send(call: LockCall, to: MovableLockListener, settle: (event: CompletionEvent) => void): void {
+  #send(call: LockCall, to: LockListener, settle: (event: CompletionEvent) => void): void {
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
     const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle
@@ -316,7 +307,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
     this.#kept?.leave()
   }
 
-  /** A getter, because the session machine reads it as a field of its listener. */
+  /** The mode and the range by the last answer. */
   get claim(): Claim {
     return { mode: this.#mode, range: this.#extras?.range }
   }
@@ -339,7 +330,7 @@ export class LockRecord implements LockHandle, MovableLockListener {
     else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.place?.leave()
   }
 
-  /** A conversion may fail after it has given up its old mode, or after a former session has carried it out. */
+  /** A conversion may fail after it has given up its old mode, or after a lost master has carried it out. */
   #applyFailure({ mode, range, token }: CompletionEvent): void {
     if (mode === undefined) return
     if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range
@@ -365,11 +356,6 @@ export class LockRecord implements LockHandle, MovableLockListener {
     if (value !== undefined) this.#ensureExtras().value = value
     if (call.kind !== 'adopt') return
     this.#ensureExtras().completion ??= Promise.resolve(completionOf(call, event))
-  }
-
-  heardMoved(home: Session): void {
-    this.home = home
-    this.#extras?.place?.extendUnlocks()
   }
 
   heardUnlocked(): void {

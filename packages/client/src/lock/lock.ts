@@ -53,7 +53,6 @@ export interface Lock
   /**
    * Changes the mode or the range. Rejects with `LockDeniedError`, `LockDeadlockError`, `LockLostError`, ...
    * At its limit the call rejects with `LockTimeoutError`, or with `LockInDoubtError` when the node may still grant it.
-   * The lock gets a new backup when the conversion waits, and after its grant. With `backUpFirst` the call waits for the last one.
    */
   convert(mode: LockMode, options?: ConvertOptions): Promise<void>
   /**
@@ -68,14 +67,13 @@ export interface Lock
    */
   release(): void
   /**
-   * Takes the backup of this lock on a second node now, and not 20 ms to a second after the grant. Resolves with true when
-   * the lock has it, and so survives the death of its node. A conversion ends a backup, and so does a move to another node.
+   * Resolves with true when the program's locks are ready for the crash of their node. In a cluster they survive that without
+   * this call, which only opens the spare connection to another node at once.
    *
-   * A node that is alone saves the lock on its disk instead. The lock then survives a crash
-   * when the node listens again within 5 s. The lock keeps its `token`, but the value of its resource is not valid then.
+   * A node that is alone notes the session on its disk. The locks then survive a crash when the node listens again within 5 s.
    *
-   * Resolves with false when no backup comes in time, and at once when none is possible. The program
-   * still has the lock then. Rejects with `LockLostError` or `LockUnlockedError` when it does not.
+   * Resolves with false after `timeoutMs`, and at once when neither is possible. The program still has the lock then.
+   * Rejects with `LockLostError` or `LockUnlockedError` when it does not.
    */
   backUp(options?: BackUpOptions): Promise<boolean>
 }
@@ -144,8 +142,7 @@ export class GrantedLock implements Lock {
       signal?.throwIfAborted()
       throw new LockTimeoutError({ resource, mode }, 'its node has not answered')
     }
-    // A conversion that fails may have ended the backup, too.
-    if (wait !== undefined) await this.#afterBackup(wait(this), options)
+    if (wait !== undefined) await this.#afterBackUp(wait(this), options)
     if (completion.outcome === 'granted') return
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
     const { home, number, owner } = this.handle
@@ -157,7 +154,7 @@ export class GrantedLock implements Lock {
     throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, home.ended)
   }
 
-  async #afterBackup(waiting: Promise<unknown>, options: ConvertOptions): Promise<void> {
+  async #afterBackUp(waiting: Promise<unknown>, options: ConvertOptions): Promise<void> {
     await waiting
     const lost = this.#lostDuring(options)
     if (lost !== undefined) throw lost

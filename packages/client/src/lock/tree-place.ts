@@ -12,8 +12,6 @@ export class TreePlace {
   #below: Set<TreePlace> | undefined
   readonly #lock: PlacedLock
   #unlocksAbove = 0
-  /** For each pending unlock of this lock's subtree, the places that it frees. */
-  #unlocks: Set<Set<TreePlace>> | undefined
 
   constructor(lock: PlacedLock, above?: TreePlace) {
     this.#lock = lock
@@ -40,22 +38,13 @@ export class TreePlace {
    */
   beginUnlock<Answer>(settle: (answer: Answer) => void): (answer: Answer) => void {
     const freed = new Set<TreePlace>()
-    this.#unlocks ??= new Set()
-    this.#unlocks.add(freed)
+
     for (const place of this.#addBelow(freed)) place.#lock.abortSignal()
     // An abort listener may have asked for another lock below.
-    this.extendUnlocks()
+    for (const place of this.#addBelow(freed)) queueMicrotask(() => place.#lock.abortSignal())
     return (answer) => {
-      this.#unlocks?.delete(freed)
       for (const place of freed) place.#unlocksAbove -= 1
       settle(answer)
-    }
-  }
-
-  /** Adds the newer locks below to the pending unlocks, which the node is still to get. Their abort listeners run later. */
-  extendUnlocks(): void {
-    for (const freed of this.#unlocks ?? []) {
-      for (const place of this.#addBelow(freed)) queueMicrotask(() => place.#lock.abortSignal())
     }
   }
 

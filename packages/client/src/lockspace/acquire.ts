@@ -266,13 +266,8 @@ class WaitingAcquire {
       const { range, anyOrder } = wanted.options
       const blocked = { ...lock.subject(), range, anyOrder, owner: lock.owner }
       void busyError(outcome, { ...blocked, session: lock.home }).then(reject)
-    } else reject(outcomeError(lock.subject(), completion, ended ?? crashOf(lock.home)))
+    } else reject(outcomeError(lock.subject(), completion, ended))
   }
-}
-
-/** A crashed node may have saved some locks of a session, and not the parent of a request. The session then goes on. */
-function crashOf({ asFormer }: Session): SessionEnd | undefined {
-  return asFormer.isSaved ? { reason: 'connection-lost' } : undefined
 }
 
 /**

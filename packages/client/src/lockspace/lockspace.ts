@@ -58,7 +58,7 @@ export interface Lockspace {
   /**
    * Takes over an orphan of that name and mode (default `EX`): a lock with `persistent` whose session has
    * ended. Rejects with `OrphanNotFoundError`, or with `LockDeniedError` when all orphans of the name have
-   * other modes. Waits while an orphan of the name still has its backup, or another adopter gives it back.
+   * other modes. Waits while another adopter gives such an orphan back.
    */
   acquireOrphan(name: Name, options?: AcquireOrphanOptions): Promise<Lock>
   /**

@@ -19,7 +19,7 @@ import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
-/** The node of one session may lag behind the other node by so many steps of recoveries. */
+/** The next node of a session may lag behind the last one by so many steps of recoveries. */
 const RECENT_NEWS_MAX = 32
 
 /** How to open a lockspace, and what to hear of it. */
@@ -115,11 +115,8 @@ async function openUntil(
     ? open(await next())
     : repeatInAnySession(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
-  // The second session must know the attributes before it gets locks there. The program does not wait for that node.
-  const { second } = keeper
-  if (second !== undefined) keeper.openSpaces.reopenIn(second).catch(() => undefined)
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
-  if (keeper.current !== session) {
+  if (keeper.present !== session) {
     await keeper
       .next(end)
       .then((next) => keeper.openSpaces.reopenIn(next))
@@ -136,7 +133,7 @@ class SpaceKeeper implements ReopenableSpace {
   #attributes: SpaceAttributes | undefined
   #fault: Error | undefined
   #isLeft = false
-  /** The last news of recoveries. Both sessions of a program get them, and the callback runs once for each. */
+  /** The last news of recoveries. After a move the session may hear them again, and the callback runs once for each. */
   #recentNews: readonly string[] = []
 
   constructor(keeper: SessionKeeper, space: string, { onRecovery }: OpenLockspaceOptions) {
@@ -170,15 +167,14 @@ class SpaceKeeper implements ReopenableSpace {
 
   async reopenIn(session: Session): Promise<void> {
     // The epochs may have begun anew since the last session.
-    if (session !== this.keeper.second) this.#recentNews = []
+    this.#recentNews = []
     try {
       await this.openIn(session, { attributes: this.attributes })
       if (this.#isLeft) await this.#leaveIn(session, {})
     } catch (error) {
       if (!CallRefusedError.is(error) && !ForbiddenError.is(error)) throw error
       if (this.#isLeft) return
-      // The first session still has the lockspace. A second session without it could not take over.
-      if (session === this.keeper.second) return session.close()
+
       this.#fault = error
       this.#end()
     }
@@ -186,21 +182,9 @@ class SpaceKeeper implements ReopenableSpace {
 
   async leave(options: LeaveOptions = {}): Promise<void> {
     if (this.#isLeft) return
-    // Locks that are moving are in no session that could leave, and the next move may begin meanwhile.
-    let left: Session | undefined
-    for (;;) {
-      const session = await this.keeper.afterMoves()
-      if (session === undefined || session === left) break
-      await this.#leaveIn(session, options)
-      left = session
-    }
+    const { present } = this.keeper
+    if (present !== undefined) await this.#leaveIn(present, options)
     this.#end()
-    const { second, openSpaces } = this.keeper
-    if (second === undefined) return
-    await openSpaces
-      .openingIn(second, this)
-      ?.then(() => this.#leaveIn(second, { force: 'discard' }))
-      .catch(() => undefined)
   }
 
   assertOpen(): void {

@@ -171,7 +171,7 @@ async function announce(lock: Lock, value: Uint8Array): Promise<void> {
   await lock.convert('PW', { value })
   // EX conflicts with the CR locks of all followers. So the followers are notified, and read the value again.
   await lock.handle.convert('EX', { noQueue: true, tellHolders: true })
-  // Without followers EX is granted. In either case the lock has lost its backup, and with `backUpFirst` this waits for the next.
+  // Without followers EX is granted.
   await lock.convert('PW', { value })
 }
 

@@ -44,7 +44,7 @@ export class RunMark implements AsyncDisposable {
     return false
   }
 
-  /** Sets the mark, with a backup, so that it survives the death of the node. */
+  /** Sets the mark, and waits until it would survive the crash of the node. */
   async set(limits: WaitOptions): Promise<void> {
     const range = this.#range
     if (range === undefined) return

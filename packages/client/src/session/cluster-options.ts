@@ -8,13 +8,15 @@ import type { SessionClock } from './session-driver.ts'
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {
   /**
-   * Opens a port to a node, for each new session. The signal ends the attempt. It is that of `connect`, or it
+   * Opens a port to a node: for a new session, a move or a spare connection. The signal ends the attempt. It is that of `connect`, or it
    * aborts when the program closes the cluster. A function that tries again tells `onFailed` of each failure.
+   * With `isMoving` the locks of a session depend on a quick answer.
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
     others?: ReadonlyMap<string, string>,
     onFailed?: (error: ConnectError) => void,
+    isMoving?: boolean,
   ) => Promise<SessionPort>
   /** Learns further addresses from the status of a node. `openPort` gets them with their tokens. */
   readonly others?: OtherNodes
@@ -23,16 +25,14 @@ export interface ClusterOptions {
   /** How many nodes `openPort` tries, one after the other. Default 1. */
   readonly portsMax?: number
   /**
-   * Opens a new session when the connection breaks or the node leaves. Locks and waiting requests move to it.
-   * The requests keep their places in the queue, and lost locks stay lost. When several sessions end soon, the
+   * Moves the session to another node when the connection breaks or the node fails or leaves. Locks stay, and waiting
+   * requests keep their places. After the loss of a session the next call opens a new one. When several sessions end soon, the
    * client pauses between them, for up to 5 s. Default true.
    */
   readonly reconnect?: boolean
   /**
-   * `acquire`, `acquireOrphan` and `convert` wait for the backup of their lock, for at most a second. So do `request`, the
-   * recipes and web locks, which use these calls. A lock then survives the death of its node from the moment at which the
-   * program gets it, but it costs several times as much. Default false; true with `mayBlockMs`, because a program gets no
-   * backups while it blocks.
+   * `acquire`, `acquireOrphan` and `convert` wait for `lock.backUp()`, for at most a second. So do `request`, the recipes and
+   * web locks, which use these calls. Use it with a node that is alone, so that locks survive its crash. Default false.
    */
   readonly backUpFirst?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */

@@ -1,6 +1,5 @@
 /**
- * Finds other nodes for a program that was given one address. The program needs them for backups of its locks, and
- * when its node leaves.
+ * Finds other nodes for a program that was given one address. The program needs them when its node fails or leaves.
  */
 import type { NodeStatus } from '@holdfast/session'
 import { readLoopbackToken } from '@holdfast/transport-ws'
@@ -15,15 +14,15 @@ const OTHERS_MAX = 4
 /** Further addresses of the cluster. */
 export interface OtherNodes {
   /**
-   * The addresses at which a node has accepted this program, each with its token. A later process at such an address
+   * The addresses at which no node has refused this program, each with its token. A later process at such an address
    * may belong to another cluster, so the program must not look for that one's token.
    */
   readonly tokens: ReadonlyMap<string, string>
   /**
    * Forgets the nodes that are no members, and tries out new ones. Resolves when an address is known, or when all
-   * have failed.
+   * have failed. Calls `onChange` whenever `tokens` may have changed.
    */
-  learn(status: NodeStatus, signal: AbortSignal): Promise<void>
+  learn(status: NodeStatus, signal: AbortSignal, onChange?: () => void): Promise<void>
 }
 
 /** Rejects when the session ends before the answer. */
@@ -40,20 +39,33 @@ interface FollowOptions extends DialOptions {
 
 export function createOtherNodes(given: string, options: FollowOptions): OtherNodes {
   const tokens = new Map<string, string>()
-  const note = async (address: string, signal: AbortSignal): Promise<void> => {
-    const token = options.token ?? (await readLoopbackToken(address))
-    if (token === undefined) throw new Error(`there is no token for ${address}`)
-    if (!tokens.has(address)) await tryOut(address, { ...options, token }, signal)
+  /** The node may fail before the trial of an address has ended, so the address counts at once. Returns how to dial it. */
+  const note = async (address: string): Promise<FollowOptions | undefined> => {
+    const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
+    if (token === undefined) return undefined
     tokens.set(address, typeof token === 'string' ? token : '')
+    return { ...options, token }
   }
   return {
     tokens,
-    async learn(status, signal) {
+    async learn(status, signal, onChange) {
       const others = otherAddresses(given, status, [...tokens.keys()])
       for (const address of tokens.keys()) if (!others.includes(address)) tokens.delete(address)
-      const chosen = [...new Set([...tokens.keys(), ...others])].slice(0, OTHERS_MAX)
-      const first = Promise.any(chosen.map((address) => note(address, signal)))
-      await first.catch(() => undefined)
+      const known = new Set(tokens.keys())
+      const chosen = [...new Set([...known, ...others])].slice(0, OTHERS_MAX)
+      const dialings = await Promise.all(chosen.map(note))
+      onChange?.()
+      const trials = chosen.map(async (address, at) => {
+        const dialing = dialings[at]
+        if (known.has(address)) return
+        if (dialing === undefined) throw new Error(`there is no token for ${address}`)
+        await tryOut(address, dialing, signal).catch((error: unknown) => {
+          tokens.delete(address)
+          onChange?.()
+          throw error
+        })
+      })
+      await Promise.any(trials).catch(() => undefined)
     },
   }
 }

@@ -6,7 +6,6 @@
  * cluster can grant that lock again.
  */
 
-import { unreachable } from '@holdfast/primitives'
 import type {
   Opened,
   OwnCall,
@@ -32,7 +31,7 @@ export type NumberlessCall = RawCall extends infer Call
     : never
   : never
 
-/** The events that a tool gets. `onEnd` reports the end of the session. No other session continues it. */
+/** The events that a tool gets. `onEnd` reports the end of the session. The session does not move. */
 export type RawEvent = Exclude<
   SessionEvent,
   {
@@ -46,6 +45,10 @@ export type RawEvent = Exclude<
       | 'revoking'
       | 'saved'
       | 'queued'
+      | 'attached'
+      | 'replay'
+      | 'resumed'
+      | 'moved'
   }
 >
 
@@ -138,18 +141,6 @@ class ToolSession extends SessionDriver implements RawSession {
       case 'blocking':
         this.#onEvent({ kind: 'blocking', lock: output.lock, mode: output.mode })
         break
-      case 'unlocked':
-      case 'moved':
-      case 'adrift':
-      case 'second-session':
-      case 'back-up':
-      case 'drop-backups':
-      case 'no-backups':
-      case 'backup-blocks':
-      case 'room':
-        // These outputs are ignored. The completion reports an unlock already, and a tool needs no `room`. No
-        // session continues this one.
-        break
       case 'lost':
         this.#onEvent({ kind: 'lost', lock: output.lock })
         break
@@ -164,7 +155,7 @@ class ToolSession extends SessionDriver implements RawSession {
         if (this.wasOpen) this.#onEnd(output.end)
         break
       default:
-        unreachable(output)
+      // The completion reports an unlock already, and a tool needs no `room`.
     }
   }
 }

@@ -14,10 +14,7 @@ const PREFIX = '-piece:'
 const NUMBER_AT = PREFIX.length + 32
 const TEXT_AT = NUMBER_AT + 2
 const PIECE_BYTES = NAME_BYTES_MAX - TEXT_AT
-/**
- * Other programs see only the hash of a longer name. This length costs 4,900 locks, which is half of `backupsMax`. Beyond
- * `backupsMax` no new lock of the program gets a backup.
- */
+/** Other programs see only the hash of a longer name. This length costs 4,900 locks. */
 const SHOWN_BYTES_MAX = 1_048_576
 
 /** The locks that spell one name below one root, and how many requests need them. */
@@ -29,7 +26,7 @@ interface Spelling {
   isWhole: boolean
 }
 
-/** The requests for one name share its pieces. Otherwise a queue of requests could use up the backups of the program. */
+/** The requests for one name share its pieces. Otherwise a queue of requests could use up the program's quota of locks. */
 export class LongNames {
   readonly #lockspace: Lockspace
   readonly #byName = new Map<string, Spelling>()

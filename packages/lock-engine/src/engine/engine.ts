@@ -76,6 +76,7 @@ import { isContinuationMessage } from '../protocol/continuation-messages.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
 import { isQueryMessage } from '../protocol/query-messages.ts'
+import { isRouteMessage } from '../protocol/route-messages.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { MasteryTuning } from '../remastering/activity.ts'
 import { interestIn } from '../remastering/interest.ts'
@@ -83,8 +84,9 @@ import type { LockTimes } from '../services/lock-times.ts'
 import { dispatch } from './dispatch.ts'
 import type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './lock-engine.ts'
 import { restoreLock } from './saved/restore.ts'
-import { saveSessions } from './saved/save.ts'
+import { saveOrphans } from './saved/save.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
+import { restoreValue, type SavedValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
 import { WholeSteps } from './whole-steps.ts'
@@ -128,6 +130,8 @@ class Engine implements LockEngine {
     if (input.kind === 'session-opened') tables.holders.openSession(input.session, input.label)
     else if (input.kind === 'session-ticket') tables.holders.setTicket(input.session, input.ticket)
     else if (input.kind === 'session-quota') tables.holders.registry.quotas.set(input)
+    else if (input.kind === 'session-route')
+      tables.reclaims.begin(input.session, input.route, input.replays)
     else {
       invariant(!this.#steps.isPaused, 'the engine gets no input during a step of recovery') // S1
       tables.masters.runDuePasses()
@@ -171,12 +175,21 @@ class Engine implements LockEngine {
     } else if (isQueryMessage(message)) {
       if (epoch === view.epoch) queries.onMessage(from, message)
     } else if (isContinuationMessage(message)) continuations.onMessage(from, message)
+    else if (isRouteMessage(message)) this.#tables.reclaims.onMessage(from, epoch, message)
     else this.#tables.observe({ kind: 'rejected', from, reason: 'not a lock message' })
   }
 
   onMemory(isShort: boolean): void {
     const { room, holders, masters } = this.#tables
     room.onMemory(isShort, holders.registry.lockCount, masters.copies.size)
+  }
+
+  hasRoomFor(locks: number): boolean {
+    const { room, holders, limits } = this.#tables
+    return (
+      locks <= limits.locksPerSessionMax &&
+      (locks <= 0 || holders.lockCount + locks <= room.locksMax)
+    )
   }
 
   get memoryFault(): string | undefined {
@@ -239,6 +252,10 @@ class Engine implements LockEngine {
     this.#steps.accept(from, record)
   }
 
+  transfersDone(): void {
+    this.#tables.reclaims.master.onTransfersDone()
+  }
+
   activate(now: Instant): Rest {
     return this.#steps.begin(this.#steps.activate(), now)
   }
@@ -253,12 +270,20 @@ class Engine implements LockEngine {
     sessions: Iterable<number>,
     { withOrphans }: { withOrphans: boolean },
   ): ReadonlyMap<number, SavedSession> {
-    return saveSessions(this.#tables, sessions, withOrphans)
+    return withOrphans ? saveOrphans(this.#tables, new Set(sessions)) : new Map()
   }
 
   restore(session: number, lock: SavedLock | SavedRequest, now: Instant): boolean {
     this.#tables.now = now
     return restoreLock(this.#tables, session, lock)
+  }
+
+  saveValues(sessions: Iterable<number>): readonly SavedValue[] {
+    return saveValues(this.#tables, new Set(sessions))
+  }
+
+  restoreValue(value: SavedValue): void {
+    restoreValue(this.#tables, value)
   }
 
   // --- to look at -------------------------------------------------------------------------------------

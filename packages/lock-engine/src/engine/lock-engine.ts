@@ -7,12 +7,15 @@ import type { Census } from '../inspect/census.ts'
 import type { LongWait } from '../inspect/long-waits.ts'
 import type { EngineLockReport, HeldReport, LockPlace, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
+import type { LedgerEntry, LedgerPlace, Route } from '../model/route.ts'
 import type { GivenView } from '../model/view.ts'
 import type { Transfer } from '../protocol/transfer.ts'
+import type { RouteStep } from '../reclaim/tables.ts'
 import type { LockTimes } from '../services/lock-times.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
 import type { OrphansTaken } from '../takeover/left-orphans.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
+import type { SavedValue } from './saved/values.ts'
 
 /** What the caller tells the engine. */
 export type EngineInput =
@@ -26,6 +29,25 @@ export type EngineInput =
     }
   /** Limits the locks of all sessions of one user together. The last `locksMax` of a user counts. */
   | ({ readonly kind: 'session-quota' } & SessionQuota)
+  /**
+   * The session can move to another node. Give this before its first call. With `replays` the session has moved here: it
+   * names its granted locks in `reclaim`, repeats its unanswered calls, and names their places. `reclaims-end` follows.
+   */
+  | {
+      readonly kind: 'session-route'
+      readonly session: number
+      readonly route: Route
+      readonly replays: boolean
+    }
+  | {
+      readonly kind: 'reclaim'
+      readonly session: number
+      readonly entries: readonly LedgerEntry[]
+      readonly places: readonly LedgerPlace[]
+    }
+  | { readonly kind: 'reclaims-end'; readonly session: number }
+  /** The session goes on elsewhere. The engine forgets its locks, and `session-closed` frees those that were not reclaimed. */
+  | { readonly kind: 'session-replaced'; readonly session: number }
   | { readonly kind: 'call'; readonly session: number; readonly call: EngineCall }
   /** The session has ended. The engine frees its locks, and sends it no more events. */
   | { readonly kind: 'session-closed'; readonly session: number }
@@ -58,6 +80,7 @@ export type EngineOutput =
   | { readonly kind: 'session-continued'; readonly session: number }
   /** The other session has the locks, so this one may be closed now. */
   | { readonly kind: 'session-taken'; readonly session: number }
+  | RouteStep
   | OrphansTaken
   /** For the membership: what the next view should bring, instead of what was proposed before. */
   | { readonly kind: 'propose'; readonly notes: readonly string[] }
@@ -123,24 +146,31 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   resume(): Rest
   /** Takes a transfer, from another node or from this one. Give each transfer once. */
   accept(from: NodeId, record: unknown): void
+  /** Every member has sent its transfers, so the engine answers reclaims. `open` implies that. */
+  transfersDone(): void
   /** The view is active: frees the locks of lost nodes. */
   activate(now: Instant): Rest
   /** Every member has sent its transfers: the trees that this node took over grant again. */
   open(now: Instant): Rest
   /**
-   * The locks, waiting requests and lockspaces of these sessions, and the orphans, for the next start of a node that is the
-   * only member. Sessions with fewer locks come first, up to 15 MiB in all. A session without a ticket leaves only its orphans.
-   * Without `withOrphans` the engine reads only the locks of these sessions, and saves each one whole or not at all.
+   * The orphans, for the next start of a node that is the only member: up to 15 MiB, and none without `withOrphans`. The
+   * given sessions go on. The others count as ended, so their persistent locks are saved, too.
    */
   save(
     sessions: Iterable<number>,
     options: { readonly withOrphans: boolean },
   ): ReadonlyMap<number, SavedSession>
   /**
-   * Grants a saved lock again, with its token and value. Returns false when that is impossible. Restore all locks first, and
-   * then the waiting requests by their `order`. Take no call of a program before that.
+   * Grants a saved lock again, with its token and value. Returns false when that is impossible. Call this before `open`, and
+   * before any call of a program.
    */
   restore(session: number, lock: SavedLock | SavedRequest, now: Instant): boolean
+  /** The written value blocks of a node that is the only member. A writer outside these sessions makes its value not valid. */
+  saveValues(sessions: Iterable<number>): readonly SavedValue[]
+  /** Call this before `restore`, and before `open`. */
+  restoreValue(value: SavedValue): void
+  /** True when the node may take so many more locks. */
+  hasRoomFor(locks: number): boolean
   /** True when the inputs since the last `drain` have cost a whole portion. Then let the event loop have a turn. */
   readonly isSpent: boolean
   /** How long the locks that this node masters were waited for and held. */

@@ -11,7 +11,16 @@ import { noView, type Tables } from './tables.ts'
 
 type SessionInput = Extract<
   EngineInput,
-  { readonly kind: 'call' | 'session-closed' | 'locks-revoked' | 'orphan-revoked' }
+  {
+    readonly kind:
+      | 'call'
+      | 'session-closed'
+      | 'locks-revoked'
+      | 'orphan-revoked'
+      | 'reclaim'
+      | 'reclaims-end'
+      | 'session-replaced'
+  }
 >
 
 /** How many calls of a session may wait. The engine refuses a further one. */
@@ -64,7 +73,18 @@ export class SessionInputs {
   /** Returns the job of a call that takes long. */
   #carryOut(input: SessionInput): Job | undefined {
     const { session } = input
+    const { reclaims } = this.#tables
+    if (input.kind === 'session-replaced') return reclaims.forget(session)
+    if (input.kind === 'session-closed' && reclaims.holder.isUnderWay(session))
+      return this.#closeUnfinished(session)
     if (input.kind === 'session-closed') this.#close(session)
+    else if (input.kind === 'reclaim') reclaims.holder.take(session, input.entries, input.places)
+    else if (input.kind === 'reclaims-end') reclaims.holder.end(session)
+    else if (
+      input.kind === 'call' &&
+      this.#tables.holders.registry.sessions.get(session)?.phase === 'replaced'
+    )
+      return undefined
     else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks, input.lost)
     else if (input.kind === 'orphan-revoked')
       this.#tables.holders.calls.revokeOrphan(session, input.lock)
@@ -92,10 +112,17 @@ export class SessionInputs {
     this.#tables.holders.calls.revoke(session, locks, new Set(lost))
   }
 
+  /** No master has answered for some locks, so only a sweep can free them. */
+  *#closeUnfinished(session: number): Job {
+    yield* this.#tables.reclaims.forget(session)
+    this.#close(session)
+  }
+
   #close(session: number): void {
     const { lone, holders, spaces, queries, continuations } = this.#tables
     const locks = holders.lone.of(session)
     continuations.sessionEnded(session)
+    this.#tables.reclaims.end(session)
     holders.calls.closeSession(session)
     if (locks !== undefined && locks.size > 0) this.#tables.begin(lone.freeAll(session, locks))
     spaces.sessionEnded(session)

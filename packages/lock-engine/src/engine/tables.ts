@@ -1,4 +1,5 @@
 /** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
+
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
 import { Continuations } from '../continuation/continuations.ts'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
@@ -21,8 +22,10 @@ import type { EngineView } from '../model/view.ts'
 import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
+import type { RouteMessage } from '../protocol/route-messages.ts'
 import { LocksHere } from '../queries/locks-here.ts'
 import { Queries } from '../queries/queries.ts'
+import { Reclaims } from '../reclaim/reclaims.ts'
 import { Activity, type MasteryTuning } from '../remastering/activity.ts'
 import { createLockTimes, type LockTimes } from '../services/lock-times.ts'
 import { LongWork } from '../services/long-work.ts'
@@ -34,6 +37,7 @@ import { CurrentTakeovers } from '../takeover/current-takeovers.ts'
 import { DirectoryTakeover } from '../takeover/directory-takeover.ts'
 import type { EndedAdopters } from '../takeover/ended-adopters.ts'
 import { HolderTakeover } from '../takeover/holder-takeover.ts'
+import { LeftOrphans } from '../takeover/left-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 import { LoneTakeover } from '../takeover/lone-takeover.ts'
 import { MasterTakeover } from '../takeover/master-takeover.ts'
@@ -59,6 +63,7 @@ interface Takeovers {
   readonly holder: HolderTakeover
   readonly directory: DirectoryTakeover
   readonly lone: LoneTakeover
+  readonly orphans: LeftOrphans
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
@@ -79,6 +84,7 @@ export class Tables implements MasterServices, LockTables {
   readonly queries: Queries
   readonly continuations: Continuations
   readonly takeover: Takeovers
+  readonly reclaims: Reclaims = new Reclaims(this)
   readonly proposals: Proposals = new Proposals((notes) =>
     this.#outputs.push({ kind: 'propose', notes }),
   )
@@ -113,6 +119,7 @@ export class Tables implements MasterServices, LockTables {
       holder: new HolderTakeover(this, this.holders),
       directory: new DirectoryTakeover(this, this.directory),
       lone: new LoneTakeover(this.lone),
+      orphans: new LeftOrphans(this),
     }
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, this, search)
@@ -212,6 +219,14 @@ export class Tables implements MasterServices, LockTables {
     this.longWork.begin(job)
   }
 
+  later(job: Iterator<unknown>): void {
+    this.longWork.add(job)
+  }
+
+  hasRoute(session: number, to?: NodeId): boolean {
+    return this.reclaims.has(session, to)
+  }
+
   send(to: NodeId, message: EngineMessage): void {
     if (to === this.view.self) this.#ownMessages.push(message)
     else this.#outputs.push({ kind: 'send', to, message })
@@ -246,6 +261,7 @@ export class Tables implements MasterServices, LockTables {
     else if (isOf<QueryMessage>(message, 'query-', 'purge-')) this.queries.onMessage(self, message)
     else if (isOf<ContinuationMessage>(message, 'session-'))
       this.continuations.onMessage(self, message)
+    else if (isOf<RouteMessage>(message, 'reclaim')) this.reclaims.onMessage(self, epoch, message)
     else dispatch(this, { from: self, epoch, message })
   }
 }

@@ -11,7 +11,7 @@ import type { Instant, NodeId } from '@holdfast/primitives'
 import type { EngineView } from '../model/view.ts'
 import { isTransferRecord, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
-import { LeftOrphans } from '../takeover/left-orphans.ts'
+
 import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
@@ -22,7 +22,7 @@ const pieceWeight = 4
 export class TakeoverSteps {
   readonly #tables: Tables
   readonly #portion: number
-  readonly #orphans: LeftOrphans
+
   #lostNodes: ReadonlySet<NodeId> = new Set()
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
   #lockTransfers: Transfer[] = []
@@ -32,7 +32,7 @@ export class TakeoverSteps {
 
   constructor(tables: Tables) {
     this.#tables = tables
-    this.#orphans = new LeftOrphans(tables)
+
     this.#portion = Math.ceil(tables.limits.portion / pieceWeight)
   }
 
@@ -47,7 +47,7 @@ export class TakeoverSteps {
     const change = changeTo(view, before === noView ? undefined : before)
     const died = lostWithoutLeaving(change.lost, view, before)
     tables.holders.pause()
-    for (const node of change.lost) if (!died.includes(node)) yield* this.#orphans.take(node)
+    for (const node of change.lost) if (!died.includes(node)) yield* takeover.orphans.take(node)
     yield* takeover.lone.install(change)
     takeover.current.install(change)
     tables.setView(view)
@@ -57,6 +57,7 @@ export class TakeoverSteps {
     yield* takeover.directory.install(change)
     const locks = yield* takeover.holder.install(change)
     tables.search.install(view)
+    tables.reclaims.install(change.lost)
     tables.queries.install()
     tables.spaces.onInstalled({
       epoch: view.epoch,
@@ -125,6 +126,7 @@ export class TakeoverSteps {
 
   *open(): Job {
     const { takeover, holders, spaces } = this.#tables
+    this.#tables.reclaims.master.onTransfersDone()
     takeover.current.open()
     yield* takeover.master.open()
     yield* takeover.directory.open()

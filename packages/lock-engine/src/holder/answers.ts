@@ -51,6 +51,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   if (granted.demoted === true) goDown(lock)
   const before = lock.granted
   lock.granted = granted.mode
+  if (pending.kind === 'convert') lock.grantedCall = pending.call ?? lock.grantedCall
   lock.grantedAt = Math.floor(engine.now) - (granted.heldMs ?? 0)
   lock.range = granted.range
   lock.token = canWrite(granted.mode) ? granted.token : undefined
@@ -79,7 +80,7 @@ function noteValue(
 }
 
 /** Notes what an old master had granted, because its answer was lost. */
-function takeHeld(lock: HeldLock, held: Held | undefined): void {
+export function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
   lock.granted = held.mode
   lock.range = held.range
@@ -174,7 +175,8 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
  * lock that wants that very mode is in a conversion deadlock, so its session is notified too.
  */
 export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking): void {
-  if (lock.granted === undefined || lock.unlock !== undefined) return
+  if (lock.granted === undefined || lock.unlock !== undefined || lock.pending?.isAhead === true)
+    return
   // The session of an orphan may go on, but does not have the lock any more.
   if (lock.survival?.orphan !== undefined) return
   if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return

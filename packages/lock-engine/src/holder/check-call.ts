@@ -181,9 +181,10 @@ export function unlockFault(
 }
 
 function orphanFault(
-  { granted, pending, traits }: HeldLock,
+  { granted, pending, traits, isReclaiming }: HeldLock,
   { value, invalidate, subtree, force }: UnlockCall,
 ): string | undefined {
+  if (isReclaiming) return 'orphan: not during a move of the session: wait for its end'
   const hasOtherOptions = [value, invalidate, subtree, force].some(Boolean)
   if (hasOtherOptions)
     return 'orphan: not with value, invalidate, subtree or force: leave them out, and write a value by a conversion first'

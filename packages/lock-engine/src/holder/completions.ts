@@ -1,10 +1,14 @@
 /** Ends calls. Each call ends in exactly one completion. */
 
 import type { Draft } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives'
+import type { Noted } from '../model/events.ts'
+import { flag, has } from '../model/flags.ts'
 import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'
 import { ownRange } from '../model/range.ts'
 import type { Services } from '../services/services.ts'
 import type { Group, HeldLock } from './lock.ts'
+import { noValue, type Pending } from './lock.ts'
 
 export interface Details {
   readonly reason?: string
@@ -13,6 +17,7 @@ export interface Details {
   readonly demoted?: boolean
   readonly alternate?: boolean
   readonly also?: readonly number[]
+  readonly noted?: Noted
 }
 
 export interface Ending {
@@ -61,9 +66,23 @@ export function endPending(
   lock.pending = undefined
   lock.demoted = false
   if (pending.call === undefined) return
-  const allDetails = demoted ? { ...details, demoted } : details
+  const allDetails = withNoted(engine, lock, pending, demoted ? { ...details, demoted } : details)
   if (pending.isLost === true) complete(engine, lock, { call: pending.call, outcome: 'lost' }, true)
   else complete(engine, lock, { call: pending.call, outcome, details: allDetails })
+}
+
+/** Adds what the ledger of a session with a route cannot tell from the call and its grant. Most locks have nothing. */
+function withNoted(
+  engine: Services,
+  lock: HeldLock,
+  { flags }: Pending,
+  details: Details | undefined,
+): Details | undefined {
+  const isAdoption = has(flags, flag.adopt)
+  if ((lock.value === noValue && !isAdoption) || !engine.hasRoute(lock.session)) return details
+  const { sequence, valid } = lock.value
+  const terms = isAdoption ? { owner: lock.owner, priority: lock.priority } : {}
+  return { ...details, noted: defined<Noted>({ sequence, valid, ...terms }) }
 }
 
 /**

@@ -16,6 +16,7 @@ export function finishDown(engine: Services, lock: HeldLock, pending: Pending): 
   if (valueMove(lock.granted, mode) === 'write') writeValue(lock, pending)
   lock.granted = mode
   lock.grantedAt = Math.floor(engine.now)
+  lock.grantedCall = pending.call ?? lock.grantedCall
   lock.range = range
   lock.traits = flags & traits
   lock.priority = priority

@@ -11,6 +11,7 @@
  *   H5  A master cannot give up a tree with a confirmed lock. So no answer changes the master of such a tree: an answer
  *       that names another master is a late one.
  */
+
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
 import { flag, has } from '../model/flags.ts'
 import { internalSession } from '../model/lock-id.ts'
@@ -18,6 +19,7 @@ import type { ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { isMemberSince, type Mastery } from '../model/view.ts'
 import type { FormerLock } from '../protocol/lock-messages.ts'
+import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import {
   type Answer,
@@ -29,6 +31,7 @@ import {
   onGranted,
   onQueued,
   onUnlocked,
+  takeHeld,
 } from './answers.ts'
 import { canHaveBackup } from './backups.ts'
 import { endUnsent } from './completions.ts'
@@ -112,13 +115,13 @@ export class HolderTable {
   /** False for a session that has ended, or that another session continues. */
   getsEvents(session: number): boolean {
     const entry = this.registry.sessions.get(session)
-    return entry !== undefined && entry.isContinued !== true
+    return entry !== undefined && entry.isContinued !== true && entry.phase !== 'replaced'
   }
 
   /** Does for a lock what is possible now: sends its call, looks its master up, or ends the lock. */
   advance(lock: HeldLock): void {
     const { tree } = lock
-    if (tree.lookup === lock) return // H3
+    if (tree.lookup === lock || lock.isReclaiming) return // H3
     if (lock.sentTo !== undefined) {
       sendFollowUps(this.#engine, lock)
       return
@@ -252,7 +255,16 @@ export class HolderTable {
     onQueued(this.#engine, lock, answer)
     this.#clocks.start(lock, this.#engine.now)
     const { session, sessionLock, pending } = lock
-    if (pending?.call === undefined || !canHaveBackup(lock)) return
+    if (pending?.call === undefined) return
+    if (this.#engine.hasRoute(session)) {
+      this.#engine.event(session, {
+        kind: 'queued',
+        call: pending.call,
+        lock: sessionLock,
+        place: answer.order,
+      })
+    }
+    if (!canHaveBackup(lock)) return
     if (this.registry.sessions.get(session)?.ticket === undefined) return
     this.#engine.event(session, { kind: 'queued', call: pending.call, lock: sessionLock })
   }
@@ -311,6 +323,56 @@ export class HolderTable {
     if (isBelieved && !hasConfirmed(tree)) tree.mastery = undefined // H5
     lock.sentTo = undefined
     this.advance(lock)
+  }
+
+  // --- what `reclaim/` asks ------------------------------------------------------------------------
+
+  /** A master has the lock under the new route. Sends the calls that this master lacks. */
+  onReclaimed(
+    lock: HeldLock,
+    master: NodeId,
+    { takenOver, order, held, adopted }: Reclaimed,
+  ): void {
+    const { tree, pending } = lock
+    noteMaster(tree, { master, takenOver })
+    lock.isReclaiming = false
+    lock.sentTo = master
+    lock.sentFor = takenOver
+    lock.wasSent = true
+    if (pending !== undefined && order === undefined) pending.isAhead = held?.mode !== lock.granted
+    takeHeld(lock, held)
+
+    noteAdopted(lock, adopted)
+    if (pending !== undefined) delete pending.order
+    if (order !== undefined)
+      this.#onQueued(lock, {
+        kind: 'queued',
+        lock: lock.number,
+        ask: lock.attemptCount,
+        order,
+        takenOver,
+      })
+    else if (pending !== undefined) sendPending(this.#engine, lock)
+    sendFollowUps(this.#engine, lock)
+    if (tree.unsent.size > 0) this.#masterKnown(tree)
+  }
+
+  /** No master has the lock. So its unlock has ended, or its request begins anew. */
+  onGone(lock: HeldLock): void {
+    lock.isReclaiming = false
+    if (lock.pending !== undefined) delete lock.pending.order
+    this.advance(lock)
+  }
+
+  /** Drops a lock without a word to its master, because another node has its session now. */
+  forget(lock: HeldLock): void {
+    const { tree } = lock
+    lock.pending = undefined
+    this.#clocks.forget(lock)
+    if (this.registry.remove(lock)) this.#paused.delete(tree)
+    if (tree.lookup !== lock) return
+    tree.lookup = undefined
+    this.#lookUpFor(tree)
   }
 
   // --- what `continuation/` and `saved/` ask ------------------------------------------------------

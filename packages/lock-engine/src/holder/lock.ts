@@ -24,6 +24,8 @@ export interface Pending extends Terms {
   queuedAt?: Instant
   /** The session leaves the lockspace, so the call ends `lost`, whatever the master answers. */
   isLost?: boolean
+  /** The master has changed the lock, and the session has not heard so. The master repeats its notices behind the answer. */
+  isAhead?: boolean
   readonly clock?: WaitClock
   /** The very lock that this request adopts, or whose place in the queue it takes. */
   readonly former?: FormerLock
@@ -121,6 +123,8 @@ interface Grant {
   range: LockRange | undefined
   token: bigint | undefined
   value: KnownValue
+  /** The number of the last granted conversion. */
+  grantedCall: number
   /** For a backup, and for the orphan of a node that has left: its partner, while this node may think that the partner exists. */
   partner: LockId | undefined
 }
@@ -155,6 +159,8 @@ interface Sent {
   wasSent: boolean
   /** How many attempts were made to get something for the lock. */
   attemptCount: number
+  /** True until a master has answered the reclaim of this lock. Meanwhile the holder sends nothing else about it. */
+  isReclaiming: boolean
 }
 
 /** A lock of one of this node's sessions. An ordinary one is one flat object, like the copy at its master. */
@@ -187,8 +193,8 @@ export function seenValue({ value }: HeldLock): ValueBlock {
  * True when the master has answered for the lock, so that it has a copy. False when the lock is being given
  * up: the master may have freed it already, and may have given the resource up after that.
  */
-export function isConfirmed({ granted, pending, cancel, unlock }: HeldLock): boolean {
-  if (unlock !== undefined) return false
+export function isConfirmed({ granted, pending, cancel, unlock, isReclaiming }: HeldLock): boolean {
+  if (unlock !== undefined || isReclaiming) return false
   return granted !== undefined || (pending?.order !== undefined && cancel === undefined)
 }
 

@@ -48,6 +48,8 @@ export function newLock(fields: NewLock): HeldLock {
     pending: pendingOf(call, { attempt: 0, flags, range, priority }, attributes),
     demoted: false,
     attemptCount: 0,
+    isReclaiming: false,
+    grantedCall: 0,
     cancel: undefined,
     unlock: undefined,
     survival: undefined,

@@ -1,6 +1,8 @@
+import type { NodeId } from '@holdfast/primitives'
 import { BusyMap, NumberMap } from '@holdfast/primitives'
 import type { LoneLock } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
+import type { Route } from '../model/route.ts'
 import { SmallSet } from '../services/small-set.ts'
 import { KnownMasters } from './known-masters.ts'
 import type { HeldLock, KnownTree } from './lock.ts'
@@ -15,6 +17,8 @@ export interface SessionLocks {
   readonly locks: BusyMap<number, HeldLock>
   /** Only `LoneIndex` changes this map, and `loneCount`. */
   readonly lone: NumberMap<LoneLock>
+  /** `replaying`: the client repeats its unanswered calls. `replaced`: the session has moved, and gets no more events. */
+  phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
   /** Another session must show this ticket to continue this one. */
   ticket?: string | undefined
@@ -24,9 +28,20 @@ export interface SessionLocks {
   parents?: ReadonlyMap<number, number>
 }
 
+/** The route of a session of this node. */
+export interface OwnRoute {
+  readonly route: Route
+  /** The other nodes that have got the message `route`. */
+  readonly told: Set<NodeId>
+  /** True when another node may know the route, also from a record. */
+  isKnown: boolean
+}
+
 /** All locks of one node, and the ways to find them. */
 export class LockRegistry {
   readonly sessions: Map<number, SessionLocks> = new Map()
+  /** By session. A replaced route stays until its sweep. */
+  readonly routes: Map<number, OwnRoute> = new Map()
   /** By the number that names the lock between nodes. */
   readonly locks: NumberMap<HeldLock> = new NumberMap()
   /** By the key of the root. */
@@ -138,6 +153,13 @@ export class LockRegistry {
     entry.isContinued = true
     entry.parents ??= parentsIn(entry)
     return isNews
+  }
+
+  /** The route for the record of a lock. An orphan belongs to none. */
+  routeOf({ session, survival }: HeldLock): Route | undefined {
+    const own = survival?.orphan === undefined ? this.routes.get(session) : undefined
+    if (own !== undefined) own.isKnown = true
+    return own?.route
   }
 
   holds(session: number): boolean {

@@ -1,5 +1,7 @@
 /** The messages of a holder to directory nodes and masters. */
+
 import type { Draft, Epoch } from '@holdfast/primitives'
+import { flag } from '../model/flags.ts'
 import type { Terms } from '../model/terms.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
@@ -15,12 +17,14 @@ function addTerms(fields: Draft<Terms>, pending: Pending): void {
 }
 
 function requestFrom<Kind extends 'request' | 'lookup'>(
+  engine: Services,
   kind: Kind,
   lock: HeldLock,
   pending: Pending,
 ): { readonly kind: Kind } & RequestFields {
   const { number, session, sessionLock, key, owner, label, parent, tree } = lock
-  const { attempt, mode, flags } = pending
+  const { attempt, mode } = pending
+  const flags = pending.flags | (engine.hasRoute(session, lock.sentTo) ? flag.routed : 0)
   const takenOver = tree.mastery?.takenOver ?? 0
   const fields: Draft<{ readonly kind: Kind } & RequestFields> = {
     kind,
@@ -41,7 +45,12 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   return fields
 }
 
-function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): HolderMessage {
+function conversionFrom(
+  engine: Services,
+  lock: HeldLock,
+  pending: Pending,
+  takenOver: Epoch,
+): HolderMessage {
   const { attempt, mode, flags } = pending
   const fields: Draft<Extract<HolderMessage, { readonly kind: 'convert' }>> = {
     kind: 'convert',
@@ -51,6 +60,7 @@ function conversionFrom(lock: HeldLock, pending: Pending, takenOver: Epoch): Hol
     mode,
     flags,
   }
+  if (pending.call !== undefined && engine.hasRoute(lock.session)) fields.call = pending.call
   addTerms(fields, pending)
   return fields
 }
@@ -66,21 +76,23 @@ export function lookUp(engine: Services & ClusterView, tree: KnownTree): void {
   lead.sentTo = directory
   countAttempt(lead)
   lead.wasSent = true
-  engine.send(directory, requestFrom('lookup', lead, lead.pending))
+  engine.send(directory, requestFrom(engine, 'lookup', lead, lead.pending))
 }
 
 /** Sends the pending call of a lock to the master, and the messages that follow it. */
 export function sendPending(engine: Services, lock: HeldLock): void {
   const { pending, tree } = lock
-  if (tree.mastery === undefined) return
+  if (tree.mastery === undefined || lock.isReclaiming) return
   const { master, takenOver } = tree.mastery
   tree.unsent.delete(lock)
   lock.sentTo = master
   countAttempt(lock)
   lock.sentFor = takenOver
   lock.wasSent = true
-  if (pending?.kind === 'request') engine.send(master, requestFrom('request', lock, pending))
-  else if (pending !== undefined) engine.send(master, conversionFrom(lock, pending, takenOver))
+  if (pending?.kind === 'request')
+    engine.send(master, requestFrom(engine, 'request', lock, pending))
+  else if (pending !== undefined)
+    engine.send(master, conversionFrom(engine, lock, pending, takenOver))
   sendFollowUps(engine, lock)
 }
 

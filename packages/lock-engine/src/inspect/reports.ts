@@ -136,7 +136,7 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
     const isOrphan =
       survival?.orphan !== undefined || program === undefined || program.isContinued === true
     const marks = { orphan: isOrphan, unlocking: unlock !== undefined }
-    const relied = has(lock.traits, flag.backup) ? {} : reliableGrant(lock)
+    const relied = has(lock.traits, flag.backup) || lock.isReclaiming ? {} : reliableGrant(lock)
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }
     return defined<HeldReport>({ resource: nameOf(key), session, lock: sessionLock, ...facts })
   })

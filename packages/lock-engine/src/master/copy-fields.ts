@@ -13,7 +13,10 @@ import type { Survivor } from './survival.ts'
 
 /** The fields that a lock has all its life. */
 interface Identity extends LockId {
-  readonly session: number
+  /** A reclaim gives the lock another holder, number and session. */
+  holder: LockId['holder']
+  lock: number
+  session: number
   readonly sessionLock: number
   readonly owner: string | undefined
   readonly label: string | undefined
@@ -27,6 +30,8 @@ interface Identity extends LockId {
   attempt: number
   /** The number of the last attempt that was granted. A denied or cancelled one does not count. */
   grantedAttempt: number
+  /** The session's number of the last granted conversion. */
+  grantedCall: number
 }
 
 /** A lock that is not `Holding` has none of these. */

@@ -1,6 +1,8 @@
 import { BusyMap, type NodeId } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
 import type { MasterCopy, Resource } from './resource.ts'
+import { Routes } from './routes.ts'
+import { isOrphan } from './survival.ts'
 import { Tally } from './tally.ts'
 
 /** Finds master copies by holder, so that a lost node costs no more than the locks that it held. */
@@ -11,6 +13,11 @@ export class CopyIndex {
   #size = 0
   /** Locks of lost nodes. The index above forgets them, because another process may get the node's id. */
   stranded: readonly MasterCopy[] = []
+  readonly routes: Routes<MasterCopy>
+
+  constructor(self: () => NodeId) {
+    this.routes = new Routes(self)
+  }
 
   get size(): number {
     return this.#size
@@ -43,13 +50,23 @@ export class CopyIndex {
       this.#byHolder.set(copy.holder, copies)
     }
     copies.set(copy.lock, copy)
+    copy.route = isOrphan(copy) ? undefined : this.routes.of(copy.holder, copy.session)
+    copy.route?.copies.set(copy.sessionLock, copy)
     this.#size += 1
     const above = parentOf(copy)
     if (above !== undefined) this.#below.add(above)
   }
 
-  /** Does nothing when the index has another copy, or none, under that name. */
+  /** No reclaim and no sweep finds the copy from now on. */
+  takeFromRoute(copy: MasterCopy): void {
+    const { route, sessionLock } = copy
+    if (route?.copies.get(sessionLock) === copy) route.copies.delete(sessionLock)
+    copy.route = undefined
+  }
+
+  /** Leaves another copy with the same holder and number in the index. */
   delete(copy: MasterCopy): void {
+    this.takeFromRoute(copy)
     const copies = this.#byHolder.get(copy.holder)
     if (copies?.get(copy.lock) !== copy) return
     copies.delete(copy.lock)
@@ -59,6 +76,7 @@ export class CopyIndex {
 
   /** Takes out all copies of lost nodes, one by one. */
   *takeHolders(holders: ReadonlySet<NodeId>): Iterable<MasterCopy> {
+    this.routes.strand(holders)
     for (const holder of [...holders].sort((a, b) => a - b)) {
       const copies = this.ofHolder(holder)
       this.#byHolder.delete(holder)

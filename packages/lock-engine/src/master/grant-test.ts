@@ -1,4 +1,5 @@
 /** Decides whether the master can grant a request or a conversion now. Changes nothing. */
+
 import { alternateOf, neverWaits } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import { isCompatible, type LockMode } from '../model/lock-mode.ts'
@@ -8,6 +9,7 @@ import { backupInTheWay } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
+import { isStranded } from './survival.ts'
 
 /** `new`: the call has just come. `queued`: a pass looks at it. */
 type Occasion = 'new' | 'queued'
@@ -18,7 +20,8 @@ export function grantableMode(
   copy: MasterCopy,
   occasion: Occasion,
 ): LockMode | undefined {
-  if (!isWanting(copy)) return undefined
+  // The call of a lost node keeps its place until its client has reclaimed it, or is gone.
+  if (!isWanting(copy) || isStranded(copy)) return undefined
   const { wanted } = copy
   if (canBeGranted(resource, copy, wanted.mode, occasion)) return wanted.mode
   const alternate = alternateOf(wanted)

@@ -35,6 +35,7 @@ export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode):
   if (move === 'write') writeOnce(copy, wanted)
   copy.token = canWrite(mode) ? nextToken(master, resource, wanted.flags) : undefined
   copy.grantedAttempt = copy.attempt
+  copy.grantedCall = wanted.call ?? copy.grantedCall
   takeTerms(copy, wanted)
   placeGranted(master, copy, mode, wanted.range)
   const withValue = useValue && (move === 'read' || copy.pending?.inDoubt !== undefined)

@@ -33,6 +33,8 @@ export function newCopy(
     priority,
     attempt: ask,
     grantedAttempt: 0,
+    grantedCall: 0,
+    route: undefined,
     granted: undefined,
     range: undefined,
     token: undefined,

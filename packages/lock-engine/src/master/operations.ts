@@ -107,12 +107,12 @@ export function repeatAnswer(
 ): void {
   if (fields.ask <= copy.attempt) return
   copy.attempt = fields.ask
-  if (copy.granted === undefined) {
-    sendQueued(master, copy)
-    return
-  }
-  const isAlternate = copy.granted !== fields.mode
-  master.send(copy.holder, grantedMessage(copy, has(fields.flags, flag.useValue), isAlternate))
+  if (copy.granted === undefined) sendQueued(master, copy)
+  else repeatGrant(master, copy, fields)
+}
+
+function repeatGrant(master: MasterServices, copy: MasterCopy, { mode, flags }: Terms): void {
+  master.send(copy.holder, grantedMessage(copy, has(flags, flag.useValue), copy.granted !== mode))
   // A notice that followed the lost answer is lost too. Only a pass notifies the backup of a converting lock.
   forgetNotified(copy)
   copy.resource.notices.noteGranted(copy)
@@ -124,6 +124,13 @@ export function convert(master: MasterServices, copy: MasterCopy, message: Conve
   if (granted === undefined || copy.queue !== 'granted') return
   const wanted: Terms = message
   copy.attempt = message.ask
+  if (message.call !== undefined && message.call <= copy.grantedCall) {
+    // The master does not remember whether the lock went down to NL on its way.
+    if (has(wanted.flags, flag.demote)) noteDemoted(copy)
+    repeatGrant(master, copy, wanted)
+    forgetPending(copy)
+    return
+  }
   if (isSilent({ mode: granted, range, owner: copy.owner }, wanted)) {
     convertDown(master, copy, wanted)
     return
@@ -186,12 +193,13 @@ function demote(master: MasterServices, copy: WantingCopy): void {
 }
 
 /** The holder has done this conversion already, so the master neither refuses nor answers it. */
-function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): void {
+export function convertDown(master: MasterServices, copy: MasterCopy, wanted: Terms): void {
   const { resource, range } = copy
   if (valueMove(copy.granted, wanted.mode) === 'write') write(resource, wanted)
   noteHeld(master, copy)
   resource.remove(copy)
   if (!canWrite(wanted.mode)) copy.token = undefined
+  copy.grantedCall = wanted.call ?? copy.grantedCall
   // The conversion may drop `noDeadlockBlock`. Then the deadlock search must look at the lock.
   if (has(copy.traits, flag.noDeadlockBlock)) watchHolder(master, copy)
   takeTerms(copy, wanted)
@@ -227,7 +235,7 @@ function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly 
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
     const { flags } = copy.wanted
-    if (!isStuck || has(flags, flag.anyOrder)) continue
+    if (!isStuck || has(flags, flag.anyOrder) || isStranded(copy)) continue
     if (has(flags, flag.demote)) freed.push(demoteQueued(master, copy))
     else if (has(flags, flag.noDeadlockWait)) askToGiveWay(master, copy)
     else loseConversion(master, copy)
@@ -295,7 +303,7 @@ export function cancel(master: MasterServices, copy: MasterCopy, attempt: number
 }
 
 /** Ends the queued call without an answer. Returns true when that ends the lock. */
-function withdraw(master: MasterServices, copy: MasterCopy): boolean {
+export function withdraw(master: MasterServices, copy: MasterCopy): boolean {
   const { resource } = copy
   resource.remove(copy)
   keepGranted(master, copy)

@@ -3,6 +3,7 @@
  * correction tells the holder that its lock changed during a conversion. The lock went down to NL, or an old master
  * granted the conversion. Each answer of the master carries the corrections.
  */
+import { defined } from '@holdfast/primitives'
 import type { Held } from '../protocol/lock-messages.ts'
 import type { DueWrite, PendingCall } from './copy-fields.ts'
 import type { MasterCopy } from './resource.ts'
@@ -34,17 +35,15 @@ export function correctionsOf(copy: MasterCopy): {
   readonly demoted?: boolean
   readonly held?: Held
 } {
-  const { pending: { demoted, inDoubt } = plain, granted, range, token, resource } = copy
-  if (inDoubt === undefined || granted === undefined) return demoted ? { demoted } : {}
+  const { demoted, inDoubt } = copy.pending ?? plain
+  const held = inDoubt && heldOf(copy)
+  return { ...(demoted && { demoted }), ...(held && { held }) }
+}
+
+/** What the lock has now. */
+export function heldOf({ granted: mode, range, token, resource }: MasterCopy): Held | undefined {
   const { valid, sequence } = resource.value
-  const held: Held = {
-    mode: granted,
-    ...(range === undefined ? {} : { range }),
-    ...(token === undefined ? {} : { token }),
-    valid,
-    sequence,
-  }
-  return demoted ? { demoted, held } : { held }
+  return mode && defined<Held>({ mode, range, token, valid, sequence })
 }
 
 /** The call has ended, and its answer has told the holder what the lock has. */

@@ -1,4 +1,5 @@
 /** Resources at their master: each has three queues and a value block, and belongs to a tree. */
+
 import { type Epoch, type Instant, invariant, type NodeId, Queue } from '@holdfast/primitives'
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
@@ -11,11 +12,14 @@ import type { CopyFields, Holding, Wanting } from './copy-fields.ts'
 import { IntervalTree } from './interval-tree.ts'
 import { Notices } from './notices.ts'
 import { Orphans } from './orphans.ts'
+import type { KnownRoute } from './routes.ts'
 import { isOrphan } from './survival.ts'
 
 /** A lock as its master keeps it. `Queue` links the copies through themselves. */
 export interface MasterCopy extends CopyFields<MasterCopy> {
   readonly resource: Resource
+  /** Only `CopyIndex` sets it. Absent for an orphan, and in a session that cannot move. */
+  route: KnownRoute<MasterCopy> | undefined
   before: this | undefined
   behind: this | undefined
 }

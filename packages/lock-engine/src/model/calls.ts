@@ -192,6 +192,8 @@ export type EngineCall =
       readonly attributes?: Partial<SpaceAttributes>
       /** Wants `recovery` events. Default false. */
       readonly lifecycle?: boolean
+      /** The session had the lockspace open on its last route. So `attributes` count before the answer. */
+      readonly again?: boolean
     }
   /**
    * Leaves a lockspace. `unused`: refused while the session has a lock in it. `idle`: refused while a lock is

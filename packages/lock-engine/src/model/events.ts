@@ -69,6 +69,13 @@ export interface ValueBlock {
   readonly sequence: number
 }
 
+/** What a holder knows of a lock besides its grant. A client needs that to reclaim the lock. */
+export interface Noted extends Pick<ValueBlock, 'sequence' | 'valid'> {
+  /** After an adoption: the terms that came with the orphan. */
+  readonly owner?: string
+  readonly priority?: number
+}
+
 /** What the engine tells a session. */
 export type EngineEvent =
   | {
@@ -94,6 +101,8 @@ export type EngineEvent =
       readonly alternate?: boolean
       /** Other locks of the session that this unlock freed, or whose calls this cancel ended. */
       readonly also?: readonly number[]
+      /** For the ledger of a session with a route. */
+      readonly noted?: Noted
       /** Why the call failed, for people. */
       readonly reason?: string
       /** Why the call was refused, for programs. */
@@ -101,8 +110,13 @@ export type EngineEvent =
     }
   /** Another call waits for a mode that this lock blocks. */
   | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
-  /** This conversion waits in its queue, and its lock can have a backup meanwhile. Only a session with a ticket hears that. */
-  | { readonly kind: 'queued'; readonly call: number; readonly lock: number }
+  /** This call waits in its queue. Only a session with a route hears that, for its ledger. */
+  | {
+      readonly kind: 'queued'
+      readonly call: number
+      readonly lock: number
+      readonly place?: number
+    }
   /** The lock is gone without an unlock, because its lockspace was left with `discard`. */
   | { readonly kind: 'lost'; readonly lock: number }
   /**

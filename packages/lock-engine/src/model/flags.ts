@@ -32,18 +32,20 @@ const ofCalls: Readonly<Record<FlagName, number>> = {
 }
 
 /**
- * Three more flags. `adopt` stands for the call of that name, and `hashed` comes from the lockspace. `backup` marks
+ * More flags. `adopt` stands for the call of that name, and `hashed` comes from the lockspace. `routed` marks the
+ * request of a session with a route. `backup` marks
  * the second lock of a program on the same resource, which the program uses when the node of the first one dies.
  */
-export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'backup', number>> = {
+export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'backup' | 'routed', number>> = {
   ...ofCalls,
   adopt: 1 << 18,
   hashed: 1 << 19,
   backup: 1 << 20,
+  routed: 1 << 21,
 }
 
 /** The largest number that flags can make together. */
-export const flagsMax: number = (1 << 21) - 1
+export const flagsMax: number = (1 << 22) - 1
 
 /** The flags that stay with a lock from call to call. */
 export const traits: number =

@@ -14,4 +14,6 @@ export interface Terms {
   readonly deadlockMs?: Millis
   /** The value for a conversion that writes the value block. */
   readonly value?: Uint8Array
+  /** The session's number of the call. By it a master knows a conversion that it has carried out already. */
+  readonly call?: number | undefined
 }

@@ -218,7 +218,7 @@ export const wordsLengthMax = 4_096
 
 const [terms, optionalTerms]: Shape<Terms> = [
   { mode: isMode, flags: isUint(flagsMax) },
-  { range: isRange, priority: isPriority, deadlockMs: number, value: isValue },
+  { range: isRange, priority: isPriority, deadlockMs: number, value: isValue, call: number },
 ]
 export const termShape: Shape<Terms> = [terms, optionalTerms]
 
@@ -238,7 +238,7 @@ const answer = { lock: number, ask: number }
 
 const isAdopted = hasShape<Adopted>({}, { from: isLockId, owner: isOwner, priority: isPriority })
 
-const isHeld = hasShape<Held>(
+export const isHeld: Check<Held> = hasShape<Held>(
   { mode: isMode, valid: isFlag, sequence: number },
   { range: isRange, token: isToken },
 )

@@ -2,14 +2,25 @@
  * The records that nodes send each other after a change of view. Recovery carries them, and gives them to
  * `accept`.
  */
+
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { hasShape, isFlag, isListOf, isOpenUnion, isToken, isUint } from '@holdfast/primitives'
+import {
+  type Check,
+  hasShape,
+  isFlag,
+  isListOf,
+  isOpenUnion,
+  isText,
+  isToken,
+  isUint,
+} from '@holdfast/primitives'
 import { flagsMax } from '../model/flags.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange, ValueBlock } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
+import type { Route } from '../model/route.ts'
 import type { Terms } from '../model/terms.ts'
 import type { Mastery } from '../model/view.ts'
 import {
@@ -59,6 +70,10 @@ export type TransferRecord =
       readonly known: number
       /** The value block as the holder last read or wrote it. */
       readonly value?: ValueBlock
+      /** Absent for an orphan, and in a session that cannot move. */
+      readonly route?: Route
+      /** The number of the last granted conversion. */
+      readonly call?: number
     }
   /**
    * A holder to the node that may be the new master: what the unlock of a lock in PW or EX writes. The
@@ -108,9 +123,20 @@ export interface WriterRecord extends LockId {
   readonly done: number
   /** True when a still earlier master may have carried out the write of the lock's conversion. */
   readonly inDoubt?: boolean
+  /** Lets a reclaim find this writer. */
+  readonly name?: WriterName
   /** The partner of the lock. The value stays valid when a holder reports one of the two. */
   readonly partner?: LockId
 }
+
+/** The name of a lock in a session with a route, and the number of its last granted conversion. */
+export interface WriterName {
+  readonly id: string
+  readonly lock: number
+  readonly call: number
+}
+
+export type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
 export interface QueuedRecord extends Terms {
   readonly order: number
@@ -174,9 +200,14 @@ const isConversion = hasShape<ConversionInFlight>(
 
 const isValueBlock = hasShape<ValueBlock>({ bytes: isValue, sequence: number, valid: isFlag }, {})
 
+export const isRoute: Check<Route> = hasShape<Route>({ id: isText(64), number }, {})
+export const isWriterName: Check<WriterName> = hasShape<WriterName>(
+  { id: isText(64), lock: number, call: number },
+  {},
+)
 const isWriter = hasShape<WriterRecord>(
   { holder: number, lock: number, done: number },
-  { partner: isLockId, inDoubt: isFlag },
+  { partner: isLockId, inDoubt: isFlag, name: isWriterName },
 )
 
 const areWriters = isListOf(isWriter, valueWritersMax)
@@ -216,6 +247,8 @@ const isRecord = isOpenUnion<TransferRecord>({
       adopted: isLockId,
       partner: isLockId,
       value: isValueBlock,
+      route: isRoute,
+      call: number,
     },
   ],
   'final-write': [{ ...resource, lock: number, unlock: isUnlock }, { adopted: isLockId }],
@@ -226,6 +259,14 @@ const isRecord = isOpenUnion<TransferRecord>({
 /** True when a value from another node has the exact form of a transfer record. */
 export function isTransferRecord(value: unknown): value is TransferRecord {
   return isRecord(value) && isWholeLock(value as TransferRecord)
+}
+
+/** A reclaim has the form of a lock's record. It may also stand for a request that no master has confirmed. */
+export function isClaimedLock(value: unknown): value is LockRecord {
+  if (!isRecord(value)) return false
+  const record = value as TransferRecord
+  if (record.kind !== 'lock') return false
+  return record.granted !== undefined || (record.unlock ?? record.conversion) === undefined
 }
 
 /** A lock is granted or queued. Only a granted lock has a conversion or an unlock in flight. */

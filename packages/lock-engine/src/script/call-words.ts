@@ -19,8 +19,11 @@ import { type Fields, type Group, named, type Word } from './word.ts'
 /** Calls that a line can say. */
 export type CallKind = Exclude<EngineCall['kind'], 'query' | 'continue'>
 
-/** The fields of a call, without its number. */
-type FieldsOf<Name extends CallKind> = Omit<Extract<EngineCall, { kind: Name }>, 'kind' | 'call'>
+/** The fields of a call, without its number, and without what only a replay says. */
+type FieldsOf<Name extends CallKind> = Omit<
+  Extract<EngineCall, { kind: Name }>,
+  'kind' | 'call' | 'again'
+>
 
 /** A switch that a call has only when it is given. */
 export function flag(word: string, about: string): Word<boolean> {

@@ -21,7 +21,10 @@ type EventKind = Exclude<EngineEvent['kind'], 'report' | 'inherited' | 'continue
 
 /** The fields that tell which lock or call an event is about, and its outcome. */
 type Address = 'kind' | 'call' | 'lock' | 'outcome'
-type FieldsOf<Name extends EventKind> = Omit<Extract<EngineEvent, { kind: Name }>, Address>
+type FieldsOf<Name extends EventKind> = Omit<
+  Extract<EngineEvent, { kind: Name }>,
+  Address | 'noted'
+>
 
 /** A field of which only some sides are shown. */
 export interface Sides<Value> {

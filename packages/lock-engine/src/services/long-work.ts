@@ -27,6 +27,11 @@ export class LongWork {
     if (!this.#advance(job, piecesAtATime)) this.#jobs.push(job)
   }
 
+  /** Leaves all of a job to `goOn`. */
+  add(job: Iterator<unknown>): void {
+    this.#jobs.push(job)
+  }
+
   /** True when the portion of this turn is used up. */
   get isSpent(): boolean {
     return this.#left <= 0

@@ -1,4 +1,5 @@
 /** The services that the tables of one engine share, and their view of the cluster. */
+
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import type { EngineLimits } from '../model/limits.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
@@ -8,11 +9,17 @@ import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
+import type { RouteMessage } from '../protocol/route-messages.ts'
 import type { LockTimes } from './lock-times.ts'
 import type { Room } from './room.ts'
 
 /** A message from the engine of one node to that of another. */
-export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | ContinuationMessage
+export type EngineMessage =
+  | LockMessage
+  | DeadlockMessage
+  | QueryMessage
+  | ContinuationMessage
+  | RouteMessage
 
 /** Facts for logs, metrics and traces. */
 export type EngineFact =
@@ -35,6 +42,8 @@ export interface Services {
   /** Sends to a node. A message to this node itself is handled after the present one. */
   send(to: NodeId, message: EngineMessage): void
   event(session: number, event: EngineEvent): void
+  /** False for a session without a route. With `to`, names the route to that node unless it knows it already. */
+  hasRoute(session: number, to?: NodeId): boolean
   observe(fact: EngineFact): void
 }
 

@@ -18,6 +18,10 @@ export class Lifecycle {
   #gone: readonly number[] = []
   #going: readonly number[] = []
 
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
+
   installed({ epoch, members, lost }: SpaceView): LifecycleNews {
     this.#view = { epoch, members }
     this.#isRunning = true

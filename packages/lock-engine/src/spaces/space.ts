@@ -25,6 +25,8 @@
  *       lock on its resource. A repairing node converts only after it has found none. When the node dies in EX, the
  *       master marks the value not valid.
  *   O3  In every state but `closed` and `open`, exactly one internal call is pending.
+ *   O4  During a recovery only a session that has moved here begins to create the lockspace. All nodes that had it open may
+ *       be lost, and other attributes would cost their sessions all locks.
  *
  * So if a joining node reads a value, the lockspace was open while the node waited. If it reads none, no node had
  * the lockspace open.
@@ -53,6 +55,7 @@ export interface SpaceHost {
   event(session: number, event: EngineEvent): void
   /** A session wants `recovery` events from now on. */
   listens(session: number, space: Space): void
+  isRecovering(): boolean
   /** No session has the lockspace open or wants to open it. */
   closed(space: Space): void
 }
@@ -88,11 +91,20 @@ export class Space {
 
   /** The attributes, or the defaults while no session of this node has the lockspace open. */
   get attributes(): SpaceAttributes {
-    return this.#state === 'open' ? this.#attributes : defaultAttributes
+    if (this.#state === 'open') return this.#attributes
+    const again = this.#returning()[0]
+    return again === undefined ? defaultAttributes : withDefaults(again.call.attributes ?? {})
+  }
+
+  /** The sessions that have moved here with the lockspace open. Their reclaims cannot wait for the lock of this node. */
+  #returning(): readonly Opener[] {
+    return [...(this.#creator ? [this.#creator] : []), ...this.#openers].filter(
+      ({ call }) => call.again === true,
+    )
   }
 
   has(session: number): boolean {
-    return this.#members.has(session)
+    return this.#members.has(session) || this.#returning().some((one) => one.session === session)
   }
 
   *listeners(): Iterable<number> {
@@ -102,14 +114,23 @@ export class Space {
   // --- sessions -----------------------------------------------------------------------------------
 
   open(session: number, call: OpenCall): void {
-    this.#openers.push({ session, call })
+    if (call.again === true) this.#openers.unshift({ session, call })
+    else this.#openers.push({ session, call })
     if (this.#state === 'open') this.#admitAll()
-    else if (this.#state === 'closed') this.#create()
+    else this.goOn()
+  }
+
+  /** Call this at the end of a recovery. */
+  goOn(): void {
+    if (this.#state !== 'closed') return
+    if (this.#openers.length === 0) this.#host.closed(this)
+    else if (!this.#host.isRecovering() || this.#returning().length > 0) this.#create() // O4
   }
 
   leave(session: number, call: number): void {
-    this.#members.delete(session)
-    if (this.#members.size > 0) this.#sayLeft(session, call)
+    const wasMember = this.#members.delete(session)
+    if (!wasMember) this.sessionEnded(session)
+    if (!wasMember || this.#members.size > 0) this.#sayLeft(session, call)
     else {
       this.#leavers.push({ session, call })
       this.#release()
@@ -243,8 +264,7 @@ export class Space {
     this.#state = 'closed'
     for (const { session, call } of this.#leavers) this.#sayLeft(session, call)
     this.#leavers = []
-    if (this.#openers.length > 0) this.#create()
-    else this.#host.closed(this)
+    this.goOn()
   }
 
   // --- who may come in ----------------------------------------------------------------------------

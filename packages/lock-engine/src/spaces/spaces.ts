@@ -51,6 +51,7 @@ export class Spaces {
       listens: (session, space) => {
         for (const news of this.#lifecycle.soFar()) this.#tell(session, space, news)
       },
+      isRecovering: () => this.#lifecycle.isRunning,
       closed: ({ name }) => this.#spaces.delete(name),
     }
   }
@@ -138,6 +139,7 @@ export class Spaces {
   /** All transfers have come, so all resources grant again. */
   onOpened(): void {
     this.#tellAll(this.#lifecycle.opened())
+    for (const space of [...this.#spaces.values()]) space.goOn()
   }
 
   #tellAll(news: LifecycleNews | undefined): void {

@@ -87,7 +87,7 @@ class Options {
   }
 }
 
-function mayCoexist(a: Claim, b: Claim): boolean {
+export function mayCoexist(a: Claim, b: Claim): boolean {
   return isCompatible(a.mode, b.mode) || !overlaps(a.range, b.range)
 }
 

@@ -62,7 +62,7 @@ export class HolderTakeover {
     const transfers = [...entries, ...writes, ...this.endedAdopters.transfers(change)]
     for (const { locks } of this.#moved) {
       for (const lock of locks) {
-        transfers.push(...recordOf(lock, this.#engine.now))
+        transfers.push(...recordOf(lock, registry.routeOf(lock), this.#engine.now))
         yield
       }
     }
@@ -102,7 +102,7 @@ export class HolderTakeover {
   }
 
   #resend(lock: HeldLock): void {
-    if (lock.tree.unsent.has(lock) || this.#endIfAnswered(lock)) return
+    if (lock.isReclaiming || lock.tree.unsent.has(lock) || this.#endIfAnswered(lock)) return
     if (lock.pending !== undefined && lock.pending.order === undefined) {
       sendPending(this.#engine, lock)
     } else sendFollowUps(this.#engine, lock)

@@ -50,9 +50,17 @@ export class LeftOrphans {
 
   /** Call this first in `install`. The other steps then treat these orphans like all locks of this node. */
   *take(from: NodeId): Job {
+    // The client of a route that has not ended may still reclaim its persistent locks.
+    const isLeft = (copy: MasterCopy): boolean =>
+      copy.route?.isOver !== false && this.#isLeftOrphan(copy)
+    yield* this.hold(this.#tables.masters.copies.ofHolder(from), isLeft)
+  }
+
+  /** Makes this node the holder of the chosen copies, as orphans. Give the copies of one node, parents first. */
+  *hold(copies: Iterable<MasterCopy>, isChosen: (copy: MasterCopy) => boolean): Job {
     const taken = new Map<number, TakenSession>()
-    for (const copy of this.#tables.masters.copies.ofHolder(from)) {
-      if (this.#isLeftOrphan(copy)) {
+    for (const copy of copies) {
+      if (isChosen(copy)) {
         const { resource, granted } = copy
         const isAtRest = isOrphan(copy) || this.#tables.masters.adoptions.isAdopted(copy)
         if (!isAtRest && canWriteValue(granted)) resource.value = invalidated(resource.value)
@@ -116,6 +124,8 @@ export class LeftOrphans {
       pending: undefined,
       demoted: false,
       attemptCount: 1,
+      isReclaiming: false,
+      grantedCall: 0,
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
@@ -147,6 +157,7 @@ export class LeftOrphans {
     pairAgain(former, copy)
     resource.remove(former)
     masters.copies.delete(former)
+    noteSurvival(former, { stranded: false })
     resource.insert(copy)
     masters.copies.add(copy)
     if (former.wanted !== undefined) masters.passes.add(resource, [])

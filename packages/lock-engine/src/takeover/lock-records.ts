@@ -11,18 +11,17 @@ import { givesUp, leastMode } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
+import type { Route } from '../model/route.ts'
+import type { LockRecord } from '../protocol/transfer.ts'
 import {
   type ConversionInFlight,
   entryFor,
   type QueuedRecord,
   type Transfer,
-  type TransferRecord,
   type UnlockInFlight,
 } from '../protocol/transfer.ts'
 import { wholeMs } from '../services/lock-times.ts'
 import type { ViewChange } from './rule.ts'
-
-type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
 /**
  * The entry of a tree that was taken over, for its directory node. The new master cannot send it while
@@ -64,22 +63,23 @@ export function finalWritesAgain(
     }))
 }
 
-/** A lock of this node, for the new master. */
-export function recordOf(lock: HeldLock, now: Instant): readonly Transfer[] {
+/** A lock of this node for the new master, unless no master has confirmed anything. */
+export function recordOf(
+  lock: HeldLock,
+  route: Route | undefined,
+  now: Instant,
+): readonly Transfer[] {
   const to = lock.tree.mastery?.master
-  const record = lockRecord(lock, now)
-  return to === undefined || record === undefined ? [] : [{ to, record }]
+  const isConfirmed = !lock.isReclaiming && (lock.granted ?? lock.pending?.order) !== undefined
+  return to === undefined || !isConfirmed ? [] : [{ to, record: lockRecord(lock, route, now) }]
 }
 
-/**
- * A lock as its master last confirmed it, or `undefined` if no master has confirmed anything. Unconfirmed
- * calls are not in the record: the holder sends them again behind it.
- */
-function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
+/** A lock as its master last confirmed it. Unconfirmed calls are not in the record: the holder sends them again behind it. */
+export function lockRecord(lock: HeldLock, route: Route | undefined, now: Instant): LockRecord {
   const { number, key, granted, pending, tree, priority, value } = lock
   const { session, sessionLock, owner, parent, range, token, survival, partner } = lock
   const queued = pending?.order === undefined ? undefined : queuedRecord(pending, now)
-  if (granted === undefined && queued === undefined) return undefined
+
   return defined<LockRecord>({
     kind: 'lock',
     key,
@@ -106,6 +106,8 @@ function lockRecord(lock: HeldLock, now: Instant): TransferRecord | undefined {
     partner,
     known: value.sequence,
     value: value.block,
+    route,
+    call: lock.grantedCall || undefined,
   })
 }
 
@@ -148,5 +150,15 @@ function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {
 function queuedRecord(pending: Pending, now: Instant): QueuedRecord {
   const { mode, flags, range, priority, deadlockMs, value, order = 0, queuedAt = now } = pending
   const waitedMs = Math.floor(now - queuedAt)
-  return defined<QueuedRecord>({ mode, flags, range, priority, deadlockMs, value, order, waitedMs })
+  return defined<QueuedRecord>({
+    mode,
+    flags,
+    range,
+    priority,
+    deadlockMs,
+    value,
+    order,
+    waitedMs,
+    call: pending.kind === 'convert' ? pending.call : undefined,
+  })
 }

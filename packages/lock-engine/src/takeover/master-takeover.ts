@@ -71,7 +71,7 @@ export class MasterTakeover {
   *#remainingStranded(): Job<MasterCopy[]> {
     const stranded: MasterCopy[] = []
     for (const copy of this.#table.copies.stranded) {
-      if (this.#table.trees.isCurrent(copy.resource)) stranded.push(copy)
+      if (this.#table.isStillStranded(copy)) stranded.push(copy)
       yield
     }
     return stranded
@@ -150,18 +150,25 @@ export class MasterTakeover {
     const tree = known ?? trees.takeOver(rootOf(key), takenOver)
     if (record.kind !== 'entry') {
       const resource = trees.resourceIn(tree, key)
-      const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
-      this.#rebuilt.set(resource, rebuilt)
+      const rebuilt = this.rebuiltOf(resource)
       if (record.kind === 'value') {
         rebuilt.handedOver ??= { value: record.value, writers: [], adopted: [] }
         rebuilt.handedOver.writers.push(...record.writers)
         rebuilt.handedOver.adopted.push(...(record.adopted ?? []))
         this.#master.send(from, { kind: 'taken', key: tree.key, takenOver })
       } else if (copies.get(from, record.lock) === undefined) {
+        if (record.route !== undefined) copies.routes.learn(from, record.session, record.route)
         copies.add(acceptLock(this.#master, rebuilt, from, record)) // G3
       }
     }
     return known === undefined ? tree.key : undefined
+  }
+
+  /** What the transfers and reclaims have said of a resource in a closed tree. */
+  rebuiltOf(resource: Resource): RebuiltResource {
+    const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
+    this.#rebuilt.set(resource, rebuilt)
+    return rebuilt
   }
 
   /** The view is active, so lost nodes have stopped. Frees their locks on resources that did not move. */
@@ -170,6 +177,7 @@ export class MasterTakeover {
     this.#table.runDuePasses()
     const stranded = yield* this.#remainingStranded()
     copies.stranded = []
+    copies.routes.forgetStranded()
     for (const copy of stranded) yield adoptions.onTook(copy)
     for (const resource of yield* freeStranded(stranded)) {
       if (resource.tree.state === 'open') pass(this.#master, resource, [undefined])

@@ -75,6 +75,9 @@ export function valueRecordsOf(
       lock,
       done,
       ...other,
+      ...(copy.route && {
+        name: { id: copy.route.id, lock: copy.sessionLock, call: copy.grantedCall },
+      }),
       ...(pending?.inDoubt === 'maybe' && { inDoubt: true }),
     })
   }

@@ -23,6 +23,8 @@ interface Handover {
   readonly writers: WriterRecord[]
   /** These locks have adopters, so they write nothing. */
   readonly adopted: WriterRecord[]
+  /** The index of each writer that has a name. The first reclaim makes it. */
+  byName?: ReadonlyMap<string, number>
 }
 
 /** The fields of a holder's record that the copy does not have. */

@@ -1,4 +1,5 @@
 /** Rebuilds a resource that was taken over, from what its holders and a living old master report. */
+
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { backupInTheWay } from '../master/backups.ts'
 import { grant, pass } from '../master/granting.ts'
@@ -13,7 +14,7 @@ import { isSameLock, type LockId, lockKey } from '../model/lock-id.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { invalidated, written } from '../model/value-block.ts'
-import type { TransferRecord, UnlockInFlight } from '../protocol/transfer.ts'
+import type { LockRecord, UnlockInFlight } from '../protocol/transfer.ts'
 import { resolveConversions, restoreOrder } from './conversions-in-flight.ts'
 import { formersOf, joinPairs } from './pairs.ts'
 import type { RebuiltResource } from './rebuild-state.ts'
@@ -26,8 +27,6 @@ export interface FinalWrite extends LockId {
   readonly unlock: UnlockInFlight
   readonly adopted?: LockId
 }
-
-type LockRecord = Extract<TransferRecord, { readonly kind: 'lock' }>
 
 /** Makes the copy of a lock that a holder reports. */
 export function acceptLock(
@@ -49,6 +48,7 @@ export function acceptLock(
   copy.range = record.range
   copy.wanted = unlock === undefined ? queued : undefined
   copy.token = record.token
+  copy.grantedCall = record.call ?? 0
   if (queued !== undefined) noteOrder(copy, queued.order)
   if (record.demoted === true) noteDemoted(copy)
   if (record.orphan === true) noteSurvival(copy, { orphan: true })

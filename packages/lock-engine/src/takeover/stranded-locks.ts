@@ -11,14 +11,18 @@ import { invalidated } from '../model/value-block.ts'
 import type { Job } from '../services/long-work.ts'
 
 /**
- * Ends what a lost node waited for, and grants it nothing more. Returns true when the lock holds
- * something: then the lock is stranded.
+ * Grants a lost node nothing more. The queued call of a route keeps its place for a reclaim, and any other call ends.
+ * Returns true when the lock stays: then the lock is stranded.
  */
 export function strand(copy: MasterCopy): boolean {
+  if (copy.route !== undefined && copy.placed && copy.queue !== 'granted') {
+    noteSurvival(copy, { stranded: true })
+    return true
+  }
   const isUnlocking = copy.resource.unlocking?.has(copy) === true
   copy.resource.end(copy)
   noteSurvival(copy, { stranded: true })
-  if (isUnlocking) return copy.granted !== undefined
+  if (isUnlocking) return copy.granted !== undefined || copy.route !== undefined
   copy.wanted = undefined
   if (copy.granted === undefined) return false
   copy.queue = 'granted'
@@ -35,6 +39,8 @@ export function* freeStranded(stranded: readonly MasterCopy[]): Job<ReadonlySet<
   for (const copy of stranded) {
     const { resource } = copy
     resource.remove(copy)
+    // A sweep that is under way must not free the lock again.
+    copy.route = undefined
     if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {
       resource.value = invalidated(resource.value)
     }

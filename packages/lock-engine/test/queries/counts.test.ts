@@ -8,7 +8,7 @@ function copyOf(holder: number, lock: number, parent?: number): MasterCopy {
 }
 
 test('locks below a lock are counted while they are there, however they go', () => {
-  const index = new CopyIndex()
+  const index = new CopyIndex(() => 1)
   const above = copyOf(2, 1)
   const below = [2, 3, 4].map((lock) => copyOf(2, lock, 1))
   const other = copyOf(3, 9, 1)

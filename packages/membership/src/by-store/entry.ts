@@ -31,11 +31,11 @@ import { type Found, type StoreState, termsOf } from './store-state.ts'
 /** When this process may write a view with itself over the record. */
 export function entryAt(state: StoreState, { record, since }: Found): Instant {
   if (record === undefined) {
-    // A cluster that runs puts a deleted record back within a beat. And the clients of a dead one stop within a promise.
+    // A cluster that runs puts a deleted record back within a beat. And the clients of a dead one stop within a promise
+    // and the grace.
     const { given, timing, options } = state
-    return (
-      since + (options.listenMs ?? Math.max(2 * beatMs(given), waitMs(timing, timing.promiseMs)))
-    )
+    const trustMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
+    return since + (options.listenMs ?? Math.max(2 * beatMs(given), trustMs))
   }
   const { view, active } = record
   if (isVacant(view) || ownSeat(state, view) !== undefined) return since

@@ -127,14 +127,14 @@ const isTiming = keeping(
       retryMs: isNumber,
       notesMs: isNumber,
     },
-    {},
+    { graceMs: isNumber },
   ),
   (timing: MembershipTiming) => checkTiming(timing).length === 0,
 )
 
 const isFormer = hasShape<FormerTiming>(
   { epoch: isEpoch, promiseMs: isUpTo(LENGTH_MAX), rho: isUpTo(RHO_MAX) },
-  {},
+  { graceMs: isUpTo(LENGTH_MAX) },
 )
 
 /** A lone surrogate is refused, because codecs change such text. */

@@ -4,6 +4,7 @@ import {
   TIMING_DEFAULT,
   TIMING_FAST,
   TIMING_WAN,
+  timingText,
 } from './timing.ts'
 
 /** The timings with a name. */
@@ -13,7 +14,7 @@ export const TIMINGS: Readonly<Record<'default' | 'fast' | 'wan', MembershipTimi
   wan: TIMING_WAN,
 }
 
-const FIELDS: readonly string[] = [...LENGTHS, 'rho']
+const FIELDS: readonly string[] = [...LENGTHS, 'rho', 'graceMs']
 
 /**
  * A timing in an operator's words: the nearest name, and each field that differs, as in `wan
@@ -29,8 +30,7 @@ export function nameTiming(timing: MembershipTiming): string {
 }
 
 function differences(timing: MembershipTiming, from: MembershipTiming): readonly string[] {
-  const words = (of: MembershipTiming): readonly string[] =>
-    Object.entries(of).map(([field, value]) => `${field}=${value}`)
+  const words = (of: MembershipTiming): readonly string[] => timingText(of).split(' ')
   return words(timing).filter((word) => !words(from).includes(word))
 }
 

@@ -36,6 +36,11 @@ export interface MembershipTiming {
   readonly retryMs: Millis
   /** The shortest time between two views that only bring notes. Default 5000. */
   readonly notesMs: Millis
+  /**
+   * How much longer than a node's lease programs trust their locks, 0 to 10,000. So locks can survive the crash of all nodes.
+   * The price: what a dead node or a dead program on another machine had stays blocked that much longer. Default 0.
+   */
+  readonly graceMs?: Millis
 }
 
 /** For a local network. A dead node is replaced in less than 3 s at the median. */
@@ -136,6 +141,9 @@ export function checkTiming(timing: MembershipTiming): string[] {
     if (!isFine) faults.push(`${field} must be above 0 and at most ${LENGTH_MAX}, not ${value}`)
   }
   if (!(timing.rho >= 0 && timing.rho <= RHO_MAX)) faults.push(`rho must be 0 to ${RHO_MAX}`)
+  const { graceMs = 0 } = timing
+  if (!(graceMs >= 0 && graceMs <= ORDERED_PROMISE_MAX))
+    faults.push(`graceMs must be 0 to ${ORDERED_PROMISE_MAX}, not ${graceMs}`)
   if (faults.length > 0) return faults
   const { heartbeatMs, suspectMs, promiseMs } = timing
   if (suspectMs < 2 * heartbeatMs) faults.push('suspectMs must be at least 2 heartbeatMs')
@@ -148,7 +156,8 @@ export function checkTiming(timing: MembershipTiming): string[] {
 
 /** The timing as one text. Equal timings have equal texts. */
 export function timingText(timing: MembershipTiming): string {
-  return [...LENGTHS, 'rho' as const].map((field) => `${field}=${timing[field]}`).join(' ')
+  const words = [...LENGTHS, 'rho' as const].map((field) => `${field}=${timing[field]}`)
+  return [...words, ...(timing.graceMs ? [`graceMs=${timing.graceMs}`] : [])].join(' ')
 }
 
 export function isSameTiming(a: MembershipTiming, b: MembershipTiming): boolean {

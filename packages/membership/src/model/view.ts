@@ -76,6 +76,7 @@ export interface FormerTiming {
   readonly epoch: Epoch
   readonly promiseMs: Millis
   readonly rho: number
+  readonly graceMs?: Millis
 }
 
 /**

@@ -40,7 +40,7 @@ export function formerTimingOverAt(state: State, before: View | undefined, view:
   if (view.former === undefined) return state.now
   const isKnown = before?.former?.epoch === view.former.epoch
   if (isKnown) return state.waits.formerTimingUntil
-  return state.now + waitOutMs(view, view.former.promiseMs)
+  return state.now + waitOutMs(view, view.former.promiseMs + (view.former.graceMs ?? 0))
 }
 
 /** The timing of the view after `base`. It drops the former timing as soon as no lease can rest on it. */

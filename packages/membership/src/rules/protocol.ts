@@ -13,7 +13,7 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 1, newest: 1 }
+const PROTOCOLS: Protocols = { oldest: 1, newest: 2 }
 
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS

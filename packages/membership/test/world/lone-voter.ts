@@ -114,6 +114,7 @@ export function startLoneVoter(
     genesis: ['c', 'a', 'b'].map((node) => ({ node, votes: 1 })),
     // Its operator also names a node that no view knows.
     seeds: ['e', 'a'].map((peer) => ({ node: peer, address: `addr-${peer}` })),
+    protocols: { oldest: 1, newest: 1 },
     ...options,
     record,
     random: createRandom('lone voter'),

@@ -7,15 +7,14 @@ import { callFault } from '../check-call.ts'
 import type { SessionEnd } from '../ends.ts'
 import type { ClientLimits } from '../limits.ts'
 import { type LockCall, type PlainCall, refusalOf, type SessionEvent } from '../messages.ts'
+import type { SessionOutput } from './inputs-outputs.ts'
 import type {
   Answer,
   AnswerKinds,
-  Asked,
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
   Event,
-  SessionOutput,
 } from './session-words.ts'
 
 const NONE: readonly number[] = []
@@ -85,46 +84,12 @@ export function endedRefused(asked: AskedOfLock | AskedOfNode, reason: string): 
     : { kind: 'answered', asked, answer: event as Answer }
 }
 
-/**
- * True for a call that another node can carry out as well, because it needs no lock of this session. A
- * leaving node refuses exactly these calls.
- */
-export function isForAnyNode(call: LockCall | PlainCall): call is NewLock {
-  return call.kind === 'adopt' || (call.kind === 'request' && call.parent === undefined)
-}
-
-export type NewLock = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
-
-export function isNewLock(call: LockCall): call is NewLock {
-  return call.kind === 'request' || call.kind === 'adopt'
-}
-
-/** True when a leaving node has not carried out the call, and will not. */
-export function isWithdrawn(call: LockCall, { outcome, code }: CompletionEvent): boolean {
-  return isForAnyNode(call) && (outcome === 'cancelled' || code === 'leaving')
-}
-
-/**
- * The locks that their program has given up, and how requests for them end. Nobody waits for such a request any
- * more, so the heir must not make it again.
- */
-export function givenUp(pending: Iterable<Asked>): ReadonlyMap<number, 'unlocked' | 'cancelled'> {
-  const given = new Map<number, 'unlocked' | 'cancelled'>()
-  for (const { call } of pending) {
-    if (call.kind === 'unlock' && call.subtree !== 'below') given.set(call.lock, 'unlocked')
-    else if (call.kind === 'cancel' && !given.has(call.lock)) given.set(call.lock, 'cancelled')
-  }
-  return given
-}
-
-/** How a call ends whose lock did not come; `again`: the heir makes it. `undefined`: with the session. */
-export function endOf(
-  call: LockCall | PlainCall,
-  given: ReturnType<typeof givenUp>,
-): 'again' | 'unlocked' | 'cancelled' | undefined {
-  if (isForAnyNode(call)) return given.get(call.lock) ?? 'again'
-  if (call.kind === 'query') return 'again'
-  return call.kind === 'unlock' ? 'unlocked' : undefined
+/** A node may have granted a persistent request unheard, and that lock is an orphan now. */
+export function endedWithSession(asked: AskedOfLock | AskedOfNode): SessionOutput {
+  const lost = endedLost(asked)
+  const isInDoubt = asked.call.kind === 'request' && asked.call.persistent === true
+  if (lost.kind !== 'completed' || !isInDoubt) return lost
+  return { ...lost, completion: { ...lost.completion, outcome: 'unknown' } }
 }
 
 export function endsTree(call: LockCall): boolean {

@@ -7,13 +7,11 @@
  * A `leave-space` with `discard` makes the node free locks before the program can hear of that. So the session reports these
  * locks as lost as soon as the program makes that call. The locks stay in the table until the node reports their loss.
  */
+
 import type { LockCall, PlainCall } from '../messages.ts'
 import { endsTree, isOfLock, unlockedBy } from './call-ends.ts'
-import type { Continuation } from './continuation.ts'
-import type { ContinuationServices } from './continuation-services.ts'
+import type { SessionLocks } from './session-locks.ts'
 import type { AskedOfLock, CompletionEvent } from './session-words.ts'
-
-type Services = Pick<ContinuationServices, 'held' | 'pending' | 'put' | 'lose'>
 
 type Discard = Extract<PlainCall, { readonly kind: 'leave-space' }>
 
@@ -25,16 +23,14 @@ interface TreeUnlock {
 const LEFT = { reason: 'lockspace-left' } as const
 
 export class Completions {
-  readonly #services: Services
-  readonly #continuation: Continuation
+  readonly #services: SessionLocks
   /** The last pending unlock of each subtree, by the lock at its top. */
   readonly #trees = new Map<number, TreeUnlock>()
   /** The calls that discard the locks of a lockspace. Some of them may have ended. */
   #discards: readonly Discard[] = []
 
-  constructor(services: Services, continuation: Continuation) {
+  constructor(services: SessionLocks) {
     this.#services = services
-    this.#continuation = continuation
   }
 
   onCall(call: LockCall | PlainCall): void {
@@ -59,7 +55,7 @@ export class Completions {
     const asked = this.#services.pending.get(completion.call)
     if (asked === undefined || !isOfLock(asked)) return
     const { call } = asked
-    if (this.#continuation.keeps(call, completion)) return
+
     const above = completion.outcome === 'refused' ? this.#unlockAbove(call.lock) : undefined
     if (above !== undefined) above.refusals.push(completion)
     else this.#end(asked, completion)
@@ -78,9 +74,9 @@ export class Completions {
     const { call, listener } = asked
     pending.delete(completion.call)
     for (const lock of unlockedBy(call, completion)) this.#onUnlocked(lock)
-    if (call.kind === 'unlock') this.#continuation.backups.onUnlocked(call.lock)
+
     if (completion.outcome === 'granted' && !held.has(call.lock)) held.set(call.lock, listener)
-    if (held.has(call.lock)) this.#continuation.saved.onChanged(call.lock)
+
     if (completion.outcome === 'lost' && call.kind !== 'cancel' && held.has(call.lock)) {
       lose(call.lock, LEFT)
     }
@@ -102,7 +98,7 @@ export class Completions {
   #onUnlocked(lock: number): void {
     const { held, put } = this.#services
     const listener = held.get(lock)
-    this.#continuation.left(lock)
+
     if (held.delete(lock)) put({ kind: 'unlocked', lock, listener })
   }
 

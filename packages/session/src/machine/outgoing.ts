@@ -7,13 +7,10 @@
  *
  * Only reading counts here: a call that waits for its lock delays no other call.
  */
-import type { LockCall, PlainCall, SessionCall } from '../messages.ts'
+import type { LockCall, PlainCall } from '../messages.ts'
 
 /** Calls that keep their order on the way to the node. */
-export type SentCall =
-  | LockCall
-  | PlainCall
-  | Extract<SessionCall, { readonly kind: 'continue' | 'give-up' }>
+export type SentCall = LockCall | PlainCall
 
 /** More calls than a fast network carries while an answer is in flight. */
 export const AHEAD_MAX = 4_096

@@ -14,37 +14,40 @@
  * 5. The program hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
  *    process that stood still could find an old grant in its socket and believe it.
  */
+
 import { type Instant, NumberMap } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../ends.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
-import type { BackupState } from './backups.ts'
-import { answersTo, endedLost, endedRefused, isGranted, isOfLock, whyRefused } from './call-ends.ts'
+import {
+  answersTo,
+  endedLost,
+  endedRefused,
+  endedWithSession,
+  isGranted,
+  isOfLock,
+  toEnd,
+  whyRefused,
+} from './call-ends.ts'
 import { Completions } from './completions.ts'
-import { Continuation } from './continuation.ts'
-import type { ContinuationServices } from './continuation-services.ts'
-import type { Numbers, SessionMachine, SessionMachineOptions } from './machine-face.ts'
-import { Outgoing, type SentCall } from './outgoing.ts'
-import { giveUp, type RevocationServices } from './revocation.ts'
+import { DeprecatedMembers } from './deprecated.ts'
+import type { SessionInput, SessionOutput } from './inputs-outputs.ts'
+import type { SessionMachine, SessionMachineOptions } from './machine-face.ts'
+import { Outgoing } from './outgoing.ts'
+import { giveUp } from './revocation.ts'
+import type { SessionLocks } from './session-locks.ts'
 import type {
   Answer,
   AskedOfLock,
   AskedOfNode,
   Event,
-  FormerSession,
   LockListener,
   Opened,
-  SessionInput,
-  SessionOutput,
 } from './session-words.ts'
 import { Trust } from './trust.ts'
 
 /** Events that keep their order behind a grant that waits for trust. */
-type Parked = Event<'completion' | 'blocking' | 'lost' | 'inherited' | 'continued'>
-
-/** How many regular pings may have no answer before the client takes the node for cut off. */
-const UNANSWERED_MAX = 3
-const CUT_OFF = { reason: 'the node answers no more', isOwn: true }
+type Parked = Event<'completion' | 'blocking' | 'lost'>
 
 /** Creates a session that waits for the event `opened` of its node. */
 export function createSessionMachine(
@@ -54,14 +57,20 @@ export function createSessionMachine(
   return new OwnedSession(limits, options)
 }
 
-class OwnedSession implements SessionMachine {
+class OwnedSession extends DeprecatedMembers implements SessionMachine {
   readonly #limits: ClientLimits
   readonly #pending = new NumberMap<AskedOfLock | AskedOfNode>()
   readonly #held = new NumberMap<LockListener | undefined>()
   readonly #outgoing = new Outgoing()
-  readonly #continuation: Continuation
-  readonly #completions: Completions
-  readonly #numbers: Numbers
+  readonly #locks: SessionLocks = {
+    held: this.#held,
+    pending: this.#pending,
+    put: (output) => void this.#outputs.push(output),
+    lose: (lock, end) => this.#lose(lock, end),
+  }
+  readonly #completions = new Completions(this.#locks)
+  readonly #numbers: { last: number }
+  readonly #survival: SessionMachineOptions['survival']
   readonly #trust: Trust
   #outputs: SessionOutput[] = []
   #parked: Parked[] = []
@@ -70,47 +79,18 @@ class OwnedSession implements SessionMachine {
   /** True when the node had the right to act as it read a ping. It ends the session when it loses that. */
   #hasAuthority = false
   #ended: SessionEnd | undefined
-  /** Regular pings since the last pong. */
-  #unanswered = 0
+  #lasts = false
+  #isLeaving = false
+  #isMoving = false
   #pingAt: Instant = 0
   #openedAt: Instant = 0
 
-  constructor(
-    limits: ClientLimits,
-    { survival, numbers = { last: 0 }, backups = false, mayBreak = false }: SessionMachineOptions,
-  ) {
+  constructor(limits: ClientLimits, { survival, numbers = { last: 0 } }: SessionMachineOptions) {
+    super()
     this.#limits = limits
     this.#trust = new Trust(limits.guardMs)
     this.#numbers = numbers
-    this.#continuation = new Continuation(this.#services, {
-      survival,
-      backups: backups ? limits : undefined,
-      mayBreak,
-    })
-    this.#completions = new Completions(this.#services, this.#continuation)
-  }
-
-  get #services(): ContinuationServices & RevocationServices {
-    return {
-      held: this.#held,
-      pending: this.#pending,
-      nextNumber: () => this.nextNumber(),
-      put: (output) => void this.#outputs.push(output),
-      send: (call) => this.#send(call),
-      call: (asked, now) => this.#onCall(asked, now),
-      complete: (completion) => this.#completions.take(completion),
-      end: (end) => this.#end(end),
-      lose: (lock, end) => this.#lose(lock, end),
-      stop: (end) => this.#stop(end),
-      awaitsBackup: (lock) => this.backupOf(lock) === 'asked',
-      takeArriving: (gone) => this.#continuation.takeArriving(gone),
-      giveUpCall: (locks) => this.#continuation.lost.giveUpCall(locks),
-      trust: this.#trust,
-    }
-  }
-
-  get former(): FormerSession {
-    return this.#continuation
+    this.#survival = survival
   }
 
   handle(input: SessionInput, now: Instant): void {
@@ -125,10 +105,8 @@ class OwnedSession implements SessionMachine {
     if (input.kind === 'event') this.#onEvent(input.event, now)
     else if (input.kind === 'clock-jumped') this.#onClockJumped(now)
     else if (input.kind === 'close') this.#stop({ reason: 'asked' })
-    else if (input.kind !== 'call') {
-      this.#continuation.handle(input, now)
-      this.#passParked(now, this.#continuation.backed?.takeFreed())
-    }
+    else if (input.kind === 'disconnected')
+      this.#end({ reason: 'connection-lost', detail: input.reason })
   }
 
   drain(): readonly SessionOutput[] {
@@ -140,14 +118,7 @@ class OwnedSession implements SessionMachine {
 
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#opened === undefined) return undefined
-    const { leaseUntil } = this.#trust
-    const { pings, backed, saved } = this.#continuation
-    const next = Math.min(
-      leaseUntil,
-      pings ? this.#pingAt : leaseUntil,
-      backed?.young.deadline ?? leaseUntil,
-      saved.deadline ?? leaseUntil,
-    )
+    const next = Math.min(this.#trust.leaseUntil, this.#pingAt)
     return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
   }
 
@@ -165,20 +136,19 @@ class OwnedSession implements SessionMachine {
   }
 
   get canGrant(): boolean {
-    const { isLeaving, isAdrift } = this.#continuation
-    return this.#hasAuthority && !isLeaving && !isAdrift && this.#ended === undefined
+    return this.#hasAuthority && !this.#isLeaving && !this.#isMoving && this.#ended === undefined
   }
 
-  get canSave(): boolean {
-    return this.#continuation.saved.isOffered
+  get isMoving(): boolean {
+    return this.#lasts && (this.#isMoving || this.#isLeaving) && this.#ended === undefined
+  }
+
+  get isIdle(): boolean {
+    return this.#held.size + this.#pending.size === 0
   }
 
   get isCrowded(): boolean {
     return this.#outgoing.isCrowded && this.#ended === undefined
-  }
-
-  backupOf(lock: number): BackupState {
-    return this.#continuation.saved.has(lock) ? 'held' : this.#continuation.backups.stateOf(lock)
   }
 
   hold(lock: number, listener: LockListener): void {
@@ -187,35 +157,14 @@ class OwnedSession implements SessionMachine {
 
   letGo(lock: number): void {
     this.#held.delete(lock)
-    this.#continuation.left(lock)
-  }
-
-  /**
-   * True when the connection is up but no answer comes. A new connection can then still save the locks. Calls of a
-   * session without locks go to another node when the last promise of this one is over.
-   */
-  #isCutOff(now: Instant): boolean {
-    if (this.#unanswered <= UNANSWERED_MAX) return false
-    if (this.#held.size > 0) return this.#continuation.outlives
-    const canMove = this.#continuation.credentials !== undefined
-    return canMove && this.#pending.size > 0 && now >= this.#trust.until
   }
 
   #judge(now: Instant): void {
     if (this.#ended !== undefined || this.#opened === undefined) return
-    this.#continuation.saved.pass(now)
     const isTooLate = this.#held.size > 0 && now >= this.#trust.until
     if (isTooLate || now >= this.#trust.leaseUntil) {
-      const pauseMs = pingPause(this.#opened.leaseMs, this.#limits)
-      const end = this.#continuation.whyLost ?? this.#trust.whyOver(now, pauseMs)
-      // The program must first hear that the second session has to go on with the backups.
-      const isUntold = this.#continuation.freedBy !== undefined && this.#outputs.length > 0
-      if (!isUntold && !this.#continuation.useBackups(end, now)) this.#stop(end)
-    } else if (now >= this.#pingAt && this.#continuation.pings) {
-      this.#unanswered += 1
-      if (this.#isCutOff(now)) this.#continuation.onDisconnected(CUT_OFF, now)
-      else this.#ping(now)
-    }
+      this.#stop(this.#trust.whyOver(now, pingPause(this.#opened.leaseMs, this.#limits)))
+    } else if (now >= this.#pingAt) this.#ping(now)
   }
 
   #onCall(asked: AskedOfLock | AskedOfNode, now: Instant): void {
@@ -231,15 +180,8 @@ class OwnedSession implements SessionMachine {
     }
     this.#pending.set(call.call, asked)
     this.#completions.onCall(call)
-    if (call.kind === 'save') this.#continuation.saved.onAsked(call.call, now)
-    if (this.#continuation.holdsBack(asked)) return
-    this.#send(call)
-    if (this.#outgoing.wantsPing) this.#ping(now)
-  }
-
-  #send(call: SentCall): void {
-    this.#continuation.doubts.onSent(call)
     if (this.#outgoing.take(call)) this.#outputs.push({ kind: 'send', call })
+    if (this.#outgoing.wantsPing) this.#ping(now)
   }
 
   #sendWaiting(now: Instant): void {
@@ -256,13 +198,9 @@ class OwnedSession implements SessionMachine {
       case 'completion':
       case 'blocking':
       case 'lost':
-      case 'inherited':
-      case 'continued':
         this.#onLockEvent(event, now)
         break
-      case 'queued':
-        this.#continuation.backed?.onQueued(event, now)
-        break
+
       case 'pong':
         this.#onPong(event, now)
         break
@@ -273,17 +211,48 @@ class OwnedSession implements SessionMachine {
       case 'saved':
       case 'space':
       case 'refused':
-        this.#onAnswer(event, now)
+        this.#onAnswer(event)
         break
       case 'revoking':
-        giveUp(this.#services, event)
+        giveUp(this.#locks, event, this.nextNumber())
         break
       case 'recovery':
         this.#outputs.push({ kind: 'recovery', recovery: event })
         break
       default:
-        this.#continuation.onEvent(event, now)
+        this.#onNews(event, now)
     }
+  }
+
+  /** Takes an event about the session as a whole. */
+  #onNews(event: SessionEvent, now: Instant): void {
+    if (event.kind === 'leaving') {
+      this.#isLeaving = true
+      this.#outputs.push({ kind: 'leaving', forMs: event.forMs })
+    } else if (event.kind === 'attached') this.#lasts = true
+    else if (event.kind === 'moving') this.#onMoving(event)
+    else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
+    else if (event.kind === 'closed' && event.reason === 'revoked') this.#stop(toEnd(event))
+    else if (event.kind === 'closed') this.#end(toEnd(event))
+  }
+
+  #onMoving({ doubts = [] }: Event<'moving'>): void {
+    this.#isMoving = true
+    this.#isLeaving = false
+    for (const call of doubts) {
+      const asked = this.#pending.get(call)
+      if (asked !== undefined && this.#pending.delete(call)) this.#outputs.push(endedLost(asked))
+    }
+  }
+
+  #onMoved(opened: Opened, now: Instant): void {
+    this.#isMoving = false
+    this.#hasAuthority = true
+    this.#opened = opened
+    this.#trust.begin(opened.leaseMs, now)
+    this.#outputs.push({ kind: 'rerouted', opened })
+    if (this.canGrant) this.#outputs.push({ kind: 'authority' })
+    this.#ping(now)
   }
 
   #onClockJumped(now: Instant): void {
@@ -297,7 +266,12 @@ class OwnedSession implements SessionMachine {
     this.#opened = event
     this.#trust.begin(event.leaseMs, now)
     this.#openedAt = now
-    this.#continuation.onOpened(event)
+    if (this.#survival !== undefined) {
+      this.#outputs.push({
+        kind: 'send',
+        call: { kind: 'ticket', call: this.nextNumber(), ...this.#survival },
+      })
+    }
     this.#ping(now)
   }
 
@@ -308,19 +282,18 @@ class OwnedSession implements SessionMachine {
     const sent = Math.floor(now)
     this.#trust.asked(call, { at: sent, after: this.#outgoing.ping() })
     this.#pingAt = now + pingPause(this.#opened.leaseMs, this.#limits)
-    if (this.canGrant) this.#continuation.look(now)
+
     this.#outputs.push({ kind: 'send', call: { kind: 'ping', call, sent } })
   }
 
   #onPong(event: Event<'pong'>, now: Instant): void {
     const ping = this.#trust.answered(event.call, event.authorityMs, now)
     if (ping === undefined || this.#opened === undefined) return
-    this.#unanswered = 0
     const wasCrowded = this.#outgoing.isCrowded
     this.#outgoing.read(ping.after)
-    if (wasCrowded && !this.#continuation.isAdrift) this.#sendWaiting(now)
+    if (wasCrowded) this.#sendWaiting(now)
     const isTrusted = now < this.#trust.until
-    if (isTrusted && !this.#continuation.isLeaving && !this.#hasAuthority) {
+    if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
       this.#hasAuthority = true
       this.#outputs.push({ kind: 'authority' })
     }
@@ -332,36 +305,18 @@ class OwnedSession implements SessionMachine {
       this.#pingAt = Math.min(this.#pingAt, now + pauseWithoutTrust(now - this.#openedAt))
       return
     }
-    this.#continuation.onTrusted(now)
-    if (this.canGrant) this.#continuation.saved.renew(this.#limits.pingMsMax, now)
-    this.#passParked(now)
+    for (const waited of this.#parked.splice(0)) this.#pass(waited)
   }
 
   #onLockEvent(event: Parked, now: Instant): void {
-    if (this.#continuation.isSaved) return // V6 of `saved-locks.ts`
-    if (this.#parked.length === 0 && !this.#mustWait(event, now)) this.#pass(event, now)
+    const mustWait = isGranted(event) && now >= this.#trust.until
+    if (this.#parked.length === 0 && !mustWait) this.#pass(event)
     else if (this.#parked.push(event) === 1) this.#ping(now)
   }
 
-  #mustWait(event: Parked, now: Instant): boolean {
-    return (isGranted(event) || event.kind === 'inherited') && now >= this.#trust.until
-  }
-
-  /** `older`: events that have waited for the end of a backup. */
-  #passParked(now: Instant, older: readonly Parked[] = []): void {
-    if (older.length > 0) this.#parked = [...older, ...this.#parked]
-    if (this.#parked.length === 0 || now >= this.#trust.until) return
-    for (const waited of this.#parked.splice(0)) this.#pass(waited, now)
-  }
-
-  #pass(event: Parked, now: Instant): void {
-    const { backed } = this.#continuation
-    if (event.kind === 'inherited') this.#continuation.onInherited(event, now)
-    else if (event.kind === 'continued') this.#continuation.onEvent(event, now)
-    else if (backed?.holdsBackEvent(event) === true) return
-    else if (event.kind === 'completion') this.#completions.take(event)
+  #pass(event: Parked): void {
+    if (event.kind === 'completion') this.#completions.take(event)
     else this.#tellHolder(event)
-    if (isGranted(event)) backed?.young.onGranted(event.lock, now)
   }
 
   #tellHolder(event: Event<'lost' | 'blocking'>): void {
@@ -370,7 +325,7 @@ class OwnedSession implements SessionMachine {
     if (event.kind === 'lost') this.#lose(lock, { reason: 'lockspace-left' })
     else {
       const { mode } = event
-      this.#continuation.backups.onBlocking(lock, mode)
+
       this.#outputs.push({ kind: 'blocking', lock, mode, listener: this.#held.get(lock) })
     }
   }
@@ -378,19 +333,15 @@ class OwnedSession implements SessionMachine {
   #lose(lock: number, end: LockEnd): void {
     const listener = this.#held.get(lock)
     this.#held.delete(lock)
-    this.#continuation.left(lock)
+
     this.#outputs.push({ kind: 'lost', lock, end, listener })
   }
 
-  #onAnswer(answer: Answer, now: Instant): void {
+  #onAnswer(answer: Answer): void {
     const asked = this.#pending.get(answer.call)
-    // Only a `continue` is refused without being pending. No lock comes then.
-    if (asked === undefined && answer.kind === 'refused') {
-      this.#onLockEvent({ kind: 'continued', call: answer.call, isKnown: false }, now)
-    }
     if (asked === undefined || isOfLock(asked) || !answersTo(asked.call, answer)) return
     this.#pending.delete(answer.call)
-    this.#continuation.saved.onAnswer(answer)
+
     this.#outputs.push({ kind: 'answered', asked, answer })
   }
 
@@ -404,10 +355,9 @@ class OwnedSession implements SessionMachine {
   #end(end: SessionEnd): void {
     if (this.#ended !== undefined) return
     this.#ended = end
-    this.#continuation.end(end)
+    this.#trust.forget(Number.POSITIVE_INFINITY)
     for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values())
-      this.#outputs.push(this.#continuation.doubts.ended(asked))
+    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
     this.#pending.clear()
     this.#parked = []
     this.#outputs.push({ kind: 'ended', end })

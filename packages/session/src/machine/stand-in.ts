@@ -2,9 +2,9 @@
  * A *stand-in* pings for a program that *stands still* (blocks its event loop), so that the session stays alive. The
  * client runs the stand-in in the thread that has the connection. The stand-in has no clock and no I/O of its own.
  *
- *     program pings                ──> it runs. The stand-in also reports the pong as `heard`, because the program may block before it reads that
- *     program is silent for long   ──> ping ... pong ──> told to the program as `heard`, when it wakes up
- *     ... for `mayBlockMs`       ──> it hangs: no more pings, and the node soon ends the session
+ *     program pings                ──> it runs
+ *     program is silent for long   ──> ping ... pong ──> the program reads the promise as news, when it wakes up
+ *     ... for `mayBlockMs`         ──> it hangs: no more pings, and the node soon ends the session
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { type ClientLimits, pingPause } from '../limits.ts'
@@ -66,6 +66,8 @@ export class StandIn {
   /** The trust that the event gives, if any. The program also gets the event itself, unless `isForStandIn` is true for it. */
   answer(event: SessionEvent): StandInNews | undefined {
     if (event.kind === 'opened') this.pauseMs = pingPause(event.leaseMs, this.#limits)
+    // The answer to a ping on the last route will not come.
+    if (event.kind === 'moving') this.#askedAt.clear()
     if (event.kind !== 'pong') return undefined
     const at = this.#askedAt.get(event.call)
     if (at === undefined) return undefined

@@ -4,7 +4,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
-import type { StandInNews, Trusted } from './session-words.ts'
+import type { StandInNews } from './session-words.ts'
 
 /**
  * How much the rate of each clock may differ from real time: one second in a hundred. Quartz clocks are better by more
@@ -38,8 +38,7 @@ export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis):
 /** Until when the program of a session may trust its locks, by its own clock, and why no longer. */
 export class Trust {
   #until: Instant = Number.NEGATIVE_INFINITY
-  /** The trust of each session that continues this one. */
-  readonly #heirs: Trusted[] = []
+
   readonly #guardMs: Millis
   readonly #pings = new Map<number, Ping>()
   #leaseMs: Millis = 0
@@ -53,7 +52,7 @@ export class Trust {
   #confirmedAt: Instant = 0
   /** When the clock last lost time. */
   #jumpedAt: Instant = Number.NEGATIVE_INFINITY
-  /** How the session ended, as the stand-in heard. */
+  /** How the connection ended, as the port heard. */
   #end: SessionEnd | undefined
 
   /** `guardMs`: as in `ClientLimits`. */
@@ -61,19 +60,8 @@ export class Trust {
     this.#guardMs = guardMs
   }
 
-  get promisedUntil(): Instant {
-    return this.#until
-  }
-
   get until(): Instant {
-    let until = this.#until
-    for (const heir of this.#heirs) until = Math.min(until, heir.promisedUntil)
-    return until
-  }
-
-  /** From now on the node of that session may have any of the locks, so its promise is needed, too. */
-  limitBy(heir: Trusted): void {
-    this.#heirs.push(heir)
+    return this.#until
   }
 
   begin(leaseMs: Millis, now: Instant): void {
@@ -106,28 +94,20 @@ export class Trust {
     return ping
   }
 
-  /** The next start of the node keeps the locks for so long. It begins after each ping that was answered, or after `since`. */
-  outlast(keptMs: Millis, now: Instant, since?: Instant): boolean {
-    if (now >= this.#until) return false
-    this.#keepFor(keptMs, since)
-    return true
-  }
-
-  #keepFor(keptMs: Millis, since = this.#confirmedAt): void {
-    // Without an answered ping that counts, the program does not know how long ago the next start began.
-    if (this.#until === Number.NEGATIVE_INFINITY) return
-    this.#confirm(since, trustUntil(since, keptMs, this.#leaseMs))
-  }
-
   heard(news: StandInNews): void {
-    if (news.kind === 'ended') {
-      this.#end ??= news.end
-      if (news.end.keptMs !== undefined) this.#keepFor(news.end.keptMs)
-    } else if (news.kind === 'asked') this.#noteAsked(news.at)
+    if (news.kind === 'moved') this.#onMoved()
+    if (news.kind === 'ended') this.#end ??= news.end
+    else if (news.kind === 'asked') this.#noteAsked(news.at)
     else if (news.at > this.#jumpedAt) {
       this.#heardAt = Math.max(this.#heardAt, news.at)
       this.#confirm(news.at, trustUntil(news.at, news.authorityMs, this.#leaseMs))
     }
+  }
+
+  /** The last node may stop promising from now on, so its promise counts no more. */
+  #onMoved(): void {
+    this.#until = Number.NEGATIVE_INFINITY
+    this.#end = undefined
   }
 
   #noteAsked(at: Instant): void {

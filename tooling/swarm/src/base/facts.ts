@@ -165,7 +165,7 @@ export interface CopyFact {
   readonly owner: string | undefined
   readonly token?: bigint | undefined
   readonly orphan: boolean
-  /** True for an orphan that stays. `orphan` is also true for each lock of a session that ends or moves. */
+  /** True for an orphan that stays. `orphan` is also true for each lock of a session that ends. */
   readonly stays?: boolean
   readonly unlocking: boolean
 }
@@ -215,4 +215,32 @@ export interface WaitsFact {
 export interface DenialFact {
   readonly at: Instant
   readonly words: string
+}
+
+/** From now on the trust of a client rests on this session of a node: its first one, or one that it has confirmed. */
+export interface RouteFact {
+  readonly trust: Trust
+  readonly session: number
+}
+
+/** A living node has no trace of a session any more. So it has freed the locks that were still there. */
+export interface ForgottenFact {
+  readonly at: Instant
+  readonly process: Process
+  readonly session: number
+}
+
+/** A lock in the tables of its master. */
+export interface MasteredFact {
+  readonly session: number
+  readonly lock: number
+  readonly mode: LockMode | undefined
+}
+
+/** The tables of a whole cluster, while all members may act in one view and have recovered. */
+export interface SettledFact {
+  readonly at: Instant
+  readonly mastered: readonly MasteredFact[]
+  /** The sessions for which their own node has a record of a lock. Orphans do not count. */
+  readonly holding: ReadonlySet<number>
 }

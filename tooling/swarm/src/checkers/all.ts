@@ -5,20 +5,21 @@ import type { Checker } from './checker.ts'
 import { createCompatibleGrants } from './compatible-grants.ts'
 import { createDeadlocks } from './deadlocks.ts'
 import { createFairOrder } from './fair-order.ts'
+import { createKeptPlaces } from './kept-places.ts'
 import type { KnownLocks } from './known-locks.ts'
 import { createLockspaces } from './lockspaces.ts'
-import { createMovedLocks } from './moved-locks.ts'
 import { createNoActAfterEviction } from './no-act-after-eviction.ts'
 import { createOneCompletion } from './one-completion.ts'
 import { createOnePower } from './one-power.ts'
 import { createOneViewPerEpoch } from './one-view-per-epoch.ts'
 import { createOrphans } from './orphans.ts'
 import { createOwnDeadlocks } from './own-deadlocks.ts'
-import { createOwnOrphans } from './own-orphans.ts'
+import { createRouteSteps } from './route-steps.ts'
 import { createServiceExclusion } from './service-exclusion.ts'
 import { createTimeLimits } from './time-limits.ts'
 import { createTokensRise } from './tokens-rise.ts'
 import { createTrees } from './trees.ts'
+import { createTrustedLocks } from './trusted-locks.ts'
 import { createValueBlock } from './value-block.ts'
 import { createViewsRise } from './views-rise.ts'
 
@@ -39,14 +40,17 @@ export function createCheckers(
     createOnePower(),
     createNoActAfterEviction(),
     createOrphans(),
-    createOwnOrphans(),
+
     createCompatibleGrants(),
     createServiceExclusion(),
+    createTrustedLocks(),
+    createRouteSteps(),
+    createKeptPlaces(),
     createTokensRise(),
     createValueBlock(),
     createOneCompletion(),
     createTrees(),
-    createMovedLocks(),
+
     createDeadlocks(world),
     createOwnDeadlocks(locks),
     createTimeLimits(world.timing),

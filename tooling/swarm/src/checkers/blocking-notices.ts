@@ -1,5 +1,6 @@
+import type { LedgerEntry } from '@holdfast/lock-engine/messages'
 import type { Incarnation } from '@holdfast/primitives'
-import type { LockMode, SessionEvent } from '@holdfast/session'
+import type { LockMode } from '@holdfast/session'
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 import { areCompatible } from './lock-modes.ts'
@@ -28,9 +29,10 @@ export function createBlockingNotices(): Checker {
   return {
     name: NAME,
     onCall({ process, session, call }) {
+      const locks = processes.of(process.incarnation)
+      if (call.kind === 'reclaim') noteReclaimed(locks, session, call.entries)
       if (!('lock' in call)) return
       const key = `${session}/${call.lock}`
-      const locks = processes.of(process.incarnation)
       if (call.kind === 'request' || call.kind === 'adopt') {
         locks.set(key, { notify: call.notify, mode: undefined, wanted: call.mode })
         return
@@ -43,7 +45,7 @@ export function createBlockingNotices(): Checker {
     },
     onEvent({ process, session, event }) {
       const locks = processes.of(process.incarnation)
-      noteInherited(locks, session, event)
+
       if (event.kind !== 'completion' && event.kind !== 'blocking') return
       const key = `${session}/${event.lock}`
       const record = locks.get(key)
@@ -59,13 +61,6 @@ export function createBlockingNotices(): Checker {
   }
 }
 
-/** Notes a lock that came from a former session. The event does not tell whether the lock has notices. */
-function noteInherited(locks: Map<string, LockRecord>, session: number, event: SessionEvent): void {
-  if (event.kind !== 'inherited') return
-  const { lock, mode } = event
-  locks.set(`${session}/${lock}`, { notify: true, mode, wanted: mode })
-}
-
 function judge(record: LockRecord | undefined, mode: LockMode, who: string): void {
   if (record?.mode === undefined) {
     throw new Violation(NAME, `${who} was told that it blocks, and it is not granted`)
@@ -73,4 +68,13 @@ function judge(record: LockRecord | undefined, mode: LockMode, who: string): voi
   if (!record.notify) throw new Violation(NAME, `${who} was told that it blocks, and did not ask`)
   if (!areCompatible(record.mode, mode) || record.wanted === mode) return
   throw new Violation(NAME, `${who} has ${record.mode} and was told that it blocks ${mode}`)
+}
+
+function noteReclaimed(
+  locks: Map<string, LockRecord>,
+  session: number,
+  entries: readonly LedgerEntry[],
+): void {
+  for (const { lock, notify, mode } of entries)
+    locks.set(`${session}/${lock}`, { notify, mode, wanted: mode })
 }

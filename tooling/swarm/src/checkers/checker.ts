@@ -6,6 +6,7 @@ import type {
   DenialFact,
   EndFact,
   EventFact,
+  ForgottenFact,
   GrantFact,
   InstalledFact,
   KeptFact,
@@ -13,6 +14,8 @@ import type {
   OrphanFact,
   PowerFact,
   PurgeScope,
+  RouteFact,
+  SettledFact,
   SizesFact,
   TablesFact,
   WaitsFact,
@@ -34,8 +37,13 @@ export interface Checker {
   onNoMore?(belief: Belief): void
   /** A conversion or an unlock failed, and the client uses the lock as before the call. */
   onKept?(fact: KeptFact): void
-  /** The client trusts the lock by another session from now on. */
+  /** The client trusts the lock by another route from now on. */
   onMoved?(fact: KeptFact): void
+  onRoute?(fact: RouteFact): void
+  /** A session has moved while its program blocks. */
+  onBlockedMove?(): void
+  onForgotten?(fact: ForgottenFact): void
+  onSettled?(fact: SettledFact): void
   /** From now on the client uses the lock only in the mode of the belief. */
   onYield?(belief: Belief): void
   onWrite?(fact: WriteFact): void

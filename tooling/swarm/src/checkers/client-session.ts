@@ -17,12 +17,10 @@ export class HeardOfSession {
   /** The locks that the client has, by the events it got. */
   readonly held = new Set<number>()
   readonly #client: string
-  readonly #settled: Set<number>
+  readonly #settled = new Set<number>()
 
-  /** `settled`: the calls that have ended, shared with the sessions that continue this one. */
-  constructor(client: string, settled: Set<number> = new Set()) {
+  constructor(client: string) {
     this.#client = client
-    this.#settled = settled
   }
 
   hear(output: SessionOutput, { hasEnded, isTrusted }: Standing): void {
@@ -40,7 +38,7 @@ export class HeardOfSession {
       }
       case 'answered':
         this.#settle(output.asked.call.call)
-        if (output.answer === undefined) this.#hearOfEnd()
+        if (output.answer === undefined && hasEnded) this.#hearOfEnd()
         break
       case 'unlocked':
       case 'lost':

@@ -10,8 +10,7 @@ const NAME = 'compatible-grants'
  * conflict when their modes conflict, their ranges overlap, and their owners differ.
  *
  * A belief begins when the client reads `granted`. A belief ends when the client calls for an unlock or a
- * weaker mode, or reads that the lock is lost. A belief counts until the deadline of its session, or the later
- * deadline of its backup.
+ * weaker mode, or reads that the lock is lost. A belief counts until the deadline of its session.
  *
  * Beliefs grow only at a grant, in a move, or when a call that had given something up fails. So this checker
  * compares the locks only then. The belief of an orphan ends when the process that keeps the orphan may no longer

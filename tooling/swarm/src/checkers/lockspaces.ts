@@ -53,7 +53,7 @@ export function createLockspaces(): Checker {
       heard.delete(key)
       return
     }
-    const asked = calls.get(`${prefix}${event.call}`)
+    const asked = calls.get(`${prefix}${event.call} ${space}`)
     if (attributes === undefined || asked === undefined) {
       throw new Violation(NAME, `lockspace ${space} was opened without attributes, or unasked`)
     }
@@ -68,7 +68,7 @@ export function createLockspaces(): Checker {
     },
     onCall({ at, process, session, call }) {
       const prefix = `${process.incarnation}/${session}/`
-      if (call.kind === 'open-space') calls.set(`${prefix}${call.call}`, { at, call })
+      if (call.kind === 'open-space') calls.set(`${prefix}${call.call} ${call.space}`, { at, call })
       else if (call.kind === 'close')
         forgetSession(prefix, open, calls) // It hears on until it is closed.
       else if (call.kind === 'leave-space') {

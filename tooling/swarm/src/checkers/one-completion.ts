@@ -39,7 +39,9 @@ export function createOneCompletion(): Checker {
   return {
     name: NAME,
     onCall({ process, session, call }) {
-      if (call.kind === 'ping' || call.kind === 'close') return
+      // A lasting session gives all its own calls one number.
+      if (call.kind === 'ping' || call.kind === 'close' || call.call === Number.MAX_SAFE_INTEGER)
+        return
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
       if (isWanting(call)) record.pending.add(call.lock)
@@ -49,10 +51,9 @@ export function createOneCompletion(): Checker {
       const who = `session ${session} of ${process.node}`
       if (record.closed) throw new Violation(NAME, `${who} heard ${event.kind} after its end`)
       if (event.kind === 'closed') record.closed = true
-      // A session can give a backup of a lock back, and get the lock itself later.
-      if (event.kind === 'inherited') record.gone.delete(event.lock)
       if (event.kind === 'completion') complete(record, event, who)
-      else if (isAnswer(event)) take(record, event.call, who)
+      else if (isAnswer(event) && event.call !== Number.MAX_SAFE_INTEGER)
+        take(record, event.call, who)
     },
     onEnd: ({ process }) => void sessions.delete(process.incarnation),
   }

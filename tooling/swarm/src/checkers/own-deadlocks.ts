@@ -29,11 +29,7 @@ export function createOwnDeadlocks(locks: KnownLocks): Checker {
     if (lock === undefined || waitedForItself.has(lock.pending ?? lock)) return
     const others = conversions.get(lock.resource)
     const isOfConversions = [...(others ?? [])].some((key) => key !== lock.key)
-    // The master knows of a move before the session does.
-    const named = Number(/its own lock (\d+)/.exec(event.reason ?? '')?.[1])
-    const isArriving =
-      locks.arriving(process.incarnation, session, named)?.resource === lock.resource
-    if (isOfConversions || isArriving || waitsForItself(locks, lock)) return
+    if (isOfConversions || waitsForItself(locks, lock)) return
     throw new Violation(
       NAME,
       `call ${event.call} of session ${session} of ${process.node} ended as a deadlock, and nothing of the kind was there: ${event.reason}`,

@@ -1,5 +1,5 @@
 import type { Incarnation } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
 import { Records } from '../base/records.ts'
 import { type Checker, Violation } from './checker.ts'
 
@@ -34,20 +34,11 @@ export function createTrees(): Checker {
   )
   return {
     name: NAME,
-    onCall({ process, session, call }) {
-      const record = sessions.of(process.incarnation).of(session)
-      const { locks } = record
-      if (call.kind === 'leave-space') {
-        for (const lock of locks.values()) lock.leaving = true
-      } else if (call.kind === 'give-up') {
-        for (const lock of call.locks) markRevoked(locks.get(lock))
-      } else if (call.kind === 'request' || call.kind === 'adopt') {
-        locks.set(call.lock, { parent: call.parent, granted: false, leaving: false })
-      } else if (call.kind === 'unlock') noteUnlock(record, call)
-    },
+    onCall: ({ process, session, call }) =>
+      noteCall(sessions.of(process.incarnation).of(session), call),
     onEvent({ process, session, event }) {
       const { locks, unlocks } = sessions.of(process.incarnation).of(session)
-      noteInherited(locks, event)
+
       if (event.kind !== 'completion') return
       const { outcome, lock, call, also = [] } = event
       const record = locks.get(lock)
@@ -83,12 +74,6 @@ export function createTrees(): Checker {
   }
 }
 
-/** Notes a lock that came from a former session. The event does not tell its parent. */
-function noteInherited(locks: SessionRecord['locks'], event: SessionEvent): void {
-  if (event.kind !== 'inherited') return
-  locks.set(event.lock, { parent: undefined, granted: true, leaving: false })
-}
-
 function below(locks: ReadonlyMap<number, LockRecord>, number: number): number[] {
   const children = [...locks].filter(([, { parent }]) => parent === number).map(([child]) => child)
   return children.flatMap((child) => [child, ...below(locks, child)])
@@ -97,6 +82,20 @@ function below(locks: ReadonlyMap<number, LockRecord>, number: number): number[]
 function mark(locks: ReadonlyMap<number, LockRecord>, number: number): void {
   const record = locks.get(number)
   if (record !== undefined) record.leaving = true
+}
+
+function noteCall(record: SessionRecord, call: SessionCall): void {
+  const { locks } = record
+  if (call.kind === 'leave-space') {
+    for (const lock of locks.values()) lock.leaving = true
+  } else if (call.kind === 'give-up') {
+    for (const lock of call.locks) markRevoked(locks.get(lock))
+  } else if (call.kind === 'request' || call.kind === 'adopt') {
+    locks.set(call.lock, { parent: call.parent, granted: false, leaving: false })
+  } else if (call.kind === 'reclaim') {
+    for (const { lock, parent } of call.entries)
+      locks.set(lock, { parent, granted: true, leaving: false })
+  } else if (call.kind === 'unlock') noteUnlock(record, call)
 }
 
 function markRevoked(record: LockRecord | undefined): void {

@@ -4,7 +4,14 @@ import type { WorkCounts } from '../world/counts.ts'
 type Floors = Partial<Record<keyof WorkCounts, number>>
 
 /** A run with less work than this proves nothing and fails. The numbers are averages per seed. */
-const floors: Floors = { grants: 100, faults: 3, viewChanges: 2, simulatedMs: 6_000 }
+const floors: Floors = {
+  grants: 100,
+  faults: 3,
+  viewChanges: 2,
+  simulatedMs: 6_000,
+  moves: 1,
+  reclaimedLocks: 1,
+}
 /** When every world runs one script, only the script decides about faults. */
 const floorsOfScript: Floors = { grants: 100, rounds: 1 }
 /** The results that calls must also have had, in runs of at least `ALL_KINDS_FROM` seeds. */
@@ -19,6 +26,15 @@ const floorsOfCalls: Floors = {
   alternates: 0.2,
   demotions: 0.02,
   subtrees: 0.5,
+  blockedMoves: 0.01,
+  movedSpaces: 1,
+  reclaimedPlaces: 1,
+  reclaimedRanges: 0.3,
+  reclaimedChildren: 0.3,
+  reclaimedPersistent: 0.1,
+  reclaimedAdopted: 0.03,
+  directedReclaims: 0.5,
+  settledReadings: 10,
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
@@ -78,6 +94,9 @@ export function reportLines(
     `events      ${counts.events}`,
     `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions`,
     ...(programs ? [] : kindsOfCalls),
+    `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,
+    `            ${counts.reclaimedRanges} of ranges, ${counts.reclaimedChildren} below others, ${counts.reclaimedPersistent} persistent, ${counts.reclaimedAdopted} adopted`,
+    `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedMoves} moves of blocked programs`}`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
   ]

@@ -2,14 +2,10 @@
 import type { LockCall, PlainCall, SessionInput } from '@holdfast/session'
 import type { ClientLock, RequestOptions } from './contract.ts'
 
-/**
- * The session needs the lock's parent for its backups, and its state before a conversion, in case the answer is lost.
- * For a new lock, `lock` is the parent.
- */
+/** The session needs the parent of each lock. For a new lock, `lock` is the parent. */
 export function inputOf(call: LockCall | PlainCall, lock: ClientLock | undefined): SessionInput {
   const parentNumber = 'parent' in call ? call.parent : lock?.parent?.lock
-  const claim = call.kind === 'convert' ? { mode: lock?.granted, range: lock?.range } : undefined
-  return { kind: 'call', call, listener: { parentNumber, claim } } as SessionInput
+  return { kind: 'call', call, listener: { parentNumber } } as SessionInput
 }
 
 export function numberOf(parent: ClientLock | undefined): { readonly parent?: number } {

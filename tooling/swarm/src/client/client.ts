@@ -2,10 +2,10 @@
  * A virtual client: a process that has one session at a time and uses locks in it. The real session machine
  * says until when the client may trust its locks. `lock-book.ts` keeps what the client believes of each lock.
  */
-import type { Instant, Millis } from '@holdfast/primitives'
+
+import type { Millis } from '@holdfast/primitives'
 import type { Answer, LockCall, PlainCall, SessionOutput } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
-import type { PurgeScope } from '../base/facts.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type {
   AdoptOptions,
@@ -15,6 +15,7 @@ import type {
   ClientSetup,
   ConvertOptions,
   LeaveSpaceOptions,
+  OpenCall,
   OpenSpaceOptions,
   PendingCall,
   PurgeOptions,
@@ -22,21 +23,11 @@ import type {
   UnlockOptions,
 } from './contract.ts'
 import { LockBook } from './lock-book.ts'
-import { ClientProcess } from './process.ts'
-import { ROUNDING_MS, type VirtualSession } from './session.ts'
-import { Sessions } from './sessions.ts'
+import { ClientProcess, ROUNDING_MS } from './process.ts'
+import { VirtualSession } from './session.ts'
 
 export function createClient(setup: ClientSetup): Client {
   return new VirtualClient(setup)
-}
-
-interface OpenCall {
-  readonly kind: string
-  readonly since: Instant
-  readonly purge?: PurgeScope
-  readonly subtree?: UnlockOptions['subtree'] | undefined
-  /** The locks that end with the lockspace. */
-  readonly dropped?: readonly ClientLock[]
 }
 
 class VirtualClient implements Client {
@@ -45,7 +36,9 @@ class VirtualClient implements Client {
   readonly #setup: ClientSetup
   readonly #process: ClientProcess
   readonly #book: LockBook
-  readonly #sessions: Sessions
+  #session: VirtualSession | undefined
+  /** How many sessions the client has tried to open. */
+  #life = 0
   /** True when the session is open and its node can grant locks. */
   #isOpen = false
   /** True when new locks belong into another session, because the node leaves. */
@@ -56,19 +49,7 @@ class VirtualClient implements Client {
     this.name = name
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
-    const backedUntil = (lock: number): Instant => this.#sessions.backedUntil(lock)
-    this.#book = new LockBook({ client: name, tell, now, backedUntil })
-    this.#sessions = new Sessions({
-      ...setup,
-      process: this.#process,
-      book: this.#book,
-      hear: (output, session) => this.#hear(output, session),
-      onExpired: (session) => this.#onExpired(session),
-    })
-  }
-
-  get #session(): VirtualSession | undefined {
-    return this.#sessions.current
+    this.#book = new LockBook({ client: name, tell, now })
   }
 
   get locks(): ReadonlyMap<number, ClientLock> {
@@ -84,20 +65,36 @@ class VirtualClient implements Client {
   }
 
   get node(): string | undefined {
-    return this.#session?.connection?.node
+    return this.#session?.thread.connection?.node
+  }
+
+  get #incarnation(): string {
+    return this.#session?.thread.connection?.incarnation ?? ''
   }
 
   open(): boolean {
-    return this.#sessions.open()
+    if (this.#session !== undefined) return true
+    this.#life += 1
+    const session: VirtualSession = new VirtualSession({
+      ...this.#setup,
+      process: this.#process,
+      life: this.#life,
+      hear: (output) => this.#hear(output, session),
+      onExpired: () => this.#session === session && !session.isTrusted && this.#endBook(),
+      onMoved: () => this.#book.moved(),
+    })
+    if (session.thread.connection === undefined) session.cut(undefined)
+    else this.#session = session
+    return this.connected
   }
 
   request(options: RequestOptions): ClientLock {
     const { mode, persistent, noQueue, range, parent, ...rest } = options
-    const lock = this.#book.add(options, this.#sessions.homeOf(parent)?.trust)
+    const lock = this.#book.add(options, this.#session?.trust)
     const call = this.#nextCall('request')
     const { keep, notify } = options
     this.#book.pend(lock, { call, kind: 'request', mode, persistent, keep, notify })
-    if (!noQueue && keepsOrder(options) && !this.#sessions.isMoving) {
+    if (!noQueue && keepsOrder(options) && this.#session?.canGrant === true) {
       const { belief } = lock
       this.#setup.tell.onAsk({ at: this.#setup.now(), belief, mode, range })
     }
@@ -111,7 +108,7 @@ class VirtualClient implements Client {
     const { mode, persistent } = options
     const lock = this.#book.add(
       parent === undefined ? options : { ...options, parent },
-      this.#sessions.homeOf(parent)?.trust,
+      this.#session?.trust,
     )
     const call = this.#nextCall('adopt')
     this.#book.pend(lock, { call, kind: 'adopt', mode, persistent })
@@ -139,7 +136,7 @@ class VirtualClient implements Client {
   unlock(lock: ClientLock, options: UnlockOptions): void {
     if (!this.#has(lock) || (lock.unlocking && options.force !== true)) return
     const call = this.#nextCall('unlock', { subtree: options.subtree })
-    this.#book.gives(lock, options, this.#session?.connection?.incarnation)
+    this.#book.gives(lock, options, this.#incarnation)
     this.#send({ kind: 'unlock', call, lock: lock.lock, ...options }, lock)
   }
 
@@ -153,7 +150,7 @@ class VirtualClient implements Client {
   }
 
   useAgain(lock: ClientLock): boolean {
-    if (!lock.uses?.isReady || !this.#has(lock) || !this.#sessions.isHomeTrusted(lock)) return false
+    if (!lock.uses?.isReady || !this.#has(lock) || this.#session?.isTrusted !== true) return false
     lock.uses.next()
     this.#book.usesAgain(lock)
     return true
@@ -181,11 +178,11 @@ class VirtualClient implements Client {
   }
 
   later(delayMs: Millis, action: () => void): void {
-    if (!this.connected) return
-    const { life } = this.#sessions
+    const session = this.#session
+    if (session === undefined) return
     this.#setup.at(this.#setup.now() + delayMs, () =>
       this.#process.whenRunning(() => {
-        if (this.#sessions.life === life) action()
+        if (this.#session === session) action()
       }),
     )
   }
@@ -203,7 +200,11 @@ class VirtualClient implements Client {
   }
 
   close(): void {
-    this.#sessions.close()
+    this.#session?.put({ kind: 'close' })
+  }
+
+  cut(): void {
+    this.#session?.thread.cutRoute()
   }
 
   crash(tellAfterMs: number | undefined): void {
@@ -212,26 +213,23 @@ class VirtualClient implements Client {
   }
 
   block(lengthMs: Millis): void {
-    if (this.#sessions.isMoving) return
     this.#process.block(lengthMs)
     this.#session?.block()
   }
 
   hang(lengthMs: Millis): void {
-    if (this.#sessions.isMoving) return
     this.#process.hang(lengthMs)
     const session = this.#session
     if (session === undefined || !session.holdsLocks) return
     // While the process does not run, nothing can extend the time for which the client trusts its locks.
-    const { trustedUntil } = this.#sessions
-    this.#setup.at(Math.max(trustedUntil + ROUNDING_MS, this.#setup.now()), () => {
-      const isOver = !this.#process.runs && !this.#sessions.isTrusted
+
+    this.#setup.at(Math.max(session.trust.until + ROUNDING_MS, this.#setup.now()), () => {
+      const isOver = !this.#process.runs && !session.isTrusted
       if (isOver && this.#session === session) this.#oversleep(session)
     })
   }
 
   suspend(lengthMs: Millis): void {
-    if (this.#sessions.isMoving) return
     const isNoticed = this.#process.suspend(lengthMs)
     const session = this.#session
     if (isNoticed && session?.holdsLocks === true) this.#oversleep(session)
@@ -240,7 +238,7 @@ class VirtualClient implements Client {
   /** The locks are lost from now on, although the process only learns this when it runs again. */
   #oversleep(session: VirtualSession): void {
     session.expectEnd()
-    this.#endBook(session)
+    this.#endBook()
   }
 
   #hear(output: SessionOutput, session: VirtualSession): void {
@@ -256,7 +254,8 @@ class VirtualClient implements Client {
         break
       case 'completed':
         this.#onCompleted(output.completion, session)
-        if (output.completion.call % 3 === 0) session.save()
+        if (output.completion.call % 3 === 0 && output.completion.outcome === 'granted')
+          session.save()
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)
@@ -273,9 +272,10 @@ class VirtualClient implements Client {
       }
       case 'lost':
         if (output.end.reason === 'lockspace-left') this.#book.dropNumber(output.lock)
+        else if (!session.hasEnded) this.#onRevoked(output.lock)
         break
       case 'leaving':
-        behaviour.onLeaving?.(this)
+        if (this.#setup.outliveMs === undefined) behaviour.onLeaving?.(this)
         break
       case 'ended':
         // The node may hear that the client knows of the end, or never hear it.
@@ -284,15 +284,22 @@ class VirtualClient implements Client {
     }
   }
 
+  #onRevoked(number: number): void {
+    const lock = this.locks.get(number)
+    this.#book.orphans.doubt()
+    if (lock !== undefined) this.#book.lose(lock, this.#incarnation)
+  }
+
   #onCompleted(completion: Completion, session: VirtualSession): void {
     const { call, lock, outcome } = completion
-    // `ended` reports the calls that end with the session. And a session gives backups back without the client.
-    if (this.openCalls.has(call) && !(session.hasEnded && session === this.#session)) {
+    // `ended` reports the calls that end with the session.
+    if (this.openCalls.has(call) && !session.hasEnded) {
+      if (!session.thread.isMoving) this.#book.orphans.onCompletion(completion, this.#incarnation)
       this.#setup.tell.onCompleted(completion)
       this.#onCompletion(completion)
       this.#closeWhenIdle()
     } else if (outcome === 'granted' && !this.locks.has(lock)) {
-      // The book ended when the node let the session expire, but the next session has asked again.
+      // The book ended when the node let the session expire, but the session had nothing, and has moved.
       session.put({ kind: 'call', call: { kind: 'unlock', call: session.nextNumber(), lock } })
     }
   }
@@ -366,26 +373,16 @@ class VirtualClient implements Client {
   #end(tellAfterMs: number | undefined): void {
     const session = this.#session
     if (session === undefined) return
-    this.#endBook(session)
-    this.#sessions.end(tellAfterMs)
+    this.#endBook()
+    this.#session = undefined
+    session.cut(tellAfterMs)
     this.#isOpen = false
     this.retired = false
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))
   }
 
-  /** The node cannot end a belief by itself. The client goes on with each lock that it trusts, as by a backup. */
-  #onExpired(session: VirtualSession): void {
-    const lost = this.#book.untrusted()
-    if (lost.length === this.locks.size) this.#endBook(session)
-    for (const { lock, pending } of lost) {
-      if (pending !== undefined) this.openCalls.delete(pending.call)
-      this.#sessions.lose(lock)
-    }
-  }
-
-  #endBook({ connection }: VirtualSession): void {
-    const { isMoving } = this.#sessions
-    if (connection !== undefined) this.#book.end(connection.incarnation, isMoving)
+  #endBook(): void {
+    this.#book.end(this.#incarnation, this.#session?.thread.isMoving === true)
     this.openCalls.clear()
   }
 
@@ -396,6 +393,6 @@ class VirtualClient implements Client {
   }
 
   #send(call: LockCall | PlainCall, lock?: ClientLock): void {
-    this.#sessions.homeOf(lock)?.put(inputOf(call, lock))
+    this.#session?.put(inputOf(call, lock))
   }
 }

@@ -7,7 +7,7 @@ import type {
   ResourceName,
   SessionCall,
 } from '@holdfast/session'
-import type { Belief, Trust } from '../base/facts.ts'
+import type { Belief, PurgeScope } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import type { Connection, ConnectionEvents } from './connection.ts'
 
@@ -27,13 +27,22 @@ export interface PendingCall {
   cancelling: boolean
 }
 
+/** A call without an answer. */
+export interface OpenCall {
+  readonly kind: string
+  readonly since: Instant
+  readonly purge?: PurgeScope
+  readonly subtree?: UnlockOptions['subtree'] | undefined
+  /** The locks that end with the lockspace. */
+  readonly dropped?: readonly ClientLock[]
+}
+
 /** A lock as its client sees it, from the request until the lock is gone. */
 export interface ClientLock {
   readonly lock: number
   readonly resource: ResourceName
   readonly belief: Belief
-  /** Until when the client trusts the session of the lock. */
-  home: Trust
+
   readonly parent: ClientLock | undefined
   readonly useValue: boolean
   /** Whether the lock stays when its session ends; `undefined` when nobody outside can tell. */
@@ -53,14 +62,16 @@ export interface ClientSetup {
   readonly clockRate: number
   readonly clockOffsetMs: Millis
   readonly limits: ClientLimits
-  /** For how long the locks outlive a broken connection. `undefined`: the client never continues a session. */
+  /** For how long the locks outlive a broken connection. `undefined`: the sessions of the client cannot move. */
   readonly outliveMs?: Millis | undefined
   /** The average life of a connection that is cut at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
+  /** True when no fault of the world may cost the locks of a session that can move. */
+  readonly keepsLocks: boolean
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
-  /** Whether the client has a second session, for backups of its locks. */
-  readonly backups?: boolean
+  /** The longest delay in one direction between the client and a node. */
+  readonly latencyMs: Millis
   /** True at the end of the world. No connection is cut then, because its session would stay for a while. */
   readonly isClosing: () => boolean
   readonly now: () => Instant
@@ -115,8 +126,8 @@ export interface Client {
   readonly retired: boolean
   readonly node: string | undefined
   readonly locks: ReadonlyMap<number, ClientLock>
-  /** The open calls, by number: the kind of each, and since when it is open. */
-  readonly openCalls: ReadonlyMap<number, { readonly kind: string; readonly since: Instant }>
+  /** By their numbers. */
+  readonly openCalls: ReadonlyMap<number, OpenCall>
   open(): boolean
   /** Requests a lock, and returns it at once. */
   request(options: RequestOptions): ClientLock
@@ -137,6 +148,8 @@ export interface Client {
   retire(): void
   /** Closes the session with a call. */
   close(): void
+  /** Breaks the connection of the present route. Call this only in a world with `allOutlive`. */
+  cut(): void
   /** The process dies. The node hears of it after this time, or never. */
   crash(tellAfterMs: number | undefined): void
   /** The main thread of the program stands still for this long, while the thread of its connection runs. */

@@ -37,8 +37,6 @@ export interface BookSetup {
   /** The checkers hear what the client believes. */
   readonly tell: Hooks
   readonly now: () => Instant
-  /** Until when the client trusts the backup of a lock. 0 for a lock without a backup. */
-  readonly backedUntil: (lock: number) => Instant
 }
 
 export class LockBook {
@@ -58,17 +56,13 @@ export class LockBook {
     const path = parent === undefined ? [] : [...(parent.resource.path ?? []), parent.resource.name]
     const { space, name } = options.resource
     const resource = path.length === 0 ? { space, name } : { space, name, path }
-    const { backedUntil } = this.#setup
+
     const belief: Belief = {
       client: this.#setup.client,
       lock: this.#lastLock,
       resource: pathKey(resource),
       owner,
-      trust: {
-        get until(): Instant {
-          return Math.max(lock.home.until, backedUntil(lock.lock))
-        },
-      },
+      trust,
       mode: undefined,
       range: undefined,
     }
@@ -76,7 +70,7 @@ export class LockBook {
       lock: this.#lastLock,
       resource,
       belief,
-      home: trust,
+
       parent,
       useValue,
       persistent,
@@ -110,7 +104,7 @@ export class LockBook {
     const { mode, range = lock.range, demote, value, invalidate } = options
     const alternates = alternatesOf(options)
     const writes = valueIsWritten(before, mode, alternates.length > 0)
-    // Any conversion may wait, and be cancelled, while the backup of a broken session is in its way.
+
     const mayBeDemoted = demote === true && !conversionWrites(before, mode)
     const depends = mayBeDemoted ? 'on the mode and a demotion' : 'on the mode'
     if (writes && invalidate === true) this.#wrote(lock, 'invalidate', depends)
@@ -139,7 +133,7 @@ export class LockBook {
     const { belief } = lock
     if (lock.pending?.kind === 'adopt') tell.onAdopting(belief, 'unheard')
     tell.onOrphan({ at: now(), belief: { ...belief }, former: belief, certain: false, incarnation })
-    this.orphans.add(lock, 'unlock')
+    this.orphans.add(lock)
     lock.persistent = undefined
   }
 
@@ -252,8 +246,7 @@ export class LockBook {
   }
 
   /**
-   * Notes the loss of a single lock. The next session has the others. The node may keep a persistent lock as an
-   * orphan.
+   * Notes the loss of a single lock. The node may keep a persistent lock as an orphan.
    */
   lose(lock: ClientLock, incarnation: Incarnation): void {
     const { belief } = lock
@@ -269,10 +262,15 @@ export class LockBook {
     this.locks.delete(lock.lock)
   }
 
-  /** The locks that the client does not trust any more. */
-  untrusted(): readonly ClientLock[] {
-    const now = this.#setup.now()
-    return [...this.locks.values()].filter(({ belief }) => belief.trust.until <= now)
+  /** The session has a new route. A call may reach its queue late, and the last route may have adopted an orphan unheard. */
+  moved(): void {
+    const { tell, now } = this.#setup
+    this.orphans.doubt()
+    for (const lock of this.locks.values()) {
+      if (lock.granted === undefined) this.waitsNoMore(lock)
+      if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
+      if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
+    }
   }
 
   dropNumber(number: number): void {
@@ -287,8 +285,7 @@ export class LockBook {
 
   /**
    * Notes the end of the session or of the client itself. Persistent locks become orphans, and so do all locks
-   * above them. While locks move from one session to the next, nobody outside knows which of the two leaves the
-   * orphans.
+   * above them. During a move nobody outside knows which node keeps the orphans.
    */
   end(incarnation: Incarnation, isMoving: boolean): void {
     const { tell, now } = this.#setup

@@ -23,6 +23,8 @@ export class ClientProcess {
   #allStopUntil: Instant = 0
   /** Actions that came while the process did not run, in order. */
   #waiting: (() => void)[] = []
+  /** The same for the thread of the connections. */
+  #waitingInThread: (() => void)[] = []
   /** The time that the clock has lost since the driver last noticed a loss. */
   #lostMs: Millis = 0
   /** How often the driver noticed lost time. */
@@ -88,6 +90,7 @@ export class ClientProcess {
     this.#stopsUntil = 0
     this.#allStopUntil = 0
     this.#waiting = []
+    this.#waitingInThread = []
   }
 
   /** Runs the action now, or as soon as the process runs again. */
@@ -100,6 +103,19 @@ export class ClientProcess {
     if (this.#waiting.length === 1) this.#setup.at(this.#stopsUntil, () => this.#wake())
   }
 
+  /** The same for an action of the thread, which runs also while the program blocks. */
+  whenThreadRuns(action: () => void): void {
+    if (this.#allStopUntil <= this.#setup.now() && this.#waitingInThread.length === 0) action()
+    else if (this.#waitingInThread.push(action) === 1)
+      this.#setup.at(this.#allStopUntil, () => this.#wakeThread())
+  }
+
+  #wakeThread(): void {
+    if (this.#allStopUntil > this.#setup.now())
+      this.#setup.at(this.#allStopUntil, () => this.#wakeThread())
+    else for (const action of this.#waitingInThread.splice(0)) action()
+  }
+
   #wake(): void {
     if (this.#stopsUntil > this.#setup.now()) {
       this.#setup.at(this.#stopsUntil, () => this.#wake())
@@ -108,5 +124,26 @@ export class ClientProcess {
     const waiting = this.#waiting
     this.#waiting = []
     for (const action of waiting) action()
+  }
+}
+
+/** An alarm rings this much after its time, because a clock is rounded when it is read. */
+export const ROUNDING_MS = 1e-6
+
+/** Returns the function that sets the alarm, by the clock of the process. Most deadlines move on, so it may ring too early. */
+export function createAlarm(
+  { process, at }: Pick<ProcessSetup, 'at'> & { readonly process: ClientProcess },
+  ring: () => void,
+): (deadline: Instant | undefined) => void {
+  let armedAt = Number.POSITIVE_INFINITY
+  return (deadline) => {
+    if (deadline === undefined || deadline >= armedAt) return
+    armedAt = deadline
+    at(process.virtual(Math.max(deadline, process.now())) + ROUNDING_MS, () => {
+      // A newer alarm has replaced this one.
+      if (armedAt !== deadline) return
+      armedAt = Number.POSITIVE_INFINITY
+      ring()
+    })
   }
 }

@@ -3,7 +3,8 @@ import { createRandom, type Millis, type Random } from '@holdfast/primitives'
 import type { DiskBehaviour } from '@holdfast/simulator'
 import { drawFaults } from '../faults/draw-faults.ts'
 import { scriptForPrograms } from '../programs/with-programs.ts'
-import { schedules } from '../schedules/schedules.ts'
+import { withGrace } from '../schedules/schedule.ts'
+import { findSchedule, schedules } from '../schedules/schedules.ts'
 import type { SwarmOptions } from '../world/options.ts'
 import { drawClients } from './draw-clients.ts'
 import { drawNodes } from './draw-nodes.ts'
@@ -33,7 +34,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
   const path = drawPath(random.fork('path'), timing)
   const faultMs = Math.max(timing.promiseMs * random.pick([6, 8]), long ? 40_000 : 4_000)
   const faults = drawFaults(random.fork('faults'), { timing, lengthMs: faultMs })
-  return {
+  const options: SwarmOptions = {
     seed,
     ...cluster,
     inMemory: [],
@@ -63,6 +64,14 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
     schedule,
     boundMs: boundOf(timing),
   }
+  return withGrace(options, drawGrace(random.fork('grace'), options))
+}
+
+/** Scripts that found a cluster anew do not wait as long as real nodes do, so they get no grace. */
+function drawGrace(random: Random, { schedule, timing }: SwarmOptions): Millis {
+  const script = schedule === undefined ? undefined : findSchedule(schedule)
+  if (script !== undefined && (script.takesGrace ?? script.hasDrawnFaults) !== true) return 0
+  return Math.round(timing.promiseMs * random.pick([0, 0, 0, 0.3, 1, 2]))
 }
 
 /** Draws first fencing tokens that soon need one more bit. */

@@ -32,11 +32,13 @@ export function orderTiming(world: World, random: Random, timing: MembershipTimi
   orderAll(world, random, `timing fast ${lengths.join(' ')}`)
 }
 
-/** The whole cluster gets longer or shorter promises, and later the old ones again. */
+/** The whole cluster gets longer or shorter promises and graces, and later the old ones again. */
 export const retime: Fault = (world, random) => {
   const { timing } = world.options
   const promiseMs = Math.round(timing.promiseMs * random.pick([0.7, 1.5, 2]))
-  orderTiming(world, random, { ...timing, promiseMs })
+  const grace =
+    timing.graceMs === undefined ? {} : { graceMs: timing.graceMs * random.pick([0, 1, 1.5]) }
+  orderTiming(world, random, { ...timing, promiseMs, ...grace })
   return () => orderTiming(world, random, timing)
 }
 

@@ -45,7 +45,6 @@ export class Onlooker {
 
   /** When only time has passed, the tables change only if the node sends something. */
   onOutput(node: WorldNode, output: NodeOutput): void {
-    if (output.kind === 'store') this.locks.onRecord(node.incarnation ?? '', output.record)
     if (output.kind === 'session' || (output.kind === 'send' && carriesMessages(output.packet))) {
       this.#changed.add(node)
     }

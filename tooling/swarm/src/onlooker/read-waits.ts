@@ -13,7 +13,7 @@ import type { KnownLock, KnownLocks } from '../checkers/known-locks.ts'
 import { areCompatible } from '../checkers/lock-modes.ts'
 
 /** More locks than any world has. */
-const LOCKS_MAX = 10_000
+export const LOCKS_MAX = 10_000
 
 type Known = Pick<KnownLock, 'key' | 'party' | 'shielded' | 'owner' | 'pending' | 'range'>
 
@@ -35,8 +35,8 @@ export function readWaits(node: WorldNode, locks: KnownLocks): readonly WaitFact
     const incarnation = processes.get(report.holder)
     if (incarnation === undefined) continue
     const place = [incarnation, report.session, report.lock] as const
-    // The master knows of a move before the session does.
-    const known = locks.get(...place) ?? locks.arriving(...place) ?? ownedOrphan(report)
+
+    const known = locks.get(...place) ?? ownedOrphan(report)
     if (known === undefined) continue
     const key = pathKey(report.resource)
     const others = byResource.get(key)

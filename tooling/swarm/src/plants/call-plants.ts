@@ -10,8 +10,8 @@ export const callPlants: readonly Bug[] = [
     also: [
       {
         file: 'apps/node/src/machine/lanes.ts',
-        find: "overtakes: (input) => input.kind === 'session-call' && input.call.kind === 'ping',",
-        replace: 'overtakes: () => false,',
+        find: "return kind === 'ping' || kind === 'ticket' || kind === 'attach'",
+        replace: 'return false',
       },
     ],
     note: 'the calls of a client wait behind all that another one has sent',

@@ -64,10 +64,9 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'grant-without-trust',
-    seed: 22,
     file: machine,
-    find: ' && !this.#mustWait(event, now)',
-    replace: '',
+    find: 'isGranted(event) && now >= this.#trust.until',
+    replace: 'false',
     note: 'a grant that waited in the socket of a process that hung is passed on',
   },
   {
@@ -81,11 +80,9 @@ export const clientPlants: readonly Bug[] = [
     name: 'loss-told-last',
     file: machine,
     find: `    for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values())
-      this.#outputs.push(this.#continuation.doubts.ended(asked))
+    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
 `,
-    replace: `    for (const asked of this.#pending.values())
-      this.#outputs.push(this.#continuation.doubts.ended(asked))
+    replace: `    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
     for (const lock of this.#held.keys()) this.#lose(lock, end)
 `,
     note: 'a program hears how its calls end before it hears that its locks are lost',
@@ -103,24 +100,5 @@ export const clientPlants: readonly Bug[] = [
     find: 'return this.isIdle && this.#usesLeft > 0',
     replace: 'return !this.#isInUse && this.#usesLeft > 0',
     note: 'a client begins the next use of a kept lock that it has given back, because somebody else wants it',
-  },
-  {
-    name: 'backup-used-before-its-grant',
-    seed: 44,
-    file: 'packages/session/src/machine/backups.ts',
-    find: 'const mine = [...this.#mine]',
-    replace: `const mine = [...this.#mine]
-    for (const locks of this.#asked.values()) {
-      for (const lock of locks) mine.push([lock, { blocked: undefined }])
-    }`,
-    note: 'a client goes on with a lock for which it asked a backup, although no node has granted that',
-  },
-  {
-    name: 'backup-in-the-way',
-    file: 'packages/session/src/machine/backup-order.ts',
-    find: 'if (waiting === undefined && !this.#backed.has(call.lock)) return false',
-    replace: 'if (waiting === undefined) return false',
-    note: 'a client converts a lock whose backup is still there, and waits for itself',
-    schedule: 'lasting-backups',
   },
 ]

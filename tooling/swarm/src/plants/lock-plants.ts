@@ -87,8 +87,8 @@ export const lockPlants: readonly Bug[] = [
     name: 'value-outlives-its-dead-writer',
     seed: 45,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
-    find: 'if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {',
-    replace: 'if (copy.placed) {',
+    find: 'resource.value = invalidated(resource.value)',
+    replace: 'void resource',
     note: 'the value stays valid although a node with a writer died',
   },
   {

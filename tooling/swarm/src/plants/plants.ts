@@ -1,10 +1,11 @@
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
-import { continuationPlants } from './continuation-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
+import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { lockPlants } from './lock-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
+import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
 import { restartPlants } from './restart-plants.ts'
@@ -17,7 +18,8 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   recovery: recoveryPlants,
   calls: callPlants,
   deadlock: deadlockPlants,
-  client: [...clientPlants, ...continuationPlants, ...restartPlants],
+  client: [...clientPlants, ...restartPlants],
+  moves: [...movePlants, ...freeingPlants],
   library: libraryPlants,
 }
 

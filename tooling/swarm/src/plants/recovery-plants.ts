@@ -57,9 +57,9 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'takeover-without-activation',
     file: 'apps/node/src/machine/lock-layer.ts',
-    find: '|| !membership.mayTakeOver(now)) return false // N3',
-    replace: ') return false',
-    note: 'N3',
+    find: ' || !routes.calm.areAllDone(epoch) || !membership.mayTakeOver(now)',
+    replace: '',
+    note: 'N3: a node takes over as soon as it has installed a view',
   },
   {
     name: 'act-without-lease',

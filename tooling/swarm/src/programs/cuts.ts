@@ -2,8 +2,8 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { drawExponential } from '@holdfast/simulator'
+import { NO_CUTS_MS } from '../world/options.ts'
 import type { World } from '../world/world.ts'
-import type { Ledger } from './ledger.ts'
 import type { Process } from './process.ts'
 import type { Sockets } from './sockets.ts'
 
@@ -16,7 +16,7 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
   const random = simulation.random('cuts')
   const tunnels = simulation.random('tunnels')
   const outages = simulation.random('outages')
-  if (connectionMs === undefined) return
+  if (connectionMs === undefined || connectionMs === NO_CUTS_MS) return
   const hasTunnels = mayLose === undefined && tunnels.chance(1, 2)
   // Several cuts within one promise may take all the time that a program has for its move.
   const gapMs = mayLose === undefined ? 0 : timing.promiseMs
@@ -47,7 +47,7 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
 export async function cutOffPrograms(
   world: World,
   sockets: Sockets,
-  ledger: Ledger,
+
   pass: (ms: Millis) => Promise<void>,
 ): Promise<void> {
   const { simulation, options } = world
@@ -57,9 +57,8 @@ export async function cutOffPrograms(
   const brokenMoves = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_MOVES
   await pass(3 * promiseMs)
   for (let outage = 0; outage <= brokenMoves; outage += 1) {
-    ledger.hasBrokenMoves = outage > 0
     const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-    // In the last outage a program hears of its second connection first.
+    // In the last outage a program hears of its spare connection first.
     if (outage === BROKEN_MOVES) remote.reverse()
     for (const [process, [socket, ...others]] of Map.groupBy(remote, (one) => one.process)) {
       simulation.trace.add(simulation.now, process.program, 'cut from', 'all nodes')

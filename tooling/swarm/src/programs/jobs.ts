@@ -87,7 +87,7 @@ export async function take(
   ledger.note(program, 'asks', { key, mode, timeoutMs })
   const name = key.slice(key.lastIndexOf('/') + 1)
   const lock = await inTime(process, timeoutMs, space.acquire(name, options))
-  const entry = { process, key, lock, isSteady: key.startsWith('steady/') }
+  const entry = { process, key, lock }
   ledger.enter(entry)
   if (mode === 'EX') ledger.assertNewest(entry)
   return entry
@@ -184,13 +184,12 @@ const upgrader: Job = async (desk) => {
     await holding(desk, entry, async () => {
       const upgrading = entry.lock.convert('EX', { noDeadlockWait: true })
       await Promise.race([upgrading, delay(random.below(20_000), undefined, { ref: false })])
-      // The grant ends the backup.
-      entry.isSteady = false
+
       mayUnlock.resolve()
       await upgrading
       ledger.granted(entry)
       await delay(random.below(10_000))
-      // The ledger objects if this reader gets in, as after a move with a backup in the old mode.
+      // The ledger objects if this reader gets in, as after a reclaim in the old mode.
       const reader = await take(desk, space, key, { mode: 'PR', noQueue: true })
       await holding(desk, reader, () => Promise.resolve())
     })

@@ -6,14 +6,13 @@
  *   `held` false by then. Tokens rise, and no valid value is an old one.
  * - A cached lock that blocks another one gets its notice.
  * - Each call ends within its time limit, and only with an error that a fault or another program explains.
- * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its place. Only a write may end in doubt.
- * - In `one-node-fails` a program keeps each steady lock, and each one for which `backUp` has returned true.
+ * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its place.
+ * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps its locks once `backUp` has returned true.
  * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
  */
 import { type Lock, type LockHandle, LockLostError, SessionClosedError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
-import { FAILURES_APART } from '../schedules/moves.ts'
 import type { World } from '../world/world.ts'
 import type { Process } from './process.ts'
 
@@ -27,22 +26,14 @@ export interface Entry<Kind extends Held = Held> {
   readonly key: string
   readonly lock: Kind
   readonly owner?: string | undefined
-  /** True for a lock that the program leaves as it is, so that its backup stays. */
-  isSteady?: boolean
-  /** True when `backUp` has said that the lock has its backup. */
+
+  /** True when `backUp` has said that the lock survives its node. */
   isBackedUp?: boolean
 }
-
-/** A steady lock has its backup after this time, ms. */
-const BACKED_UP_MS = 3_000
 
 export class Ledger {
   /** The names of persistent locks that no program unlocks, adopts or purges. */
   readonly bequests: string[] = []
-  /** The programs with a tiny `backupsMax`. Only `backUp` tells them whether a lock has its backup. */
-  readonly withFewBackups = new Set<string>()
-  /** True once connections break during moves. A request may then lose its place in the queue, and a call its answer. */
-  hasBrokenMoves = false
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -71,38 +62,24 @@ export class Ledger {
     const { process, key, lock } = entry
     this.#entries.add(entry)
     this.granted(entry)
-    // A program that blocks gets no backups meanwhile.
-    const [since, stoodMs] = [this.#world.simulation.now, process.stoodMs]
     const onEnd = (): void => {
       if (!this.#entries.delete(entry) || !LockLostError.is(lock.signal.reason)) return
       this.#world.counts.lostLocks += 1
       this.assertExcused(process, `lost ${key}`, lock.signal.reason)
-      if (entry.isSteady === true && !process.isClosed)
-        this.#assertYoung(entry, this.#world.simulation.now - since, process.stoodMs - stoodMs)
+      if (!process.isClosed) this.#assertMayLose(entry, lock.signal.reason)
     }
     if (lock.signal.aborted) onEnd()
     else lock.signal.addEventListener('abort', onEnd)
   }
 
-  /** A program notices a fault within one promise. */
-  #assertYoung(entry: Entry, ageMs: number, stoodMs: number): void {
-    const {
-      process: { program },
-      key,
-      lock,
-    } = entry
-    const heldMs = ageMs - stoodMs
-    const { mayLose, crashesAlone, timing } = this.#world.options
-    const apartMs = FAILURES_APART * timing.promiseMs
-    // A program that blocks for so long may meet two failures, and gets no new backup between them.
-    if (stoodMs >= apartMs) return
-    const isOnRequest = crashesAlone !== undefined || this.withFewBackups.has(program)
-    const mayHaveNone = heldMs < BACKED_UP_MS + timing.promiseMs || isOnRequest
-    // An earlier failure may have taken the backup that `backUp` has promised.
-    const isPromised = entry.isBackedUp === true && ageMs < apartMs
-    if (mayLose === undefined || (mayHaveNone && !isPromised)) return
-    const text = `${program} lost ${key} after ${Math.round(heldMs)} ms, when one node failed`
-    throw new Violation('programs', `${text}: ${lock.signal.reason}`)
+  #assertMayLose({ process, key, isBackedUp }: Entry, error: LockLostError): void {
+    const { mayLose } = this.#world.options
+    const isKept = mayLose === 'no lock' || (mayLose === 'unsaved locks' && isBackedUp === true)
+    if (!isKept || error.reason === 'lockspace-left') return
+    throw new Violation(
+      'programs',
+      `${process.program} lost ${key} although it could move: ${error}`,
+    )
   }
 
   leave(entry: Entry): void {
@@ -157,7 +134,7 @@ export class Ledger {
   /** Call this for a grant in EX. `earlier`: the requests that were in the queue before this one was made. */
   assertInTurn(request: string, earlier: readonly string[]): void {
     const later = this.#passed.get(request)
-    if (later !== undefined && !this.hasBrokenMoves && this.#world.options.mayLose === 'nothing') {
+    if (later !== undefined && this.#world.options.mayLose === 'nothing') {
       throw new Violation('programs', `${request} lost its place: ${later} was granted before it`)
     }
     for (const other of earlier) this.#passed.set(other, request)
@@ -172,7 +149,7 @@ export class Ledger {
   }
 
   /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
-  assertExcused({ program, isClosed, stoodMs }: Process, what: string, error: unknown): void {
+  assertExcused({ program, isClosed }: Process, what: string, error: unknown): void {
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
@@ -180,15 +157,7 @@ export class Ledger {
       if (error.resource.space === 'opened') return
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
-    const { mayLose, connectionMs } = this.#world.options
-    // The connection may end between the unlock that writes a value and its answer.
-    const isInDoubt = connectionMs !== undefined && LockLostError.is(error) && error.mayHaveWritten
-    // The node may go while the answer to an unlock waits for a program that blocks. The unlock then reports a loss.
-    const isUnread = what === 'failed' && stoodMs > 0 && LockLostError.is(error)
-    // A session that an earlier heir has ended cannot confirm its last calls. Each other loss names its cause after the reason.
-    const isUnconfirmed =
-      what === 'failed' && this.hasBrokenMoves && String(error).endsWith('connection-lost')
-    if (mayLose !== 'nothing' || isInDoubt || isUnread || isUnconfirmed) return
+    if (this.#world.options.mayLose !== 'nothing') return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

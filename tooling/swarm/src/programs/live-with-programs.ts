@@ -49,7 +49,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   for (const node of world.nodes) node.start()
   world.reconnectPeers()
   await loop.until('all nodes, healed', options.boundMs, () => missingView(world, world.nodes))
-  await cutOffPrograms(world, sockets, ledger, (ms) => loop.run(simulation.now + ms))
+  await cutOffPrograms(world, sockets, (ms) => loop.run(simulation.now + ms))
 
   for (const program of programs) program.end()
   await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
@@ -98,8 +98,6 @@ function createPrograms(
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
   const habit = habits.pick(['none', 'threads', 'embedded'])
-  const limits = world.simulation.random('limits')
-  const maxima = limits.chance(1, 4) ? [1, 2, 3, undefined] : [undefined]
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
@@ -111,7 +109,7 @@ function createPrograms(
       jobs: menu,
       fate: random.pick(fates),
       bequeaths: mayLose === 'nothing' && at === 0,
-      backupsMax: limits.pick(maxima),
+
       ledger,
       random,
       start: () => new Process(name, neighbours, after),
@@ -132,13 +130,11 @@ function createPrograms(
   })
 }
 
-/** A program that blocks cannot move its locks. It has their backups, and a node that leaves waits for it. */
+/** The thread moves the session while the program blocks. */
 function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
   // A program that blocks for longer than it has announced loses its locks.
   const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
-  // The thread of such a program opens no new connection, so a cut costs the locks that have no backup yet.
-  const mayBlock = options.mayLose !== 'nothing' || options.connectionMs === undefined
-  const blocks = mayBlock && random.chance(2, 3)
+  const blocks = random.chance(2, 3)
   return {
     ...setup,
     fate: blocks ? 'stands-still' : setup.fate,

@@ -23,8 +23,6 @@ export interface ProgramSetup {
   readonly random: Random
   /** True when each process takes a persistent lock, and leaves it as an orphan. */
   readonly bequeaths: boolean
-  /** The limit of the program on its backups; `undefined`: the default. */
-  readonly backupsMax: number | undefined
   start(): Process
   connect(options: ConnectOptions): Promise<Cluster>
   kill(process: Process): void
@@ -38,8 +36,7 @@ export class Program {
   #isEnding = false
 
   constructor(setup: ProgramSetup) {
-    const { jobs, random, ledger, name, backupsMax } = setup
-    if (backupsMax !== undefined) ledger.withFewBackups.add(name)
+    const { jobs, random } = setup
     this.#setup = setup
     this.#jobs = Array.from({ length: random.pick([1, 3, 10]) }, () => random.pick(jobs))
   }
@@ -59,12 +56,11 @@ export class Program {
   }
 
   async #live(process: Process): Promise<void> {
-    const { fate, ledger, random, backupsMax } = this.#setup
+    const { fate, ledger, random } = this.#setup
     await delay(random.below(300))
     const cluster = await this.#setup.connect({
       name: process.program,
       onCallbackError: this.#judge,
-      ...(backupsMax === undefined ? {} : { limits: { backupsMax } }),
     })
     const desk = { process, cluster, ledger, random, judge: this.#judge }
     if (this.#setup.bequeaths) {

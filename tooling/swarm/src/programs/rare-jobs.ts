@@ -135,7 +135,7 @@ export const heir: Job = async (desk) => {
   if (random.chance(1, 10)) {
     await space.purge().catch((error: unknown) => {
       // A purge ends without its count when the cluster changes, or when the session moves.
-      if (!/the cluster has changed|session closed: continued/.test(String(error))) throw error
+      if (!/the cluster has changed/.test(String(error))) throw error
     })
   }
   const timeoutMs = 1 + random.below(3_000)
@@ -146,7 +146,7 @@ export const heir: Job = async (desk) => {
       return space.acquire(name, options)
     },
   )
-  const entry: Entry<Lock> = { process, key: `estate/${name}`, lock, isSteady: true }
+  const entry: Entry<Lock> = { process, key: `estate/${name}`, lock }
   ledger.enter(entry)
   ledger.assertNewest(entry)
   await holding(desk, entry, async () => {

@@ -26,7 +26,7 @@ let worlds = 0
 
 export class Sockets {
   readonly open = new Set<Socket>()
-  /** The next connections of a process that break during their moves. Each gets so many frames after its `continue`. */
+  /** The next connections of a process that break during their moves. Each gets so many frames after its `attach`. */
   readonly fragile = new Map<Process, number[]>()
   readonly #world: World
   readonly #random: Random
@@ -108,7 +108,11 @@ export class Socket implements Channel {
     const read = this.#reader.decode(frame)
     if (!read.ok) throw new Violation('programs', `a node refuses a frame: ${read.reason}`)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
-    if (!this.isDirect && this.#sockets.open.has(this) && read.items.some(beginsMove))
+    if (
+      !this.isDirect &&
+      this.#sockets.open.has(this) &&
+      read.items.some(({ kind }) => kind === 'attach')
+    )
       this.#framesLeft ??= this.#sockets.fragile.get(this.process)?.shift()
     return 'sent'
   }
@@ -175,10 +179,6 @@ export class Socket implements Channel {
     const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
     return { ...event, status: { ...event.status, members } }
   }
-}
-
-function beginsMove(call: SessionCall): boolean {
-  return call.kind === 'continue' && call.locks === undefined
 }
 
 /** A run must not depend on the process that plays it. */

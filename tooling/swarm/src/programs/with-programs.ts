@@ -15,6 +15,7 @@ const SCRIPTS = [
   'upgraded-alone',
   'operator-revokes',
   'killed-alone',
+  'all-crash-in-grace',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {
@@ -26,8 +27,8 @@ export function withPrograms(options: SwarmOptions): SwarmOptions {
   const random = createRandom(`${options.seed}/programs`)
   const { sessionLeaseMs, restartMs } = options.nodeLimits
   const drawnMs = random.pick([undefined, 500, 3_000])
-  // A cut would be a second fault: it ends a backup, or leaves a program without the promise of a restart.
-  const isSecondFault = options.mayLose === 'locks without a backup' || restartMs > 0
+  // A cut would be a second fault: it may use up the time for a move, or leave a program without the promise of a restart.
+  const isSecondFault = options.mayLose === 'no lock' || restartMs > 0
   const connectionMs = isSecondFault ? undefined : drawnMs
   return {
     ...options,

@@ -9,6 +9,7 @@ import { inRounds, type Stage } from './stage.ts'
 /** An operator drains a node. The lock messages of one node, to one other node or to all, are lost for a while. */
 export const slowMoves: Schedule = inRounds({
   name: 'slow-moves',
+  takesGrace: true,
   prepare: withMovingClients,
   promises: 5,
   round: (stage, leader) =>
@@ -24,6 +25,7 @@ export const slowMoves: Schedule = inRounds({
 /** An operator restarts or drains one node after the other, as in an upgrade. That must cost nothing. */
 export const rollingRestarts: Schedule = inRounds({
   name: 'rolling-restarts',
+  takesGrace: true,
   prepare: (options) => ({ ...withMovingClients(options), mayLose: 'nothing' }),
   promises: 2,
   round(stage, leader) {
@@ -39,10 +41,11 @@ export const rollingRestarts: Schedule = inRounds({
 /** So many promises pass between two failures in `one-node-fails`. */
 export const FAILURES_APART = 8
 
-/** One node dies, hangs or is cut off, long after the last one. Each lock with a backup must stay. */
+/** One node dies, hangs or is cut off, long after the last one. Each lock must stay. */
 export const oneNodeFails: Schedule = inRounds({
   name: 'one-node-fails',
-  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'locks without a backup' }),
+  takesGrace: true,
+  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'no lock' }),
   promises: FAILURES_APART,
   round(stage) {
     const { promiseMs, random } = stage
@@ -60,6 +63,7 @@ export const oneNodeFails: Schedule = inRounds({
 /** A node to which locks move hangs. A master has given it some of the locks, and the node has not heard that. */
 export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',
+  takesGrace: true,
   prepare: withMovingClients,
   promises: 5,
   round: (stage, leader) =>
@@ -75,6 +79,7 @@ export const nextNodeFails: Schedule = inRounds({
 /** The connections of clients break often, while the lock messages between two nodes are late. The view stays. */
 export const brokenMoves: Schedule = inRounds({
   name: 'broken-moves',
+  takesGrace: true,
   prepare(options) {
     const world = withMovingClients(options)
     const { promiseMs } = options.timing
@@ -87,7 +92,7 @@ export const brokenMoves: Schedule = inRounds({
 
 /**
  * Workers convert a few locks up and down, and write values. Their messages to a master are late, while connections
- * break and sessions end. So locks move, and get backups, before the master knows their present mode.
+ * break and sessions end. So locks move before the master knows their present mode.
  */
 export const lateConversions: Schedule = inRounds({
   name: 'late-conversions',
@@ -110,23 +115,7 @@ export const lateConversions: Schedule = inRounds({
   round: delayLink,
 })
 
-/**
- * Workers convert locks that have backups, also between PR and CW, and nothing fails. In other worlds a broken connection soon
- * ends each backup, and so frees a conversion that waits for its own backup.
- */
-export const lastingBackups: Schedule = {
-  name: 'lasting-backups',
-  prepare(options) {
-    const world = lateConversions.prepare(options)
-    const modes = ['CR', 'CW', 'PR', 'EX'] as const
-    const workload = { ...world.workload, modes, closeShare: 0 }
-    const faultMs = 6 * options.timing.promiseMs
-    return { ...world, workload, faultMs, connectionMs: 1_000 * faultMs, allBackUp: true }
-  },
-  run: runWithoutFaults,
-}
-
-/** A master dies after one node has not heard it for a while. So that node's backups are on their way in a move. */
+/** A master dies after one node has not heard it for a while. So that node's reclaims are on their way. */
 export const masterDiesUnheard: Schedule = inRounds({
   name: 'master-dies-unheard',
   prepare(options) {
@@ -154,7 +143,7 @@ export const masterDiesUnheard: Schedule = inRounds({
   },
 })
 
-/** Persistent locks move all the time, and the nodes end the former sessions lock by lock. */
+/** Persistent locks move all the time, and the nodes forget the earlier routes lock by lock. */
 export const estatesMove: Schedule = {
   name: 'estates-move',
   prepare(options) {
@@ -168,11 +157,11 @@ export const estatesMove: Schedule = {
 }
 
 /**
- * Persistent locks with backups move, while the lock messages of one node are late. So a master hears of an orphan
- * long before it hears that the program goes on with the backup. Some clients hang for about as long as a promise.
+ * Persistent locks move, while the lock messages of one node are late. Some clients hang for about as long as a promise.
  */
 export const estatesLag: Schedule = inRounds({
   name: 'estates-lag',
+  takesGrace: true,
   prepare(options) {
     const world = estatesMove.prepare(options)
     const { promiseMs } = options.timing
@@ -184,7 +173,7 @@ export const estatesLag: Schedule = inRounds({
       soleHeirs: options.seed % 3 > 0,
     }
     const pace = { connectionMs: 2 * promiseMs, faultMs: 30 * promiseMs }
-    return { ...world, ...pace, workload, allBackUp: true }
+    return { ...world, ...pace, workload }
   },
   promises: 5,
   round(stage) {
@@ -208,7 +197,6 @@ export const estatesComeLate: Schedule = inRounds({
     return {
       ...world,
       workload: { ...world.workload, terms, holdMs, convertShare: 0, closeShare: 0 },
-      allBackUp: true,
     }
   },
   promises: 2,
@@ -230,13 +218,13 @@ export const movesInFaults: Schedule = {
   run: runWithoutFaults,
 }
 
-/** Clients hold their locks for long. Clients that open lockspaces or leave orphans would not move. */
+/** Clients hold their locks for long. */
 export function withMovingClients(options: SwarmOptions): SwarmOptions {
   const { workload, timing } = options
-  const terms = { ...workload.terms, persistent: 0, demote: 30 }
+  const terms = { ...workload.terms, demote: 30 }
   return {
     ...staged(options, voters(3)),
-    workload: { ...workload, terms, opened: undefined, holdMs: 2 * timing.promiseMs, hotShare: 90 },
+    workload: { ...workload, terms, holdMs: 2 * timing.promiseMs, hotShare: 90 },
   }
 }
 

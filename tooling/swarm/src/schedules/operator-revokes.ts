@@ -13,6 +13,7 @@ const REVOKES = 12
  */
 export const operatorRevokes: Schedule = inRounds({
   name: 'operator-revokes',
+  takesGrace: true,
   prepare: (options) => ({
     ...withMovingClients(options),
     connectionMs: options.timing.promiseMs,
@@ -44,7 +45,7 @@ function revokeOne(stage: Stage, dies: boolean): void {
   if (dies) stage.after(random.below(20), () => node.crash())
 }
 
-/** An operator frees single orphans, while clients adopt them or go on with their backups. Orphans on other names must stay. */
+/** An operator frees single orphans, while clients adopt them or move. Orphans on other names must stay. */
 export const orphansRevoked: Schedule = inRounds({
   name: 'orphans-revoked',
   prepare: estatesLag.prepare,

@@ -1,14 +1,14 @@
-/** A node without peers restarts, and saves the locks of its clients for its next start. */
+/** A node without peers restarts, and lists the sessions of its clients for its next start. */
 import { createRandom, type Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import { hasLocksBelow } from '../client/behaviours/behaviour.ts'
-import type { SwarmOptions } from '../world/options.ts'
+import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
 import type { World } from '../world/world.ts'
 import { withMovingClients } from './moves.ts'
 import { type Schedule, type StagedNode, staged, voters } from './schedule.ts'
 import { inRounds, type Stage } from './stage.ts'
 
-/** How many promises the next start keeps the locks. */
+/** How many promises the next start waits for the listed sessions. */
 const KEPT = 3
 /** Two starts take this long until they lead, whatever the timing. */
 const STARTS_MS: Millis = 1_200
@@ -19,7 +19,7 @@ export const upgradedAlone: Schedule = inRounds({
   prepare: (options) => ({
     ...alone(options, [], 10_000),
     mayLose: 'nothing',
-    connectionMs: 3_600_000,
+    connectionMs: NO_CUTS_MS,
   }),
   promises: KEPT + 2,
   round: (_, node) => node.give({ kind: 'leave' }),
@@ -61,7 +61,7 @@ export const joinedWhileAlone: Schedule = inRounds({
   },
 })
 
-/** The operator restores a backup of the folder, with locks that the node saved long ago. */
+/** The operator restores a backup of the folder, with values and orphans that the node saved long ago. */
 export const restoredAlone: Schedule = inRounds({
   name: 'restored-alone',
   prepare(options) {
@@ -77,12 +77,12 @@ export const restoredAlone: Schedule = inRounds({
         node.crash()
         node.disk.record = backup
         world.forgetEpochs()
-        // These nodes have no marks. So the operator waits until no client trusts a saved lock any more.
+        // These nodes have no marks. So the operator waits until no client trusts the last start any more.
         stage.after(world.options.nodeLimits.restartMs, () => node.start())
       })
     node.give({ kind: 'leave', timeOfDay: world.simulation.now })
     stage.when(
-      () => hasSaved(node) && Object(node.disk.record).saved.isStale !== true,
+      () => Object(node.disk.record).saved?.values !== undefined,
       () => restore(node.disk.record),
     )
   },
@@ -93,9 +93,9 @@ export const killedAlone: Schedule = inRounds({
   name: 'killed-alone',
   prepare: (options) => ({
     ...alone(options, [], 10_000),
-    mayLose: 'locks without a backup',
+    mayLose: 'unsaved locks',
     crashesAlone: whereClientsRun(options),
-    connectionMs: 3_600_000,
+    connectionMs: NO_CUTS_MS,
   }),
   promises: 3 * KEPT,
   round: (stage, node) =>

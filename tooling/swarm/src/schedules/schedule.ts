@@ -1,4 +1,4 @@
-import type { NodeName, Random } from '@holdfast/primitives'
+import type { Millis, NodeName, Random } from '@holdfast/primitives'
 import type { NodeSetup, SwarmOptions } from '../world/options.ts'
 import type { World } from '../world/world.ts'
 
@@ -7,6 +7,8 @@ export interface Schedule {
   readonly name: string
   /** True when the faults in the options happen, too. */
   readonly hasDrawnFaults?: true
+  /** True when the script bears any grace. Scripts with drawn faults do so, too. */
+  readonly takesGrace?: true
   /** Changes the options of a world to fit the script. */
   prepare(options: SwarmOptions): SwarmOptions
   /** Plays the script again and again until the faults end. Returns a function that ends it earlier. */
@@ -40,6 +42,18 @@ export function staged(options: SwarmOptions, nodes: readonly StagedNode[]): Swa
     codec: false,
     split: true,
     faultMs: Math.max(options.faultMs, 9 * options.timing.promiseMs),
+  }
+}
+
+/** A promise ends with the session lease, so that lease grows, too. Each view that evicts a node begins the grace anew. */
+export function withGrace(options: SwarmOptions, graceMs: Millis): SwarmOptions {
+  const { timing, nodeLimits, boundMs } = options
+  if (graceMs === 0) return options
+  return {
+    ...options,
+    timing: { ...timing, graceMs },
+    nodeLimits: { ...nodeLimits, sessionLeaseMs: nodeLimits.sessionLeaseMs + graceMs },
+    boundMs: boundMs + 3 * graceMs,
   }
 }
 

@@ -12,18 +12,28 @@ import { eagerClient } from './eager-client.ts'
 import { electorateMoves } from './electorate-moves.ts'
 import { firstNodeLost } from './first-node-lost.ts'
 import { forgetfulInTurn } from './forgetful-in-turn.ts'
+import { allCrashInGrace, allCrashOnStore, recordLostInGrace, viewInGrace } from './grace.ts'
 import { greedyClient } from './greedy-client.ts'
 import { joinDuringIsolation } from './join-during-isolation.ts'
 import { lateJoin } from './late-join.ts'
 import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
 import { linkLags } from './link-lags.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
+import { lyingClient } from './lying-client.ts'
+import {
+  answersDieWithNode,
+  clientsDieInMoves,
+  downConversionsOvertaken,
+  movesInRecovery,
+  newcomerUnknown,
+  nextNodeLost,
+  recordsComeLate,
+} from './move-races.ts'
 import {
   brokenMoves,
   estatesComeLate,
   estatesLag,
   estatesMove,
-  lastingBackups,
   lateConversions,
   masterDiesUnheard,
   movesInFaults,
@@ -122,9 +132,20 @@ export const schedules: readonly Schedule[] = [
   estatesLag,
   crashesAlone,
   killedAlone,
-  lastingBackups,
   estatesComeLate,
   orphansRevoked,
+  nextNodeLost,
+  movesInRecovery,
+  recordsComeLate,
+  downConversionsOvertaken,
+  answersDieWithNode,
+  newcomerUnknown,
+  clientsDieInMoves,
+  allCrashInGrace,
+  allCrashOnStore,
+  recordLostInGrace,
+  viewInGrace,
+  lyingClient,
   storeFaultsDrawn,
   storeAway,
   recordGoesBack,

@@ -25,6 +25,18 @@ const numbers = [
   'sessions',
   'spaces',
   'rounds',
+  'moves',
+  'blockedMoves',
+  'movedSpaces',
+  'reclaimedLocks',
+  'reclaimedPlaces',
+  'reclaimedRanges',
+  'reclaimedChildren',
+  'reclaimedPersistent',
+  'reclaimedAdopted',
+  'directedReclaims',
+  'settledReadings',
+  'lies',
 ] as const
 
 /** The work that a world did. A run with too little work proves nothing. */
@@ -71,6 +83,9 @@ export function createCounter(counts: WorkCounts): Checker {
       if (alternate === true) counts.alternates += 1
       if (demoted === true) counts.demotions += 1
       if (also !== undefined && also.length > 0) counts.subtrees += 1
+    },
+    onSettled() {
+      counts.settledReadings += 1
     },
     onRefused() {
       counts.refusals += 1

@@ -42,6 +42,7 @@ export function createNodeProgram(
           ...(options.store && onStore(options.store, random)),
         }),
         timeOfDay: sinceBeginning(options, start),
+        idOf,
         limits: limitsOf(options, random),
         engineLimits: {
           portion: options.portion,
@@ -77,6 +78,11 @@ function onStore(
   const factor = outagesDiffer ? random.fork('outage').pick([0.5, 1]) : 1
   const store = { outageMs: Math.max(aloneMs, factor * outageMs), aloneMs, exclusiveName }
   return { store, seeds: [], inMemory: true, listenMs: undefined }
+}
+
+/** A secret of the swarm names its client, and so does the id. */
+export function idOf(secret: string): string {
+  return secret.slice(0, 32)
 }
 
 /** Nodes do not agree on the session lease, so no promise may depend on equal leases. */

@@ -9,6 +9,9 @@ import type { DiskBehaviour, Path } from '@holdfast/simulator'
 import type { FaultName } from '../base/fault-names.ts'
 import type { Kind, WorkloadOptions } from '../client/behaviours/workload.ts'
 
+/** As `connectionMs`: no connection of a client is cut at random. */
+export const NO_CUTS_MS: Millis = Number.POSITIVE_INFINITY
+
 /**
  * One fault of a world: when it begins, and how long it lasts. The random stream of the fault chooses the nodes
  * that it hits.
@@ -98,10 +101,10 @@ export interface SwarmOptions {
   readonly clientLatencyMs: Millis
   /** As in `ClientSetup`. */
   readonly connectionMs?: Millis
+  /** True when the locks of each client outlive a broken connection. */
+  readonly allOutlive?: true
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis
-  /** True when each client takes backups, if it can continue its sessions. */
-  readonly allBackUp?: true
   readonly pingMs: Millis
   readonly workload: WorkloadOptions
   readonly warmUpMs: Millis
@@ -111,7 +114,7 @@ export interface SwarmOptions {
   /** True when nothing is lost, late or broken, so that an observer outside can tell the order of requests. */
   readonly calm: boolean
   /** What the faults of a script may cost a program. Default: any lock and any call. */
-  readonly mayLose?: 'nothing' | 'locks without a backup'
+  readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
   /** Each client hears at once of the crash of the only node. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
   /** The hand-written script that runs instead of the drawn faults. */

@@ -20,7 +20,9 @@ import type { WorldNode } from '../base/world-node.ts'
 import type { Checker, Hooks } from '../checkers/checker.ts'
 import type { KnownLocks } from '../checkers/known-locks.ts'
 import { Onlooker } from '../onlooker/onlooker.ts'
+import { countMessages, RouteReader, type RouteReaderSetup } from '../onlooker/route-reader.ts'
 import { createCounter, type WorkCounts } from './counts.ts'
+import { createMoveCounter } from './move-counts.ts'
 
 export interface Watch {
   readonly observer: Observer<NodeInput, NodeOutput, NodeMachine>
@@ -29,12 +31,12 @@ export interface Watch {
   /** Takes a request or an unlock that a program in the node's process has made within the call. */
   onShortcut(node: WorldNode, session: number, call: LockCall): void
   /** Reads all tables and sizes. This is too slow to do after each event. */
-  inspect(nodes: readonly WorldNode[]): void
+  inspect(): void
   /** Counts all later epochs as higher than all earlier ones. Call this while no node runs. */
   forgetEpochs(): void
 }
 
-export interface WatchSetup {
+export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'> {
   readonly checkers: (locks: KnownLocks) => readonly Checker[]
   readonly counts: WorkCounts
   readonly now: () => Instant
@@ -49,7 +51,10 @@ export interface WatchSetup {
 export function createWatch(setup: WatchSetup): Watch {
   const { counts, now } = setup
   const onlooker: Onlooker = new Onlooker({ now, tell: (fact) => tell.onWaits(fact) })
-  const tell = createTeller([createCounter(counts), ...setup.checkers(onlooker.locks)])
+  const counters = [createCounter(counts), createMoveCounter(counts)]
+  const tell = createTeller([...counters, ...setup.checkers(onlooker.locks)])
+  const nodes = (): readonly WorldNode[] => setup.nodes().filter((node) => !setup.isLeftOut(node))
+  const routes = new RouteReader({ ...setup, tell, nodes })
   /** For how long each process may still act. */
   const trusts = new Records<Incarnation, Trust>(() => ({ until: 0 }))
   const installed = new Map<Incarnation, Epoch>()
@@ -69,30 +74,13 @@ export function createWatch(setup: WatchSetup): Watch {
   }
   return {
     observer: {
+      ...observeSessions(setup, { tell, onlooker, routes }),
       onStart() {
         counts.starts += 1
       },
-      onInput(node, input) {
-        onlooker.beforeTurn()
-        if (input.kind !== 'session-gone' && input.kind !== 'session-call') return
-        const { session } = input
-        const fact = { at: now(), process: processOf(node), session, call: callOf(input) }
-        onlooker.onCall(fact)
-        tell.onCall(fact)
-      },
-      onOutput(node, output) {
-        onlooker.onOutput(node, output)
-        if (output.kind === 'session') {
-          const { session, event } = output
-          const fact = { at: now(), process: processOf(node), session, event }
-          for (const hearer of [tell, onlooker]) hearer.onEvent(fact)
-          setup.onSession(node, output)
-        } else if (output.kind === 'fence') setup.onFence(node, output)
-        else if (output.kind === 'register-request') setup.onRequest(node, output)
-        else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)
-      },
       onHandled(node, input) {
         onlooker.afterTurn(node, input)
+        routes.onHandled(node)
         // A call of a session cannot change what its node may do.
         if (input.kind === 'session-call' || setup.isLeftOut(node)) return
         noteInstalled(node)
@@ -110,12 +98,51 @@ export function createWatch(setup: WatchSetup): Watch {
     tell: withKeptOrphans(tell, trusts),
     onShortcut: (node, session, call) =>
       tellShortcut([onlooker, tell], { at: now(), process: processOf(node), session, call }),
-    inspect(nodes) {
+    inspect() {
       onlooker.read()
-      inspect(nodes, tell)
+      routes.read()
+      inspect(setup.nodes(), tell)
     },
     forgetEpochs() {
       forgotten = Math.max(0, ...decided)
+    },
+  }
+}
+
+interface Hearers {
+  readonly tell: Hooks
+  readonly onlooker: Onlooker
+  readonly routes: RouteReader
+}
+
+function observeSessions(
+  setup: WatchSetup,
+  { tell, onlooker, routes }: Hearers,
+): Pick<Watch['observer'], 'onInput' | 'onOutput'> {
+  const { counts, now } = setup
+  return {
+    onInput(node, input) {
+      onlooker.beforeTurn()
+      if (input.kind !== 'session-gone' && input.kind !== 'session-call') return
+      const { session } = input
+      const fact = { at: now(), process: processOf(node), session, call: callOf(input) }
+      if (input.kind === 'session-gone') routes.onSessionEnd(node, session)
+      onlooker.onCall(fact)
+      tell.onCall(fact)
+    },
+    onOutput(node, output) {
+      onlooker.onOutput(node, output)
+      routes.onOutput(node, output)
+      if (output.kind === 'session') {
+        const { session, event } = output
+        const fact = { at: now(), process: processOf(node), session, event }
+        for (const hearer of [tell, onlooker]) hearer.onEvent(fact)
+        setup.onSession(node, output)
+      } else if (output.kind === 'send')
+        counts.directedReclaims += countMessages(output.packet, 'reclaim-at')
+      else if (output.kind === 'fence') setup.onFence(node, output)
+      else if (output.kind === 'register-request') setup.onRequest(node, output)
+      else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)
     },
   }
 }
@@ -197,6 +224,10 @@ function createTeller(checkers: readonly Checker[]): Hooks {
     onLoss: hook('onLoss'),
     onKept: hook('onKept'),
     onMoved: hook('onMoved'),
+    onRoute: hook('onRoute'),
+    onBlockedMove: hook('onBlockedMove'),
+    onForgotten: hook('onForgotten'),
+    onSettled: hook('onSettled'),
     onWritten: hook('onWritten'),
     onOrphan: hook('onOrphan'),
     onOrphanConfirmed: hook('onOrphanConfirmed'),

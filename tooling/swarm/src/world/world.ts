@@ -14,7 +14,7 @@ import { type Connection, type ConnectionEvents, createConnection } from '../cli
 import type { Client } from '../client/contract.ts'
 import { createCounts } from './counts.ts'
 import { createNodeProgram } from './node-program.ts'
-import type { ClientOptions, SwarmOptions } from './options.ts'
+import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
 import { pressSwitch } from './power-switch.ts'
 import { SimStore } from './sim-store.ts'
@@ -74,6 +74,8 @@ export class World {
       checkers: (locks) => createCheckers(options, locks),
       counts: this.counts,
       now: () => this.simulation.now,
+      afterTurn: (action) => this.simulation.after(0, action),
+      nodes: () => this.nodes,
       isLeftOut: (node) => this.#isLeftOut(node),
       onSession: (node, { session, event }) =>
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
@@ -135,11 +137,7 @@ export class World {
   /** Creates an extra client at one node, which asks a question for the checks. */
   visit(node: WorldNode, name: string, workload: Workload): Client {
     const pick = (): WorldNode | undefined => (node.state === 'down' ? undefined : node)
-    const client = this.#createClient(
-      { name, clockRate: 1, clockOffsetMs: 0, isVisitor: true },
-      workload,
-      pick,
-    )
+    const client = this.#createClient({ name, clockRate: 1, clockOffsetMs: 0 }, workload, pick)
     this.redial(client)
     return client
   }
@@ -209,7 +207,7 @@ export class World {
   }
 
   inspect(): void {
-    this.#watch.inspect(this.nodes)
+    this.#watch.inspect()
   }
 
   /** Ends the sessions of all working clients, and lets none of them connect again. The adopter of their locks still may. */
@@ -244,10 +242,7 @@ export class World {
   }
 
   #createClient(
-    {
-      isVisitor = false,
-      ...options
-    }: Omit<ClientOptions, 'kind' | 'place'> & { readonly isVisitor?: boolean },
+    options: Omit<ClientOptions, 'kind' | 'place'>,
     behaviour: Workload,
     pick: () => WorldNode | undefined,
   ): Client {
@@ -265,9 +260,9 @@ export class World {
       },
       outliveMs: this.#drawOutliveMs(options.name),
       connectionMs: this.options.connectionMs,
+      keepsLocks: this.#keepsLocks,
       tunnelMs: this.options.tunnelMs,
-      // A second session stays for a minute, and would look like a leak when a visitor is still there at the end.
-      backups: !this.options.calm && !isVisitor && this.#drawBackups(options.name),
+      latencyMs: this.options.clientLatencyMs,
       isClosing: () => this.#closing,
       now,
       at,
@@ -280,17 +275,18 @@ export class World {
     })
   }
 
+  /** A cut would be a second fault, which may use up the time for a move. */
+  get #keepsLocks(): boolean {
+    const { mayLose, connectionMs } = this.options
+    return connectionMs === NO_CUTS_MS && (mayLose === 'nothing' || mayLose === 'no lock')
+  }
+
   /** Uses its own random stream, so that the rest of a world does not depend on it. */
   #drawOutliveMs(client: string): Millis | undefined {
-    const { opened, terms } = this.options.workload
-    if (opened !== undefined || (terms.persistent > 0 && !this.options.allBackUp)) return undefined
+    if (this.options.allOutlive) return 10_000
     // The connections of such a client are cut at random, and in a calm world nothing fails.
     const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])
-  }
-
-  #drawBackups(client: string): boolean {
-    return this.options.allBackUp ?? this.simulation.random(`backups of ${client}`).chance(1, 2)
   }
 
   /** A paused node still accepts connections; a dead node does not. */

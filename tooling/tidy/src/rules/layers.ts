@@ -15,6 +15,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['directory', 'remastering'],
     ['lone'],
     ['deadlock', 'queries', 'spaces', 'takeover', 'continuation'],
+    ['reclaim'],
     ['inspect'],
     ['engine', 'script'],
   ],

@@ -56,7 +56,7 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
     try {
       const lock = await acquire(cluster, request, endsAt)
       assertInTime(request, performance.now() - startedAt)
-      // With its backup the command survives the death of the node from its first moment on.
+      // A node that is alone must have the session on its disk, or its crash would end the command.
       const hasBackup = await lock.backUp()
       request.signal.throwIfAborted()
       return { cluster, lock, hasBackup }

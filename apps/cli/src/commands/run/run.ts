@@ -108,7 +108,7 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
 
 function tellGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
   const shown = token === undefined ? '' : ` with token ${token}`
-  const backup = hasBackup ? '; it has a backup' : ''
+  const backup = hasBackup ? '; it survives a crash of its node' : ''
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 

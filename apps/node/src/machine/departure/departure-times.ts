@@ -31,6 +31,7 @@ export class DepartureTimes {
   readonly #givenDrainMs: Millis | undefined
   #drainMs: Millis = 0
   readonly #supportMs: () => Millis
+  readonly #graceMs: () => Millis
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
@@ -44,7 +45,8 @@ export class DepartureTimes {
   handedOverIn: Epoch | undefined
 
   /** `supportMs` is also the longest time for which the program of a closed session may trust its locks. */
-  constructor(drainMs: Millis | undefined, supportMs: () => Millis) {
+  constructor(drainMs: Millis | undefined, supportMs: () => Millis, graceMs: () => Millis) {
+    this.#graceMs = graceMs
     this.#givenDrainMs = drainMs
     this.#supportMs = supportMs
   }
@@ -71,6 +73,11 @@ export class DepartureTimes {
   leavesIn(now: Instant): Millis | undefined {
     if (this.#startedAt === undefined) return undefined
     return Math.max(0, this.#startedAt + this.#drainMs - now)
+  }
+
+  /** True after the first third of the time to drain. */
+  isLate(now: Instant): boolean {
+    return this.#prolongedMs > 0 || (this.leavesIn(now) ?? this.#drainMs) <= (2 / 3) * this.#drainMs
   }
 
   /**
@@ -127,6 +134,6 @@ export class DepartureTimes {
 
   /** The length of both parts of the wait. */
   get #stayMsMax(): Millis {
-    return this.#drainMs + Math.max(this.#drainMs, this.#supportMs())
+    return this.#drainMs + Math.max(this.#drainMs, this.#supportMs() + this.#graceMs())
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The orderly stop of a node. `departure-times.ts` says how long each step may take.
  *
- * 1. The node sends `leaving` to its sessions, and hands its trees over to other nodes.
+ * 1. The node hands its trees over to other nodes, and sends `leaving` to its sessions.
  * 2. At the end of the time to drain, the node ends the remaining sessions. A node that is alone saves them (`../restart/`).
  * 3. The node waits until only orphans are left, and their masters know of them. This wait has a time limit.
  * 4. The node gives the membership the input `handed-over`, and the membership says goodbye.
@@ -36,7 +36,11 @@ export class Departure {
 
   constructor(node: DepartureContext, drainMs: Millis | undefined) {
     this.#node = node
-    this.times = new DepartureTimes(drainMs, () => node.membership.timing.promiseMs)
+    this.times = new DepartureTimes(
+      drainMs,
+      () => node.membership.timing.promiseMs,
+      () => node.membership.timing.graceMs ?? 0,
+    )
   }
 
   /** True when the node leaves, and means to save its sessions for its next start. */
@@ -49,7 +53,7 @@ export class Departure {
     const { membership, locks, desk, operators, saving } = this.#node
     saving.onLeave(input, now)
     if (this.times.start(locks.engine.lockCount, now)) {
-      desk.leave(this.times.leavesIn(now) ?? 0)
+      desk.leave(now)
       operators.namePrograms(now)
     }
     membership.handle(input, now)
@@ -60,6 +64,17 @@ export class Departure {
     if (call.kind !== 'ping' || call.call !== STAND_IN_CALL || !this.times.underWay) return
     const { held, waiting } = this.#node.locks.engine.countsOf(session)
     if (held + waiting > 0) this.times.awaitProgram(now)
+  }
+
+  /** True when sessions should move. Before the trees have new masters, a replay would keep these trees closed. */
+  mayMove(now: Instant): boolean {
+    const { self, membership } = this.#node
+    return (
+      !this.times.underWay ||
+      this.times.isHandedOver ||
+      this.times.isLate(now) ||
+      isAlone(membership.view, self)
+    )
   }
 
   /** The longest promise that the node may make to a session now, in ms. */

@@ -35,10 +35,12 @@ export function portionsOf(locks: readonly LockReport[]): readonly Portion[] {
   return portions
 }
 
-export function withPrograms(lock: LockReport, programs: ReadonlyMap<string, Program>): LockReport {
+export function withPrograms(
+  lock: LockReport,
+  programs: ReadonlyMap<string, Pick<LockName, 'program' | 'sessionId'>>,
+): LockReport {
   const named = <Lock extends LockName | LockReport>(one: Lock): Lock => {
-    const program = programs.get(`${one.node}/${one.session}`)
-    return program === undefined ? one : { ...one, program }
+    return { ...one, ...programs.get(`${one.node}/${one.session}`) }
   }
   const { blockedBy, blocks } = lock
   return defined<LockReport>({

@@ -7,13 +7,15 @@
  *   sessions                each member in turn, page by page
  *   revoke n1/3             the node of that session, which also writes it into its log
  */
+
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import { writeResource } from '@holdfast/lock-engine/script'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives'
+import type { LockName } from '@holdfast/session'
 import {
   type NodeStatus,
-  type Program,
   refusalOf,
   type SessionEvent,
   type SessionReport,
@@ -28,6 +30,7 @@ import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
 import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
 import { addCounts, countsOf } from './member-counts.ts'
+import type { SessionProgram } from './questions.ts'
 import {
   type Answer,
   type Question,
@@ -37,6 +40,7 @@ import {
   type SessionFacts,
 } from './questions.ts'
 import { Releases } from './releases.ts'
+import { NO_SUCH_SESSION, revokeAtMembers } from './revoke-target.ts'
 
 type AnsweredQuestion = Exclude<Question, { readonly kind: 'leaving' | 'release' }>
 type Revoke = Extract<SessionOrder, { readonly kind: 'revoke' }>
@@ -141,7 +145,7 @@ export class OperatorDesk {
       this.#tell(session, {
         kind: 'report',
         call,
-        sessions: sessions.map((facts) => reportOf(member.node, facts)),
+        sessions: sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session))),
         ...(nextCursor === undefined ? {} : { next: nextCursor }),
         ...(answer === undefined || isAlone ? { partial: true } : {}),
       })
@@ -151,7 +155,7 @@ export class OperatorDesk {
   /** Sends a session a report of locks, when the nodes have named the programs. */
   locks(session: SessionNumber, report: Report, now: Instant): void {
     const { locks = [] } = report
-    const programs = new Map<string, Program>()
+    const programs = new Map<string, Pick<LockName, 'program' | 'sessionId'>>()
     const portions = portionsOf(locks)
     let waitsFor = portions.length
     const end = (): void => {
@@ -162,7 +166,11 @@ export class OperatorDesk {
     for (const { node, sessions } of portions) {
       this.#ask(node, { kind: 'programs', sessions }, now, (answer) => {
         for (const one of answer?.programs ?? []) {
-          programs.set(`${node}/${one.session}`, knownFieldsOf(one.program))
+          const sessionId = this.#knowsIds(session) ? one.id : undefined
+          programs.set(`${node}/${one.session}`, {
+            program: knownFieldsOf(one.program),
+            ...(sessionId && { sessionId }),
+          })
         }
         waitsFor -= 1
         if (waitsFor === 0) end()
@@ -171,27 +179,16 @@ export class OperatorDesk {
   }
 
   #revoke(session: SessionNumber, { call, target, why }: Revoke, now: Instant): void {
-    const [, node = '', number, lock] = /^(.+)\/(\d{1,15})(?:#(\d{1,15}))?$/s.exec(target) ?? []
-    const refuse = (reason: string): void => this.#tell(session, refusalOf({ call }, reason))
-    if (number === undefined) {
-      refuse(`${target} is no session and no lock as the tables name them: n1/3 or n1/3#5`)
-      return
-    }
-    if (!this.#members().some((member) => member.node === node)) {
-      refuse(`${node} is no member of the cluster, or this node cannot act now`)
-      return
-    }
-    const question = {
-      kind: 'revoke',
-      session: Number(number),
-      ...(lock === undefined ? {} : { lock: Number(lock) }),
-      detail: `by ${this.#nameOf(session)}${why === undefined ? '' : `: ${why}`}`,
-    } as const
-    this.#ask(node, question, now, (answer) => {
-      if (answer === undefined)
-        refuse(`${node} did not answer: see whether it happened, and try again`)
-      else if (answer.fault !== undefined) refuse(`${target}: ${answer.fault}`)
-      else this.#tell(session, { kind: 'revoked', call })
+    const detail = `by ${this.#nameOf(session)}${why === undefined ? '' : `: ${why}`}`
+    revokeAtMembers(target, {
+      detail,
+      members: this.#members().map(({ node }) => node),
+      ask: (node, question, onAnswer) => this.#ask(node, question, now, onAnswer),
+      onEnd: (fault) =>
+        this.#tell(
+          session,
+          fault === undefined ? { kind: 'revoked', call } : refusalOf({ call }, fault),
+        ),
     })
   }
 
@@ -211,6 +208,10 @@ export class OperatorDesk {
     if (node === this.#context.self) onAnswer(this.#answer(question, now))
     else if (to === undefined) onAnswer(undefined)
     else this.questions.ask(to, question, onAnswer, now)
+  }
+
+  #knowsIds(session: SessionNumber): boolean {
+    return this.#context.desk.get(session)?.version === 2
   }
 
   #tell(session: SessionNumber, event: SessionEvent): void {
@@ -255,7 +256,9 @@ export class OperatorDesk {
         return {
           programs: question.sessions.flatMap((session) => {
             const program = desk.programOf(session)
-            return program === undefined ? [] : [{ session, program }]
+            return program === undefined
+              ? []
+              : [defined<SessionProgram>({ session, program, id: desk.idOf(session) })]
           }),
         }
       case 'sessions':
@@ -269,10 +272,17 @@ export class OperatorDesk {
 
   #page(after: SessionNumber, now: Instant): readonly SessionFacts[] {
     const page: SessionFacts[] = []
-    for (const { session, program, openedAt, heardAt } of this.#context.desk.openSessions()) {
-      if (session <= after) continue
+    for (const open of this.#context.desk.openSessions()) {
+      const { id, session, program, openedAt, heardAt } = open
+      if (session <= after || !this.#context.desk.isListed(open)) continue
       const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - heardAt) }
-      page.push({ session, program, ...times, ...this.#context.engine.countsOf(session) })
+      page.push({
+        ...(id && { id }),
+        session,
+        program,
+        ...times,
+        ...this.#context.engine.countsOf(session),
+      })
       if (page.length === SESSIONS_PER_MESSAGE) break
     }
     return page
@@ -280,9 +290,10 @@ export class OperatorDesk {
 
   #revokeHere(revocation: Revocation, now: Instant): Answer {
     const { desk, engine, outbox, self } = this.#context
-    const { session, lock, detail } = revocation
+    const { id = '', session = desk.findById(id), lock, detail } = revocation
+    if (session === undefined) return { fault: NO_SUCH_SESSION }
     const program = this.#nameOf(session)
-    const fault = desk.revocations.begin(revocation, now)
+    const fault = desk.revocations.begin({ ...revocation, session }, now)
     if (fault !== undefined) return { fault }
     const target = `${self}/${session}${lock === undefined ? '' : `#${lock}`}`
     const named = lock === undefined ? undefined : engine.resourceOf(session, lock)
@@ -303,8 +314,8 @@ function parseCursor(after = '0-0'): Cursor | undefined {
   return member === undefined ? undefined : { member: Number(member), session: Number(session) }
 }
 
-function reportOf(node: NodeName, facts: SessionFacts): SessionReport {
-  const { session, program, forMs, silentMs, held, waiting } = facts
+function reportOf(node: NodeName, facts: SessionFacts, withId: boolean): SessionReport {
+  const { id, session, program, forMs, silentMs, held, waiting } = facts
   const known = { program: knownFieldsOf(program), forMs, silentMs, held, waiting }
-  return { node, session: String(session), ...known }
+  return { ...(withId && id && { id }), node, session: String(session), ...known }
 }

@@ -50,7 +50,9 @@ export type Question =
   /** Revokes a session, or one of its locks. */
   | {
       readonly kind: 'revoke'
-      readonly session: SessionNumber
+      readonly session?: SessionNumber
+      /** Instead of `session`: the beginning of its id. */
+      readonly id?: string
       readonly lock?: number
       /** The operator who wants it, and the reason. */
       readonly detail: string
@@ -67,6 +69,7 @@ export interface Answer {
 export interface SessionProgram {
   readonly session: SessionNumber
   readonly program: Program
+  readonly id?: string
 }
 
 /** The facts about a session that its own node knows. */
@@ -160,7 +163,7 @@ export const isProgram: Check<Program> = hasShape<Program>(
 )
 
 const sessionProgram = { session: number, program: isProgram }
-const isSessionProgram = hasShape<SessionProgram>(sessionProgram, {})
+const isSessionProgram = hasShape<SessionProgram>(sessionProgram, { id: isText(64) })
 
 const isQuestion = isOpenUnion<Question>({
   programs: [{ sessions: isListOf(number, SESSIONS_PER_MESSAGE) }, {}],
@@ -168,12 +171,12 @@ const isQuestion = isOpenUnion<Question>({
   counts: [{}, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
   release: [{ release: isText(64), joined: number }, { access: isText(64) }],
-  revoke: [{ session: number, detail: isWords }, { lock: number }],
+  revoke: [{ detail: isWords }, { session: number, id: isText(64), lock: number }],
 })
 
 const isSessionFacts = hasShape<SessionFacts>(
   { ...sessionProgram, forMs: number, silentMs: number, held: number, waiting: number },
-  {},
+  { id: isText(64) },
 )
 
 const isAnswer = hasShape<Answer>(

@@ -1,49 +1,44 @@
 /**
- * Lets the locks of programs survive the orderly restart of a node that is alone. No other node could take them over.
- * A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
- * `SavedRecord` writes the record. `keptMs` is how long the next start keeps the saved locks.
+ * Lets locks survive the restart of a node that is alone. Their clients reclaim them, so the disk needs only a list of
+ * sessions. A *start* is one run of the node, and the *record* is the value that the node keeps in its data folder.
  *
- *     `saving.ts`     the wait for sessions to finish ends ──► the node freezes its lock tables, and saves the locks
- *                     the record is on the disk ──► `closed` with `keptMs`: the programs trust their locks for so long
- *     `restoring.ts`  the next start has recovered ──► it grants the saved locks again, to sessions that have ended
- *                     the programs continue these sessions, or `keptMs` ends ──► the node deletes the locks from the record
- *
- * `saving-ahead.ts` writes the locks of some programs while the node runs. The next start then restores them after a crash, too.
+ *     `session-list.ts`  `lock.backUp()` ──► the session is on the list ──► its promises last `keptMs`
+ *     `saving.ts`        an orderly stop ──► all sessions with locks, the orphans and the value blocks ──► `closed` with `keptMs`
+ *     `restoring.ts`     the next start grants nothing until each listed session is serving, or `keptMs` has ended
  *
  * Invariants:
- * - K1: The node promises `keptMs` only when the record on the disk has each lock that the session has heard of.
+ * - K1: The node promises `keptMs` only to a session that is on its disk, and keeps it there until that promise has ended.
  * - K2: The next start counts `keptMs` from its own beginning. A program counts from an earlier ping, so its trust ends first.
- * - K3: The next start takes no call before it has restored all locks, or `keptMs` has ended.
- * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has saved locks.
- *   So no other node can get the right to grant locks meanwhile.
- * - K5: Another start may have granted locks since the save. That is so when a later start has written the record, or the
- *   record is older than `keptMs`. The saved locks are *stale* then, and come back with new tokens and values that are not valid.
- * - K6: An orphan that was purged or adopted does not come back. So the start that has saved refuses all further calls on
- *   locks. And no start restores orphans from a record that a later start has written.
- * - K7: A start may stop while programs still trust the locks that it has restored. It then leaves the record as it is, or
- *   saves all these locks again for at least as long.
- *
- * Limits of a stop in order:
- * - Programs with few locks are saved first, and orphans last. A program gets all its locks saved, or only the persistent ones.
- * - The record must be on the disk within 3 s after the time to drain. So a slow disk can cost the locks.
- * - A session lease below 10 s leaves less time for the restart. So does a large record, which takes seconds to restore.
- * - Orphans are lost when the next start ends before it has logged `locks-restored`.
- * - No other node can join while the next start keeps saved locks.
- *
- * Limits of saving ahead of a crash:
- * - Waiting requests, orphans and locks that came after the last renewal are lost. The node lists the others with new tokens.
- * - While the disk fails, the node logs `store-failed` and goes on granting, and `lock.backUp()` gives false.
- * - The node refuses all programs for up to 10 s when a saved program outgrows the limit or takes a persistent lock.
- *   It also does so after `end-session` for a saved program that does not answer. A stop in that time costs the others their locks.
- * - The node saves nothing for 10 s after it has heard another node, or until all programs are back after a restart.
+ * - K3: The next start takes no reclaim before it has restored the orphans and the value blocks.
+ * - K4: The node saves only as the only member and voter. It exchanges no packets while its record has a list. So no other
+ *   node can get the right to grant locks meanwhile.
+ * - K5: Another start may have granted locks since a save that is older than `keptMs`. Its values are not valid then.
+ * - K6: An orphan that was purged or adopted does not come back. So the start that has saved takes no further call on locks,
+ *   and only the record of an orderly stop has orphans.
  *
  * The next start must find this record, or its mark (`host/saved-mark.ts`). A new container may have lost both. So a node with an
  * empty folder also waits when the folders for marks are younger than 10 s. That needs a file system with times of creation.
  * A node that listens for other machines has no mark, and cannot notice an older copy of its folder.
  */
-import { isSavedSession, type SavedSession, savedLocksMax } from '@holdfast/lock-engine'
+import {
+  isSavedSession,
+  isSavedValue,
+  type SavedSession,
+  type SavedValue,
+  savedLocksMax,
+} from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
-import { type Check, hasShape, isFlag, isListOf, isUint, type Millis } from '@holdfast/primitives'
+import {
+  type Check,
+  defined,
+  hasShape,
+  type Instant,
+  isFlag,
+  isListOf,
+  isText,
+  isUint,
+  type Millis,
+} from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
 import { isProgram } from '../operators/questions.ts'
 import type { Outbox } from '../outbox.ts'
@@ -55,11 +50,18 @@ export interface SavedProgram extends SavedSession {
 
 /** The field `saved` of the node's record. */
 export interface Saved {
+  /** Absent in format 1, which has the held locks themselves in `sessions`. */
+  readonly format?: 2
   readonly keptMs: Millis
+  /** Empty in format 2, so that an older release waits for `keptMs`. */
   readonly sessions: readonly SavedProgram[]
+  /** The ids of the sessions that the next start waits for. Absent: it waits for the whole `keptMs`. */
+  readonly ids?: readonly string[]
+  readonly orphans?: readonly SavedProgram[]
+  readonly values?: readonly SavedValue[]
   /** The time of day of the save, in ms since 1970. */
   readonly at?: number
-  /** True in the records of later starts, and while the locks can still change. */
+  /** In format 1: the locks may have changed since the save. */
   readonly isStale?: boolean
 }
 
@@ -68,7 +70,14 @@ const isSavedProgram: Check<SavedProgram> = (value) => isSavedSession(value) && 
 
 const isSaved = hasShape<Saved>(
   { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedProgram, savedLocksMax) },
-  { at: isUint(), isStale: isFlag },
+  {
+    format: (value) => value === 2,
+    ids: isListOf(isText(64), savedLocksMax),
+    orphans: isListOf(isSavedProgram, savedLocksMax),
+    values: isListOf(isSavedValue, savedLocksMax),
+    at: isUint(),
+    isStale: isFlag,
+  },
 )
 
 /** Stands for a promise that this start cannot read. All calls wait for as long as any promise lasts. */
@@ -77,14 +86,16 @@ export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 /** The membership numbers its writes from 1. */
 export const WRITE_TO_SAVE = 0
 const WRITE_TO_FORGET = -1
-export const WRITE_AHEAD = -2
+export const WRITE_THE_LIST = -2
 
 /** The record of a node: that of the membership, and the saved locks. */
 export class SavedRecord {
   readonly #outbox: Outbox
   #membership: unknown
-  /** The node adds these locks to each record that it writes. */
+  /** The node adds this to each record that it writes. */
   #saved: Saved | undefined
+  /** An instant of this start's clock plus this offset is the time of day. */
+  #dayOffset: number | undefined
 
   constructor(record: unknown, outbox: Outbox) {
     this.#outbox = outbox
@@ -108,13 +119,22 @@ export class SavedRecord {
     return this.#saved !== undefined
   }
 
-  /** Keeps the locks of an earlier start in each record that this start writes. */
-  carryOn(saved: Saved): void {
-    this.#saved = { ...saved, isStale: true }
+  noteTime(timeOfDay: number | undefined, now: Instant): void {
+    if (timeOfDay !== undefined) this.#dayOffset = timeOfDay - now
   }
 
-  save(saved: Saved, write: number): void {
-    this.#saved = saved
+  /** Keeps the list of an earlier start in each record that this start writes (K6). */
+  carryOn({ keptMs, ids, at }: Saved): void {
+    this.#saved = defined<Saved>({ format: 2, keptMs, sessions: [], ids, at })
+  }
+
+  save(
+    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'values'>,
+    write: number,
+    now: Instant,
+  ): void {
+    const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
+    this.#saved = defined<Saved>({ format: 2, sessions: [], ...saved, at })
     this.store(write)
   }
 
@@ -133,9 +153,9 @@ export class SavedRecord {
     this.#outbox.put({ kind: 'store', write, record, ...mark })
   }
 
-  observe(kind: 'locks-saved' | 'locks-restored'): void {
-    const { sessions, keptMs } = this.#saved ?? UNKNOWN
-    const locks = sessions.reduce((sum, session) => sum + session.locks.length, 0)
-    this.#outbox.observe({ kind, programs: sessions.length, locks, keptMs })
+  /** `locks`: how many locks survive, as far as this start knows them. */
+  observe(kind: 'locks-saved' | 'locks-restored', locks: number): void {
+    const { ids = [], keptMs } = this.#saved ?? UNKNOWN
+    this.#outbox.observe({ kind, programs: ids.length, locks, keptMs })
   }
 }

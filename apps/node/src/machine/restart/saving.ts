@@ -1,59 +1,67 @@
-/** The start that stops saves the locks of its programs. `saved-record.ts` has the whole picture. */
-import type { Instant, Millis } from '@holdfast/primitives'
+/** The start that stops in order lists its sessions, and saves orphans and value blocks. `saved-record.ts` has the whole picture. */
+import { defined, type Instant, type Millis } from '@holdfast/primitives'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
-import type { LockWriter } from './lock-writer.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
-import { WRITE_TO_SAVE } from './saved-record.ts'
-import type { SavingAhead } from './saving-ahead.ts'
+import { type SavedProgram, WRITE_TO_SAVE } from './saved-record.ts'
+import type { SessionList } from './session-list.ts'
 
 export class Saving {
   readonly #node: RestartParts
   readonly #restoring: Restoring
-  readonly #ahead: SavingAhead
-  readonly #writer: LockWriter
-  /** How long the next start keeps the locks. 0 when this start saves none. */
+  readonly #list: SessionList
+  /** How long the next start waits for the sessions. 0 when this start saves nothing. */
   #keptMs: Millis
   #sessions: readonly SessionNumber[] = []
-  /** `writing`: the lock layer must stand still (K1). `over`: the engine frees the locks, so no session may be trusted. */
+  #locks = 0
+  /** `writing`: the lock layer must stand still (K6). `over`: the engine frees the locks, so no session may be trusted. */
   phase: 'before' | 'writing' | 'over' = 'before'
 
-  constructor(node: RestartParts, restoring: Restoring, ahead: SavingAhead, writer: LockWriter) {
+  constructor(node: RestartParts, restoring: Restoring, list: SessionList) {
     this.#node = node
     this.#restoring = restoring
-    this.#ahead = ahead
-    this.#writer = writer
+    this.#list = list
     this.#keptMs = node.keptMs
   }
 
-  /** False while the engine lacks locks of the last start (K7). */
   get isPossible(): boolean {
-    return this.#keptMs > 0 && !this.#restoring.holdsCalls
+    return this.#keptMs > 0
   }
 
   onLeave({ permanent, timeOfDay }: Extract<NodeInput, { kind: 'leave' }>, now: Instant): void {
     if (permanent === true && this.phase === 'before') this.#keptMs = 0
-    this.#writer.noteTime(timeOfDay, now)
+    this.#node.record.noteTime(timeOfDay, now)
   }
 
-  /** Begins to write the locks to the disk. Ends the sessions at once when there is nothing to save. */
+  /** Begins the write. Ends the sessions at once when there is nothing to save. Call this only in a recovered view. */
   begin(now: Instant): void {
-    const { engine, desk } = this.#node
-    const { awaited, keptUntil = now } = this.#restoring
-    const connected = [...desk.openSessions()].filter(({ isEmbedded }) => !isEmbedded)
-    const promised = [...awaited, ...this.#ahead.promised]
-    const all = new Set([...promised, ...connected.map(({ session }) => session)])
-    const saved = engine.save(all, { withOrphans: true })
-    const isWhole = (session: SessionNumber): boolean => saved.get(session)?.ticket !== undefined
-    if (saved.size === 0 || !promised.every(isWhole)) {
-      desk.closeAlone([], 0, now) // K7
+    const { engine, desk, routes, record } = this.#node
+    const listed = [...routes.table.all()].filter(({ session, phase, isGivenUp }) => {
+      const { held, waiting } = engine.countsOf(session)
+      return !isGivenUp && (phase !== 'serving' || held + waiting > 0)
+    })
+    const sessions = listed.map(({ session }) => session)
+    const saved = [...engine.save(sessions, { withOrphans: true })]
+    const orphans = saved.map(([session, { locks }]) =>
+      defined<SavedProgram>({ locks, program: desk.programOf(session) }),
+    )
+    if (listed.length + orphans.length === 0) {
+      this.#list.clear()
+      desk.closeAlone([], 0, now)
       return
     }
-    this.#sessions = [...saved.keys()].filter(isWhole)
+    this.#sessions = sessions
+    this.#locks = [
+      ...sessions.map((one) => engine.countsOf(one).held),
+      ...orphans.map(({ locks }) => locks.length),
+    ].reduce((a, b) => a + b)
     this.phase = 'writing'
-    this.#restoring.end()
-    this.#ahead.end()
-    const keptMs = Math.max(this.#keptMs, Math.ceil(keptUntil - now)) // K7
-    this.#writer.write(WRITE_TO_SAVE, saved, { keptMs }, now)
+    this.#list.freeze()
+    const ids = [...new Set([...listed.map(({ id }) => id), ...this.#restoring.awaited])]
+    record.save(
+      { keptMs: this.#keptMs, ids, orphans, values: engine.saveValues(sessions) },
+      WRITE_TO_SAVE,
+      now,
+    )
   }
 
   /** The disk has answered. Ends the sessions, with a promise for those that the record has. */
@@ -61,13 +69,7 @@ export class Saving {
     if (this.phase !== 'writing') return
     this.phase = 'over'
     const { desk, record } = this.#node
-    if (!isStored) {
-      desk.closeAlone([], 0, now)
-      return
-    }
-    record.observe('locks-saved')
-    // The next start waits for these programs, so this one need not.
-    for (const session of this.#restoring.awaited) desk.keep(session, now)
-    desk.closeAlone(this.#sessions, this.#keptMs, now)
+    if (isStored) record.observe('locks-saved', this.#locks)
+    desk.closeAlone(isStored ? this.#sessions : [], this.#keptMs, now)
   }
 }

@@ -63,10 +63,10 @@ export class Endings {
     this.#nextAt = Math.min(this.#nextAt, trustedUntil)
   }
 
-  /** Keeps the locks for longer, unless they are due already. */
-  keep(session: SessionNumber, until: Instant): void {
-    const ending = this.#trusted.get(session)
-    if (ending !== undefined) ending.until = Math.max(ending.until, until)
+  /** The caller frees the locks of this session by itself. */
+  forget(session: SessionNumber): void {
+    this.#trusted.delete(session)
+    this.#due = this.#due.filter((one) => one !== session)
   }
 
   shorten(sessions: readonly SessionNumber[], byMs: Millis): void {

@@ -3,12 +3,14 @@
  * locks when the program answers `give-up`. The node frees the locks of a whole session when the program answers
  * `close`, or when its trust has expired. An orphan has no program to notify, so the node frees it without asking.
  */
+
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
 import { REVOKED_MAX, type SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 import type { Question } from '../operators/questions.ts'
 import type { Outbox } from '../outbox.ts'
+import type { Routes } from '../routes/routes.ts'
 
 export type Revocation = Extract<Question, { readonly kind: 'revoke' }>
 export type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
@@ -20,6 +22,7 @@ const NOT_CONNECTED =
 /** The parts of the session desk that a revocation uses. */
 export interface RevocationsContext {
   readonly engine: LockEngine
+  readonly routes: Routes
   readonly outbox: Outbox
   /** True while the disk writes the locks for the next start. */
   isSaving(): boolean
@@ -38,11 +41,22 @@ export class Revocations {
   }
 
   /** Notifies the program. Returns the reason in words when the revocation is impossible. */
-  begin({ session, lock, detail }: Revocation, now: Instant): string | undefined {
+  begin(
+    { session, lock, detail }: Revocation & { readonly session: SessionNumber },
+    now: Instant,
+  ): string | undefined {
     const { engine, outbox, isOpen, isSaving } = this.#desk
     if (isSaving()) return 'its node stops: try again after the next start'
     if (lock !== undefined && engine.isOrphan(session, lock)) {
       this.#desk.enqueue({ kind: 'orphan-revoked', session, lock })
+      return undefined
+    }
+    if (
+      !isOpen(session) &&
+      lock === undefined &&
+      this.#desk.routes.table.get(session) !== undefined
+    ) {
+      this.#takeSession(session, detail, now)
       return undefined
     }
     if (!isOpen(session))
@@ -51,6 +65,8 @@ export class Revocations {
       this.#takeSession(session, detail, now)
       return undefined
     }
+    if ((this.#desk.routes.table.get(session)?.phase ?? 'serving') !== 'serving')
+      return 'the session is moving: try again'
     const locks = engine.subtreeOf(session, lock)
     if (locks.length === 0) return 'the session has no such lock any more'
     if (locks.length > REVOKED_MAX)

@@ -9,7 +9,6 @@
 
 import { type Instant, type Millis, Queue, type Queued } from '@holdfast/primitives'
 import type { Program } from '@holdfast/session'
-import { offerIn, type SessionCall } from '@holdfast/session'
 import type { SessionNumber } from '../inputs.ts'
 
 export interface OpenSession {
@@ -20,17 +19,24 @@ export interface OpenSession {
   readonly isEmbedded: boolean
   /** When the node got the last call of the session. */
   readonly heardAt: Instant
-  /** How long the locks may outlive the connection. */
-  readonly outliveMs: Millis
+  /** How long the locks may outlive the connection. 0: the program ends with its connection. */
+  outliveMs: Millis
+  /** The session keeps it for life. Absent for a client of version 1. */
+  id: string | undefined
+  /** True for a connection that only waits for an `attach`. */
+  isSpare: boolean
+  /** True once the engine has got a call. */
+  hasCalled: boolean
+  /** True for a client of version 1 that would try to continue its session elsewhere. */
+  hasHeirs: boolean
+  /** True for the second session of such a client. */
+  hasBackups?: boolean
   /** The version of the client. Version 1 checks events strictly, so it must get no new field, kind or word. */
   version: 1 | 2
 }
 
-type Ticket = Extract<SessionCall, { readonly kind: 'ticket' }>
-
 interface Entry extends OpenSession, Queued<Entry> {
   heardAt: Instant
-  outliveMs: Millis
 }
 
 /** The first sweep of `#ended` comes at this size. */
@@ -64,6 +70,10 @@ export class Sessions {
       heardAt: now,
       outliveMs: 0,
       version: 1,
+      id: undefined,
+      isSpare: false,
+      hasCalled: false,
+      hasHeirs: false,
       ...links,
     }
     this.#sessions.set(session, entry)
@@ -88,28 +98,15 @@ export class Sessions {
     return [...this.#sessions.keys()]
   }
 
-  /** Begins the lease of the session anew. Returns false when the session is not open. */
-  heard(session: SessionNumber, now: Instant): boolean {
+  /** Begins the lease of the session anew. Returns nothing when the session is not open. */
+  heard(session: SessionNumber, now: Instant): OpenSession | undefined {
     const known = this.#sessions.get(session)
-    if (known === undefined) return false
+    if (known === undefined) return undefined
     known.heardAt = now
-    if (known.behind === undefined) return true
+    if (known.behind === undefined) return known
     this.#byAge.remove(known)
     this.#byAge.addLast(known)
-    return true
-  }
-
-  /** Notes the version of the client, and how long its locks stay after its connection has broken. */
-  onTicket(session: SessionNumber, { outliveMs, ticket }: Ticket): void {
-    const known = this.#sessions.get(session)
-    if (known === undefined) return
-    known.outliveMs = outliveMs
-    if (offerIn(ticket) !== undefined) known.version = 2
-  }
-
-  /** How long the locks outlive the connection. 0: the program ends with its connection. */
-  outlivesFor(session: SessionNumber): Millis {
-    return this.#sessions.get(session)?.outliveMs ?? 0
+    return known
   }
 
   end(session: SessionNumber): boolean {

@@ -1,11 +1,14 @@
 /**
- * The thread of the connections of a program that may block its event loop.
+ * The thread of the connections of a program that may block its event loop. The lasting session runs here, so it
+ * moves to another node also while the program blocks.
  *
  *     program's thread ── calls ──►  this thread  ── frames ──► node
  *                      ◄─ events ──  and the      ◄─ frames ──
  *                      ◄─ news ────  stand-in
  */
+
 import { type MessagePort, workerData } from 'node:worker_threads'
+import { defined } from '@holdfast/primitives'
 import {
   isForStandIn,
   type SessionCall,
@@ -15,16 +18,23 @@ import {
   StandIn,
   type StandInNews,
 } from '@holdfast/session'
-import { clearTimeout, queueMicrotask, setTimeout, sharedNow } from '@holdfast/transport/timers'
+import {
+  clearTimeout,
+  queueMicrotask,
+  setTimeout,
+  sharedNow,
+  timeOfDay,
+} from '@holdfast/transport/timers'
 import { ConnectError } from '../../base/errors.ts'
-import { dialOnce } from '../dial.ts'
+import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
+import { LastingPort, type LastingPortOptions } from '../lasting-port.ts'
 import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
 const PATIENT_PAUSES = 1.25
 
-/** The stand-ins of sessions that only have backups, each with the ticket of the session that has the locks. */
-const backupStandIns = new Map<StandIn, string>()
+/** A loss of so many ms against the time of day counts as a suspend. */
+const JUMP_MS = 50
 
 /**
  * How far the program's clock is ahead of this thread's, at least. Bun and Deno begin the clock anew in each thread. A
@@ -32,34 +42,78 @@ const backupStandIns = new Map<StandIn, string>()
  */
 let leadMs = 0
 
-/** An operator has ended the session with that ticket. Its backups must not keep the locks of a program that hangs. */
-function dropBackups(ticket: string | undefined): void {
-  for (const [standIn, backed] of backupStandIns) if (backed === ticket) standIn.giveUp()
+function createClock(): LastingPortOptions['clock'] {
+  let [offset, jumps] = [timeOfDay() - sharedNow(), 0]
+  return {
+    now: sharedNow,
+    jumps() {
+      const before = offset
+      offset = timeOfDay() - sharedNow()
+      if (offset > before + JUMP_MS) jumps += 1
+      return jumps
+    },
+  }
+}
+
+/** The thread waits so long for the program's token. A blocked program gives none, and its last one must do. */
+const TOKEN_MS = 100
+
+function createTokenSource({ port, dialing }: DialOrder): () => Promise<string> {
+  let last = dialing.token ?? ''
+  let onAnswer: (() => void) | undefined
+  port.on('message', (message: ToThread) => {
+    if (typeof message !== 'object' || !('token' in message)) return
+    last = message.token
+    onAnswer?.()
+  })
+  return async () => {
+    port.postMessage({ kind: 'wants-token' } satisfies FromThread)
+    await new Promise<void>((resolve) => {
+      onAnswer = resolve
+      setTimeout(resolve, TOKEN_MS)
+    })
+    return last
+  }
 }
 
 async function connect(order: DialOrder): Promise<void> {
-  const { addresses, dialing, port } = order
+  const { addresses, dialing, port, limits } = order
   const tell = (message: DialResult): void => port.postMessage(message)
   const givenUp = new AbortController()
   port.once('close', () => givenUp.abort())
   try {
-    const { port: node, at } = await dialOnce(addresses, dialing, givenUp.signal)
-    tell({ kind: 'dialed', at, outliveMs: node.outliveMs ?? 0 })
-    serve(node, order)
+    const { port: first, at } = await dialOnce(addresses, dialing, givenUp.signal)
+    tell({ kind: 'dialed', at })
+    const given = [...addresses.slice(at + 1), ...addresses.slice(0, at + 1)].filter(
+      (one) => !dialing.tokens.has(one),
+    )
+    const token = order.asksForToken ? createTokenSource(order) : dialing.token
+    const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
+    const others = new Map(dialing.tokens)
+    const dial: LastingPortOptions['dial'] = (signal, onFailed) =>
+      openPort(signal, others, onFailed, true)
+    serve(
+      new LastingPort({ first, dial, limits, clock: createClock(), lasts: limits.lasts }),
+      others,
+      order,
+    )
   } catch (error) {
     if (ConnectError.is(error)) tell({ kind: 'not-dialed', attempts: error.attempts })
     else tell({ kind: 'failed', error })
   }
 }
 
-function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void {
+function serve(
+  node: SessionPort,
+  others: Map<string, string>,
+  { port, news, limits, done }: DialOrder,
+): void {
   const tell = (message: FromThread): void => port.postMessage(message)
   const tellNews = (message: StandInNews): void =>
     news.postMessage(message.kind === 'ended' ? message : { ...message, at: message.at + leadMs })
   const standIn = new StandIn(limits, sharedNow())
   let timer: NodeJS.Timeout | undefined
   let events: SessionEvent[] = []
-  let ticket: string | undefined
 
   const pingAfter = (pauses: number): void => {
     clearTimeout(timer)
@@ -81,14 +135,11 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
     if (call.kind === 'ping') {
       standIn.heardProgram(call.call, sharedNow())
       pingAfter(PATIENT_PAUSES)
-    } else if (call.kind === 'ticket') ticket = call.ticket
-    else if (call.kind === 'continue' && call.locks === undefined) backupStandIns.delete(standIn)
-    else if (call.kind === 'continue') backupStandIns.set(standIn, call.ticket)
+    }
     node.send(call)
   }
   const end = (): void => {
     clearTimeout(timer)
-    backupStandIns.delete(standIn)
     node.close('closed by the program')
     Atomics.store(done, 0, 1)
     Atomics.notify(done, 0)
@@ -97,21 +148,22 @@ function serve(node: SessionPort, { port, news, limits, done }: DialOrder): void
   port.on('message', (message: ToThread) => {
     if (message === 'close') return end()
     if (typeof message === 'number') leadMs = Math.max(leadMs, message - sharedNow())
-    else for (const call of message) send(call)
+    else if (message instanceof Map) {
+      others.clear()
+      for (const [address, token] of message) others.set(address, token)
+    } else if (Array.isArray(message)) for (const call of message) send(call)
   })
   const hear = (event: SessionEvent): void => {
-    const answer = standIn.answer(event)
-    if (answer !== undefined) tellNews(answer)
+    standIn.answer(event)
     if (isForStandIn(event)) return
     if (event.kind === 'opened') pingAfter(1)
-    if (event.kind === 'closed') tellNews({ kind: 'ended', end: event })
-    if (event.kind === 'closed' && event.reason === 'revoked') dropBackups(ticket)
     if (events.push(event) === 1) queueMicrotask(flush)
   }
   const receiver: SessionPortEvents = {
     onEvents(heard) {
       for (const event of heard) hear(event)
     },
+    onNews: tellNews,
     onClose(reason) {
       clearTimeout(timer)
       flush()

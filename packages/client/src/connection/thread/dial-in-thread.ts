@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { defined } from '@holdfast/primitives'
-import type { StandInLimits } from '@holdfast/session'
 import { ConnectError } from '../../base/errors.ts'
 import { eitherSignal } from '../../base/on-abort.ts'
 import { type Dial, type Dialing, OUTLIVE_MS } from '../dial.ts'
+import type { TokenSource } from '../fresh-token.ts'
 import { threadFlags } from './thread-flags.ts'
-import type { DialOrder, DialResult } from './thread-messages.ts'
+import type { DialOrder, DialResult, ThreadLimits } from './thread-messages.ts'
 import { ThreadedPort } from './threaded-port.ts'
 
 /** All connections of the process share one thread. It stays, so that a lost connection soon has a successor. */
@@ -50,13 +50,14 @@ function threadFile({ url }: { readonly url?: string }): URL | undefined {
 }
 
 /** Dials as `dialOnce` does. */
-export function createThreadDial(limits: StandInLimits): Dial {
+export function createThreadDial(limits: ThreadLimits, token?: TokenSource): Dial {
   return async (addresses, dialing, signal) => {
     const calls = new MessageChannel()
     const news = new MessageChannel()
     const done = new Int32Array(new SharedArrayBuffer(4))
     const theirs = { port: calls.port2, news: news.port2, done }
-    const order: DialOrder = { addresses, dialing: cloneable(dialing), limits, ...theirs }
+    const terms = { dialing: cloneable(dialing), limits, asksForToken: typeof token === 'function' }
+    const order: DialOrder = { addresses, ...terms, ...theirs }
     thread ??= startThread()
     thread.postMessage(order, [calls.port2, news.port2])
     const { port1: port } = calls
@@ -65,7 +66,7 @@ export function createThreadDial(limits: StandInLimits): Dial {
       if (first.kind === 'not-dialed') throw new ConnectError(first.attempts)
       if (first.kind === 'failed') throw first.error
       const ends = { port, news: news.port1, done }
-      return { port: new ThreadedPort(ends, first.outliveMs), at: first.at }
+      return { port: new ThreadedPort(ends, token), at: first.at }
     } catch (error) {
       port.close()
       news.port1.close()

@@ -1,15 +1,21 @@
 /** What the program's thread and the thread of its connections say to each other. */
+
 import type { MessagePort } from 'node:worker_threads'
-import type { Instant, Millis } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, StandInLimits } from '@holdfast/session'
+import type { Instant } from '@holdfast/primitives'
+import type { ClientLimits, SessionCall, SessionEvent, StandInLimits } from '@holdfast/session'
 import type { ConnectAttempt } from '../../base/errors.ts'
 import type { Dialing } from '../dial.ts'
 
-/** Asks for a connection. */
+/** How long the thread stands in for its program, and whether it moves the session when its node fails. */
+export type ThreadLimits = ClientLimits & StandInLimits & { readonly lasts: boolean }
+
+/** Asks for a session. The thread opens its first connection, and all later ones. */
 export interface DialOrder {
   readonly addresses: readonly string[]
   readonly dialing: Dialing
-  readonly limits: StandInLimits
+  readonly limits: ThreadLimits
+  /** True when the program has a function for its token. */
+  readonly asksForToken: boolean
   /** Takes `ToThread`, and gives a `DialResult` and then `FromThread`. */
   readonly port: MessagePort
   /** Gives `StandInNews`, which the program reads with each tick, and when it may have stood still. */
@@ -21,14 +27,25 @@ export interface DialOrder {
 /** What became of the order: the first message of the thread. */
 export type DialResult =
   /** `at`: the index of the address that answered. */
-  | { readonly kind: 'dialed'; readonly at: number; readonly outliveMs: Millis }
+  | { readonly kind: 'dialed'; readonly at: number }
   | { readonly kind: 'not-dialed'; readonly attempts: readonly ConnectAttempt[] }
   | { readonly kind: 'failed'; readonly error: unknown }
 
-/** The calls of one turn, or the program's `sharedNow` before a ping; `close` is the last message. */
-export type ToThread = readonly SessionCall[] | Instant | 'close'
+export type ToThread =
+  /** The calls of one turn. */
+  | SessionCall[]
+  /** The program's `sharedNow` before a ping. */
+  | Instant
+  /** Further addresses, with their tokens. */
+  | Map<string, string>
+  /** Answers `wants-token`. */
+  | { readonly token: string }
+  /** The last message. */
+  | 'close'
 
 export type FromThread =
   | { readonly kind: 'events'; readonly events: readonly SessionEvent[] }
-  /** The connection has ended. */
+  /** The thread is about to dial, and the program's token may have changed. */
+  | { readonly kind: 'wants-token' }
+  /** The session can go on at no node. */
   | { readonly kind: 'closed'; readonly reason: string }

@@ -1,8 +1,9 @@
 /** The program's end of a connection in another thread. `connection-thread.ts` is the other end. */
 import { receiveMessageOnPort } from 'node:worker_threads'
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionPort, SessionPortEvents, StandInNews } from '@holdfast/session'
 import { queueMicrotask, sharedNow } from '@holdfast/transport/timers'
+import { freshToken, type TokenSource } from '../fresh-token.ts'
 import type { DialOrder, FromThread, ToThread } from './thread-messages.ts'
 
 /** So long the last calls may take to the socket. They take far less than a millisecond as a rule. */
@@ -11,16 +12,19 @@ const LAST_CALLS_MS = 200
 type OwnEnds = Pick<DialOrder, 'port' | 'news' | 'done'>
 
 export class ThreadedPort implements SessionPort {
-  readonly outliveMs: Millis
-  /** The other thread may end the connection, and this one cannot tell that from a crash of the node. */
-  readonly mayBreak = true
+  readonly lasts = true
   readonly #ends: OwnEnds
+  readonly #token: TokenSource | undefined
   #calls: SessionCall[] = []
   #isClosed = false
 
-  constructor(ends: OwnEnds, outliveMs: Millis) {
+  constructor(ends: OwnEnds, token: TokenSource | undefined) {
     this.#ends = ends
-    this.outliveMs = outliveMs
+    this.#token = token
+  }
+
+  setOthers(tokens: ReadonlyMap<string, string>): void {
+    if (!this.#isClosed) this.#tell(new Map(tokens))
   }
 
   /** Calls of one turn travel in one message. */
@@ -47,9 +51,17 @@ export class ThreadedPort implements SessionPort {
     }
     this.#ends.port.on('message', (message: FromThread) => {
       if (message.kind === 'closed') end(message.reason)
+      if (message.kind === 'wants-token') void this.#tellToken()
       if (message.kind === 'events' && !this.#isClosed) events.onEvents(message.events)
     })
     this.#ends.port.once('close', () => end('the thread of the connection has ended'))
+  }
+
+  /** Without an answer the thread takes the last token. */
+  async #tellToken(): Promise<void> {
+    if (typeof this.#token !== 'function') return
+    const token = await freshToken(this.#token, undefined).catch(() => undefined)
+    if (token !== undefined && !this.#isClosed) this.#tell({ token })
   }
 
   *readNews(now: Instant): Iterable<StandInNews> {

@@ -1,11 +1,9 @@
-/**
- * Grants a saved lock again after a restart of the node, while the node is still the only member. A saved request comes back
- * as a placeholder.
- */
-
+/** Grants a saved lock again after a restart of the node, while the node is still the only member. */
+import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import type { Tables } from '../tables.ts'
 import type { SavedLock, SavedRequest } from './saved-lock.ts'
+import { restoreValue } from './values.ts'
 
 /** See `LockEngine.restore`. */
 export function restoreLock(
@@ -13,14 +11,9 @@ export function restoreLock(
   session: number,
   saved: SavedLock | SavedRequest,
 ): boolean {
-  if ('order' in saved) {
-    const { order: _, ...terms } = saved
-    // No program waits for this request, so it is in no deadlock.
-    const placeholder = { ...terms, noQueue: false, noDeadlockWait: true }
-    tables.holders.calls.restore(session, { ...placeholder, kind: 'request', call: 0 })
-    tables.handleOwnMessages()
-    return true
-  }
+  // A client keeps the place of a waiting request by itself.
+  if ('order' in saved) return true
+  if (!tables.isOpen) return restoreBeforeOpen(tables, session, saved)
   const { token, heldMs = 0, value = emptyValue, orphan = false, ...terms } = saved
   tables.holders.calls.restore(session, { ...terms, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
@@ -36,5 +29,15 @@ export function restoreLock(
   if (!orphan) return true
   tables.holders.calls.leaveAsOrphan(held)
   tables.handleOwnMessages()
+  return true
+}
+
+/** Clients reclaim their locks before the tables open, so the saved ones come back in the same way. */
+function restoreBeforeOpen(tables: Tables, session: number, saved: SavedLock): boolean {
+  const { value = emptyValue, useValue: _, orphan: __, ...entry } = saved
+  const held = tables.reclaims.holder.restore(session, { ...entry, noted: value })
+  tables.handleOwnMessages()
+  if (held?.isReclaiming !== false) return false
+  restoreValue(tables, { resource: nameOf(held.key), value, writers: [] })
   return true
 }

@@ -62,12 +62,18 @@ export function asStale({ token: _, ...lock }: SavedLock): SavedLock {
 
 const isName = isText(nameBytesMax)
 
+export const isSavedName: Check<ResourceName> = hasShape<ResourceName>(
+  { space: isName, name: isName },
+  { path: isListOf(isName, levelsMax) },
+)
+export const isSavedValueBlock: Check<ValueBlock> = hasShape<ValueBlock>(
+  { bytes: isValue, sequence: isUint(), valid: isFlag },
+  {},
+)
+
 const needed = {
   lock: isUint(),
-  resource: hasShape<ResourceName>(
-    { space: isName, name: isName },
-    { path: isListOf(isName, levelsMax) },
-  ),
+  resource: isSavedName,
   mode: isMode,
   useValue: isFlag,
   notify: isFlag,
@@ -89,7 +95,7 @@ const isSavedLock = hasShape<SavedLock>(needed, {
   token: isToken,
   heldMs: isUint(),
   orphan: isFlag,
-  value: hasShape<ValueBlock>({ bytes: isValue, sequence: isUint(), valid: isFlag }, {}),
+  value: isSavedValueBlock,
 })
 
 const isSavedRequest = hasShape<SavedRequest>(

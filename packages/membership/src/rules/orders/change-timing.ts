@@ -22,8 +22,12 @@ export const changeTiming: OrderReader = (words) => {
     carryOut(view) {
       // Leases may still rest on the timing before the present one, and at most two timings may be in use.
       if (view.former !== undefined) return view
-      const { promiseMs, rho } = view.timing
-      return { ...view, timing, former: { epoch: view.epoch, promiseMs, rho } }
+      const { promiseMs, rho, graceMs } = view.timing
+      return {
+        ...view,
+        timing,
+        former: { epoch: view.epoch, promiseMs, rho, ...(graceMs && { graceMs }) },
+      }
     },
   }
 }

@@ -1,0 +1,40 @@
+/** `holdfast timing`: shows or changes the timing of the whole cluster. */
+import type { Cluster } from '@holdfast/client'
+import { EXIT, ExitError } from '../io/exit-code.ts'
+import { type Terminal, toJson } from '../io/terminal.ts'
+import { awaitMembers } from '../io/trouble.ts'
+import { giveOrder } from './give-order.ts'
+
+/** Words without the name of a timing change only these values of the present one. */
+export async function timing(
+  cluster: Cluster,
+  words: readonly string[],
+  terminal: Terminal,
+): Promise<number> {
+  const [first] = words
+  if (first === undefined) {
+    const present = await presentTiming(cluster)
+    terminal.print(terminal.json ? toJson({ timing: present.join(' ') }) : present.join(' '))
+    return EXIT.ok
+  }
+  const fields = words.map(fieldOf)
+  const present = first.includes('=') ? await presentTiming(cluster) : []
+  const text = [...present.filter((word) => !fields.includes(fieldOf(word))), ...words].join(' ')
+  const order = `timing ${text}`
+  await giveOrder(cluster, order, terminal)
+  const done = `all nodes use the timing ${text}; nodes that are started with another one stop`
+  terminal.tell(done, { order })
+  return EXIT.ok
+}
+
+function fieldOf(word: string): string | undefined {
+  return word.split('=')[0]
+}
+
+async function presentTiming(cluster: Cluster): Promise<readonly string[]> {
+  await awaitMembers(cluster)
+  const { node, timing: words } = await cluster.status()
+  if (words !== undefined) return words.split(' ')
+  const sentence = `${node} runs an older release, and does not tell its timing: name a whole one, as in holdfast timing wan`
+  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+}

@@ -1,0 +1,152 @@
+/**
+ * The sessions that a node which is alone has on its disk. It promises them `keptMs` instead of its lease, so their locks
+ * survive its crash. `saved-record.ts` has the whole picture.
+ */
+import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { RestartParts, Restoring } from './restoring.ts'
+import { WRITE_THE_LIST } from './saved-record.ts'
+
+/** A mark outside the data folder counts for `keptMs` and this time after a write. So the node writes again within it. */
+const MARK_MS: Millis = 5_000
+
+type OnEnd = (isSaved: boolean, now: Instant) => void
+
+interface Listed {
+  /** The end of its last long promise (K1). */
+  until: Instant
+  isWritten: boolean
+}
+
+export class SessionList {
+  readonly #node: RestartParts
+  readonly #restoring: Restoring
+  /** The session whose promise ends first comes first. */
+  readonly #listed = new Map<string, Listed>()
+  #asks: { readonly id: string; readonly onEnd: OnEnd }[] = []
+  /** The write that is under way. */
+  #writing: { readonly at: Instant; readonly listed: readonly Listed[] } | undefined
+  #isChanged = false
+  #triedAt: Instant = Number.NEGATIVE_INFINITY
+  #writtenAt: Instant = Number.NEGATIVE_INFINITY
+  #peerHeardAt: Instant = Number.NEGATIVE_INFINITY
+  #isFrozen = false
+
+  constructor(node: RestartParts, restoring: Restoring) {
+    this.#node = node
+    this.#restoring = restoring
+  }
+
+  /** Another node may want to join. It can do so when all long promises have ended (K4). */
+  onPacket(now: Instant): void {
+    this.#peerHeardAt = now
+  }
+
+  #mayPromise(now: Instant): boolean {
+    const { keptMs, isAlone, stays } = this.#node
+    return (
+      keptMs > 0 && !this.#isFrozen && now >= this.#peerHeardAt + keptMs && isAlone() && stays()
+    )
+  }
+
+  ask(id: string, onEnd: OnEnd, now: Instant): void {
+    if (!this.#mayPromise(now) || this.#restoring.waitsWhole) {
+      onEnd(false, now)
+      return
+    }
+    if (this.promiseMs(id, now) > 0) {
+      onEnd(true, now)
+      return
+    }
+    this.#renew(id, this.#listed.get(id) ?? { until: now, isWritten: false }, now)
+    this.#asks.push({ id, onEnd })
+    this.#isChanged = true
+  }
+
+  /** How long the node may promise to this session. The list counts that promise as made. */
+  promiseMs(id: string, now: Instant): Millis {
+    const listed = this.#listed.get(id)
+    if (listed?.isWritten !== true || now > this.#writtenAt + MARK_MS || !this.#mayPromise(now))
+      return 0 // K1
+    this.#renew(id, listed, now)
+    return this.#node.keptMs
+  }
+
+  #renew(id: string, listed: Listed, now: Instant): void {
+    listed.until = now + this.#node.keptMs
+    this.#listed.delete(id)
+    this.#listed.set(id, listed)
+  }
+
+  /** The program has let go of all its locks. */
+  strike(id: string): void {
+    if (this.#listed.delete(id)) this.#isChanged = true
+  }
+
+  /** The node stops, and no listed session has a lock. */
+  clear(): void {
+    this.#listed.clear()
+  }
+
+  /** The orderly stop writes the record by itself. */
+  freeze(): void {
+    this.#isFrozen = true
+  }
+
+  /** Call this after each input. */
+  watch(now: Instant): void {
+    const { record, keptMs } = this.#node
+    if (
+      this.#isFrozen ||
+      (this.#listed.size === 0 && record.saved === undefined && this.#asks.length === 0)
+    )
+      return
+    for (const [id, { until }] of this.#listed) {
+      if (until > now) break
+      this.strike(id)
+    }
+    if (this.#writing !== undefined) return
+    if (this.#listed.size === 0) {
+      this.#answer(now)
+      if (this.#restoring.isOver && record.saved !== undefined) record.forget()
+    } else if (this.#isChanged || now >= this.#triedAt + MARK_MS / 2) {
+      this.#isChanged = false
+      this.#triedAt = now
+      this.#writing = { at: now, listed: [...this.#listed.values()] }
+      const ids = [...new Set([...this.#listed.keys(), ...this.#restoring.awaited])]
+      record.save(
+        { keptMs: Math.max(keptMs, this.#restoring.leftMs(now)), ids },
+        WRITE_THE_LIST,
+        now,
+      )
+    }
+  }
+
+  onStored(isStored: boolean, now: Instant): void {
+    const { at = now, listed = [] } = this.#writing ?? {}
+    this.#writing = undefined
+    if (isStored) this.#writtenAt = at
+    for (const one of listed) one.isWritten ||= isStored
+    this.#answer(now)
+  }
+
+  /** Answers the calls that no further write is due for. */
+  #answer(now: Instant): void {
+    const asks = this.#asks
+    this.#asks = []
+    for (const ask of asks) {
+      const isSaved = this.promiseMs(ask.id, now) > 0
+      if (!isSaved && this.#isChanged && this.#listed.has(ask.id) && !this.#isFrozen)
+        this.#asks.push(ask)
+      else ask.onEnd(isSaved, now)
+    }
+  }
+
+  deadline(): Instant | undefined {
+    const [first] = this.#listed.values()
+    if (first === undefined || this.#isFrozen) return undefined
+    return earliestOf(
+      first.until,
+      this.#writing === undefined ? this.#triedAt + MARK_MS / 2 : undefined,
+    )
+  }
+}

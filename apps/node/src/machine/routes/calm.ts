@@ -1,0 +1,112 @@
+/**
+ * A member is *calm* when no client can trust a node outside its view any more: the view is active, and the grace of lost
+ * nodes is over. From then on each trusted lock belongs to a route of some member.
+ *
+ * Invariant: the lock layer frees stranded locks and opens trees only when each member has said `reclaims-done` in this view.
+ * A member says so when it is calm, and its routes that were unfinished at that moment are serving or forgotten.
+ *
+ * A *newcomer* does not know whether a grace from before its time still runs. So it takes no attach until all members have said
+ * `reclaims-done`, and can say so itself at once. Otherwise a member that crashes soon after each start would keep all trees closed.
+ */
+import type { Membership, View } from '@holdfast/membership'
+import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
+import type { Route } from './route-table.ts'
+
+export interface CalmContext {
+  readonly membership: Membership
+  /** True while clients may still trust the last start of this node. */
+  awaitsClients(): boolean
+}
+
+export class Calm {
+  isCalm = false
+  /** True once a view with this node has been active. Only then does each later round ask this node. */
+  isEstablished = false
+  readonly #node: CalmContext
+  #view: View | undefined
+  /** False also once this node has had to wait for clients itself, because that wait covers each earlier grace. */
+  #isNewcomer = true
+  /** The grace that begins when the next view is known to be active. */
+  #owedMs: Millis = 0
+  #graceUntil: Instant | undefined
+  /** The routes that keep this node from `reclaims-done`. Absent before the node is calm in this view. */
+  #awaited: Set<Route> | undefined
+  #hasSaidDone = false
+  readonly #done = new Set<NodeId>()
+
+  constructor(node: CalmContext) {
+    this.#node = node
+  }
+
+  install(view: View): void {
+    const { timing, former, ghosts } = view
+    const rho = Math.max(timing.rho, former?.rho ?? 0)
+    const graceMs = Math.max(timing.graceMs ?? 0, former?.graceMs ?? 0)
+    if (ghosts.length > 0) this.#owedMs = Math.max(this.#owedMs, (graceMs * (1 + rho)) / (1 - rho))
+    this.#view = view
+    this.isCalm = false
+    this.#awaited = undefined
+    this.#hasSaidDone = false
+    this.#done.clear()
+  }
+
+  /** Returns true once in each view: when this node has to send `reclaims-done`. */
+  watch(unfinished: ReadonlySet<Route>, now: Instant): boolean {
+    if (this.#isNewcomer) this.#isNewcomer = !this.#hasArrived()
+    this.isCalm ||= this.#hasCalmedDown(now)
+    if (this.#hasSaidDone || !(this.isCalm || this.#isNewcomer)) return false
+    this.#awaited ??= new Set(unfinished)
+    this.#hasSaidDone = this.#awaited.size === 0
+    return this.#hasSaidDone
+  }
+
+  #hasArrived(): boolean {
+    const areAllCalm = this.isCalm && this.areAllDone(this.#view?.epoch ?? 0)
+    return areAllCalm || this.#owedMs > 0 || this.#node.awaitsClients()
+  }
+
+  /** True when each later round asks this node, and no member opens a tree without waiting for its new routes. */
+  get takesAttaches(): boolean {
+    return this.isEstablished && (!this.#isNewcomer || this.#hasArrived())
+  }
+
+  #hasCalmedDown(now: Instant): boolean {
+    const { membership } = this.#node
+    if (
+      this.#view === undefined ||
+      this.#view.epoch !== membership.view?.epoch ||
+      !membership.mayTakeOver(now)
+    )
+      return false
+    this.isEstablished = true
+    // A further view does not shorten the wait.
+    if (this.#owedMs > 0) this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#owedMs)
+    this.#owedMs = 0
+    if (now < (this.#graceUntil ?? now)) return false
+    this.#graceUntil = undefined
+    return !this.#node.awaitsClients()
+  }
+
+  /** The route is serving, or forgotten. */
+  onFinished(route: Route): void {
+    this.#awaited?.delete(route)
+  }
+
+  onDone(from: NodeId): void {
+    this.#done.add(from)
+  }
+
+  /** False while some member runs a release without routes. */
+  get speaks(): boolean {
+    return this.#view === undefined || (this.#view.protocol ?? 0) >= 2
+  }
+
+  areAllDone(epoch: Epoch): boolean {
+    const view = this.#view
+    return view?.epoch === epoch && (!this.speaks || this.#done.size === view.members.length)
+  }
+
+  deadline(now: Instant): Instant | undefined {
+    return this.#graceUntil !== undefined && this.#graceUntil > now ? this.#graceUntil : undefined
+  }
+}

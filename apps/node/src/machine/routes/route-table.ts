@@ -1,0 +1,76 @@
+/** The routes that lead through this node, from their attach until the engine has freed or forgotten their locks. */
+import type { Instant } from '@holdfast/primitives'
+import type { SessionEvent } from '@holdfast/session'
+import type { SessionNumber } from '../inputs.ts'
+
+export interface Route {
+  readonly session: SessionNumber
+  readonly id: string
+  readonly number: number
+  /**
+   * `attached`: the node promises, and the client has not confirmed. `moving`: the round `move` runs. `replaying`: the client
+   * sends its ledger. `reclaiming`: masters have to answer. `replaced`: a higher route has been confirmed.
+   */
+  phase: 'attached' | 'moving' | 'replaying' | 'reclaiming' | 'serving' | 'replaced'
+  readonly attachedAt: Instant
+  /** When the client last did its part of the move. */
+  activeAt: Instant
+  /** How many entries of the ledger have not come yet. */
+  entriesLeft: number
+  /** False once the engine has dropped its records of the locks. */
+  hasRecords: boolean
+  /** True once the program has let go of all locks, so that no other member has to be asked. */
+  isGivenUp: boolean
+  hasCalledRoll: boolean
+  /** Why the node has ended the session here. */
+  endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
+}
+
+export class RouteTable {
+  /** Routes that are not `serving`. Their locks may have no copy, or no holder that would report them. */
+  readonly unfinished: Set<Route> = new Set()
+  readonly #bySession = new Map<SessionNumber, Route>()
+  readonly #byId = new Map<string, readonly Route[]>()
+
+  get(session: SessionNumber): Route | undefined {
+    return this.#bySession.get(session)
+  }
+
+  ofId(id: string): readonly Route[] {
+    return this.#byId.get(id) ?? []
+  }
+
+  all(): Iterable<Route> {
+    return this.#bySession.values()
+  }
+
+  add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase'>, now: Instant): Route {
+    const route = {
+      ...name,
+      attachedAt: now,
+      activeAt: now,
+      entriesLeft: 0,
+      hasRecords: true,
+      isGivenUp: false,
+      hasCalledRoll: false,
+    }
+    this.#bySession.set(route.session, route)
+    this.#byId.set(route.id, [...this.ofId(route.id), route])
+    this.setPhase(route, name.phase)
+    return route
+  }
+
+  setPhase(route: Route, phase: Route['phase']): void {
+    route.phase = phase
+    if (phase === 'serving') this.unfinished.delete(route)
+    else this.unfinished.add(route)
+  }
+
+  delete(route: Route): void {
+    const others = this.ofId(route.id).filter((one) => one !== route)
+    if (others.length > 0) this.#byId.set(route.id, others)
+    else this.#byId.delete(route.id)
+    this.#bySession.delete(route.session)
+    this.unfinished.delete(route)
+  }
+}

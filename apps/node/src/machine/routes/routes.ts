@@ -1,0 +1,233 @@
+/**
+ * The node's part in the move of a session, and in freeing what a session has left. `packages/session/docs/moves.md` has
+ * the rules and the proof, and `route-calls.ts` takes the client's calls.
+ *
+ * Invariants:
+ *   P1  A route is unfinished from its attach until a master has each lock of the ledger under its number.
+ *   P2  The node frees the locks of a route only when its program has let go, or after a roll call. That roll call begins
+ *       when the client can rely on this route no more.
+ *   P3  The replay begins when no member has a record of an earlier route. So no node reports a lock that has ended since.
+ */
+import type { View } from '@holdfast/membership'
+import { type Epoch, Fifo, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
+import type { SessionNumber } from '../inputs.ts'
+import { Calm, type CalmContext } from './calm.ts'
+import { Rounds } from './rounds.ts'
+import type { RouteAsk, RouteMessage } from './route-messages.ts'
+import { type Route, RouteTable } from './route-table.ts'
+
+export interface RoutesContext extends CalmContext {
+  readonly self: string
+  send(to: NodeId, message: RouteMessage, now: Instant): void
+  /** Ends the session here, and has the engine forget its locks. */
+  replace(session: SessionNumber): void
+  /** Has the engine free the locks of the session. */
+  free(session: SessionNumber): void
+  revoke(session: SessionNumber, detail: string, now: Instant): void
+}
+
+interface Asked {
+  readonly from: NodeId
+  readonly message: RouteAsk
+  /** The asking route, when it is one of this node. */
+  readonly own: Route | undefined
+}
+
+/** No client moves for longer after the end of its last promise. */
+const BAN_MS: Millis = 60_000
+const BANS_MAX = 10_000
+/** How many messages the node sends, or takes from itself, in one step. */
+const PORTION = 200
+
+export class Routes {
+  readonly table: RouteTable = new RouteTable()
+  readonly calm: Calm
+  readonly rounds: Rounds = new Rounds((to, message) => this.#outgoing.push([to, message]))
+  readonly #node: RoutesContext
+  /** Messages wait here until the lock layer may work. */
+  #outgoing = new Fifo<readonly [NodeId, RouteMessage]>()
+  /** The questions without an answer, by the id of their session. */
+  readonly #asked = new Map<string, readonly Asked[]>()
+  readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
+  #rollCalls = 0
+  #view:
+    | { readonly epoch: Epoch; readonly self: NodeId; readonly members: readonly NodeId[] }
+    | undefined
+
+  constructor(node: RoutesContext) {
+    this.#node = node
+    this.calm = new Calm(node)
+  }
+
+  // --- steps of a route ------------------------------------------------------------------------------
+
+  onServing(route: Route): void {
+    this.table.setPhase(route, 'serving')
+    this.#onFinished(route)
+  }
+
+  /** The program trusts this route no more. Returns true when the node may free its locks at once. */
+  onPromiseOver(session: SessionNumber): boolean {
+    const route = this.table.get(session)
+    if (route === undefined) return true
+    if (route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll) return true // P2
+    this.#callRoll(route)
+    return false
+  }
+
+  #callRoll(route: Route): void {
+    if (route.hasCalledRoll) return
+    route.hasCalledRoll = true
+    this.#rollCalls += 1
+    this.rounds.begin('roll-call', route, () => {
+      this.#rollCalls -= 1
+      this.#node.free(route.session)
+    })
+  }
+
+  /** True while a route is unfinished, or waits for its roll call. */
+  get isEnding(): boolean {
+    return this.table.unfinished.size + this.#rollCalls > 0
+  }
+
+  /** The engine has dropped its records of a replaced route. */
+  onForgotten(session: SessionNumber): void {
+    const route = this.table.get(session)
+    if (route === undefined) return
+    route.hasRecords = false
+    this.#answerDue(route.id)
+  }
+
+  /** The engine has got the end of the session. */
+  onFreed(session: SessionNumber): void {
+    const route = this.table.get(session)
+    if (route === undefined) return
+    this.table.delete(route)
+    this.#onFinished(route)
+  }
+
+  #onFinished(route: Route): void {
+    this.calm.onFinished(route)
+    this.#answerDue(route.id)
+  }
+
+  // --- bans ------------------------------------------------------------------------------------------
+
+  /** Keeps a revoked session from going on at another member. */
+  ban(id: string, detail: string): void {
+    for (const to of this.#view?.members ?? [])
+      this.#outgoing.push([to, { kind: 'route-ban', id, detail }])
+  }
+
+  /** The operator's words, if the session is revoked. */
+  banOf(id: string): string | undefined {
+    return this.#bans.get(id)?.detail
+  }
+
+  #onBan(id: string, detail: string, now: Instant): void {
+    if (this.#bans.has(id)) return
+    for (const [old, { until }] of this.#bans) {
+      if (until > now && this.#bans.size < BANS_MAX) break
+      this.#bans.delete(old)
+    }
+    this.#bans.set(id, { detail, until: now + BAN_MS })
+    for (const { session } of this.table.ofId(id)) this.#node.revoke(session, detail, now)
+  }
+
+  // --- messages --------------------------------------------------------------------------------------
+
+  /** The lock layer has installed this view. */
+  install(view: View, now: Instant): void {
+    const self = view.members.find(({ node }) => node === this.#node.self)?.id
+    if (self === undefined) return
+    const members = view.members.map(({ id }) => id)
+    const bans = this.#outgoing
+      .slice(0, this.#outgoing.length)
+      .filter(([to, { kind }]) => kind === 'route-ban' && to === this.#view?.self)
+    this.#view = { epoch: view.epoch, self, members }
+    this.#outgoing = new Fifo()
+    this.#asked.clear()
+    this.calm.install(view)
+    this.rounds.install(members)
+    // A new member has not heard of the bans.
+    for (const [, message] of bans)
+      if (message.kind === 'route-ban') this.ban(message.id, message.detail)
+    for (const [id, { detail, until }] of this.#bans) if (until > now) this.ban(id, detail)
+  }
+
+  get hasWork(): boolean {
+    return this.#outgoing.length > 0
+  }
+
+  /** Call this while the lock layer may work. */
+  work(now: Instant): void {
+    const view = this.#view
+    if (view === undefined) return
+    const wasCalm = this.calm.isCalm
+    if (this.calm.watch(this.table.unfinished, now)) {
+      for (const to of view.members) this.#outgoing.push([to, { kind: 'reclaims-done' }])
+    }
+    if (this.calm.isCalm && !wasCalm) for (const id of [...this.#asked.keys()]) this.#answerDue(id)
+    for (let left = PORTION; left > 0 && this.hasWork; left -= 1) {
+      const [to, message] = this.#outgoing.take() as readonly [NodeId, RouteMessage]
+      if (to === view.self) this.receive(to, view.epoch, message, now)
+      else if (this.calm.speaks) this.#node.send(to, message, now)
+    }
+  }
+
+  receive(from: NodeId, epoch: Epoch, message: RouteMessage, now: Instant): void {
+    if (message.kind === 'route-ban') this.#onBan(message.id, message.detail, now)
+    else if (epoch !== this.#view?.epoch) return
+    else if (message.kind === 'reclaims-done') this.calm.onDone(from)
+    else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)
+    else
+      this.#onAsk({
+        from,
+        message,
+        own: from === this.#view.self ? this.rounds.routeOf(message.ask) : undefined,
+      })
+  }
+
+  #onAsk(asked: Asked): void {
+    const { what, id } = asked.message
+    for (const route of what === 'move' ? this.#earlier(asked) : []) {
+      if (route.phase === 'replaced') continue
+      this.table.setPhase(route, 'replaced')
+      this.#node.replace(route.session)
+      this.#callRoll(route)
+    }
+    this.#asked.set(id, [...(this.#asked.get(id) ?? []), asked])
+    this.#answerDue(id)
+  }
+
+  /** Only a faulty client gives two routes one number. */
+  #earlier({ message, own }: Asked): readonly Route[] {
+    return this.table
+      .ofId(message.id)
+      .filter((route) => route !== own && route.number <= message.route)
+  }
+
+  #answerDue(id: string): void {
+    const waiting: Asked[] = []
+    for (const asked of this.#asked.get(id) ?? []) {
+      if (this.#mayAnswer(asked))
+        this.#outgoing.push([asked.from, { kind: 'route-answer', ask: asked.message.ask }])
+      else waiting.push(asked)
+    }
+    if (waiting.length > 0) this.#asked.set(id, waiting)
+    else this.#asked.delete(id)
+  }
+
+  #mayAnswer(asked: Asked): boolean {
+    const { what, id, route } = asked.message
+    if (what === 'move')
+      return this.#earlier(asked).every(
+        ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,
+      ) // P3
+    // Only higher routes hold an answer back, so no roll calls wait in a circle.
+    return (
+      this.calm.isCalm &&
+      this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')
+    )
+  }
+}

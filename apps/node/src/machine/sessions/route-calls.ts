@@ -1,0 +1,182 @@
+/** Takes the calls with which a client begins a route, and says which other calls each phase of that route allows. */
+import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
+import type { SessionNumber } from '../inputs.ts'
+import type { Route } from '../routes/route-table.ts'
+import type { Routes } from '../routes/routes.ts'
+import type { OpenSession } from './sessions.ts'
+
+type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
+export type RouteCall = Call<'ticket' | 'spare' | 'attach' | 'confirm' | 'reclaim' | 'reclaims-end'>
+export type RouteInput = Extract<
+  EngineInput,
+  { readonly kind: 'reclaim' | 'reclaims-end' | 'session-replaced' }
+>
+
+export interface RouteCallsContext {
+  readonly self: string
+  readonly engine: LockEngine
+  readonly routes: Routes
+  /** Absent in a node whose sessions cannot move. */
+  readonly idOf: ((secret: string) => string) | undefined
+  /** The fields of the event `attached` that describe the node. */
+  facts(session: OpenSession): { readonly saves: boolean; readonly hasOthers: boolean }
+  /** False while the node has no lease, leaves or is drained. */
+  takesSessions(now: Instant): boolean
+  /** How long a voter's support lasts. */
+  promiseMs(): Millis
+  onServing(route: Route): void
+  tell(session: SessionNumber, event: SessionEvent): void
+  end(session: SessionNumber, reason: 'refused' | 'revoked', detail: string, now: Instant): void
+  /** Puts the input behind the calls that wait for the lock engine. */
+  enqueue(input: RouteInput): void
+}
+
+/** A slow replay keeps names closed for others, so the node stops promising after this time. */
+export const RECLAIM_MS: Millis = 60_000
+
+export class RouteCalls {
+  readonly #desk: RouteCallsContext
+
+  constructor(desk: RouteCallsContext) {
+    this.#desk = desk
+  }
+
+  take(open: OpenSession, call: RouteCall, now: Instant): void {
+    const route = this.#desk.routes.table.get(open.session)
+    let fault: string | undefined
+    if (call.kind === 'ticket') this.#onTicket(open, call, now)
+    else if (call.kind === 'spare') open.isSpare = open.id === undefined && !open.hasCalled
+    else if (call.kind === 'attach') fault = this.#attach(open, call, now)
+    else if (call.kind === 'confirm' && route?.phase === 'attached') this.#confirm(route, call, now)
+    else if (call.kind !== 'confirm' && route?.phase === 'replaying')
+      fault = this.#replay(route, call, now)
+    else fault = `${call.kind} came out of turn`
+    if (fault !== undefined) this.#desk.end(open.session, 'refused', fault, now)
+  }
+
+  #onTicket(open: OpenSession, { ticket, outliveMs }: Call<'ticket'>, now: Instant): void {
+    const { engine, routes, idOf } = this.#desk
+    const { session } = open
+    const offer = offerIn(ticket)
+    open.outliveMs = outliveMs
+    if (offer === undefined) {
+      open.hasHeirs = ticket !== undefined
+      engine.handle({ kind: 'session-ticket', session, ticket }, now)
+      return
+    }
+    open.version = 2
+    if (idOf === undefined || open.id !== undefined || open.hasCalled) return
+    open.id = idOf(offer.secret)
+    if (!offer.lasts || !routes.calm.speaks) return
+    const route = routes.table.add({ session, id: open.id, number: 1, phase: 'serving' }, now)
+    engine.handle(
+      { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },
+      now,
+    )
+    this.#desk.tell(session, { kind: 'attached', id: route.id, ...this.#desk.facts(open) })
+  }
+
+  #attach(
+    open: OpenSession,
+    { secret, route: number, locks, outliveMs }: Call<'attach'>,
+    now: Instant,
+  ): string | undefined {
+    const { self, engine, routes, idOf, takesSessions } = this.#desk
+    const { session } = open
+    open.version = 2
+    if (idOf === undefined || open.id !== undefined || open.hasCalled || number < 2)
+      return 'attach came out of turn'
+    const id = idOf(secret)
+    const ban = routes.banOf(id)
+    if (ban !== undefined) {
+      this.#desk.end(session, 'revoked', ban, now)
+      return undefined
+    }
+    if (!takesSessions(now) || !routes.calm.takesAttaches)
+      return `node ${self} takes no sessions now`
+    const counts = routes.table.ofId(id).map((earlier) => engine.countsOf(earlier.session))
+    const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
+    if (!engine.hasRoomFor(locks - here)) return `node ${self} has no room for ${locks} more locks`
+    Object.assign(open, { id, outliveMs, isSpare: false })
+    routes.table.add({ session, id, number, phase: 'attached' }, now)
+    this.#desk.tell(session, { kind: 'attached', id, ...this.#desk.facts(open) })
+    return undefined
+  }
+
+  #confirm(route: Route, { entries }: Call<'confirm'>, now: Instant): void {
+    const { engine, routes, tell } = this.#desk
+    const { session, id, number } = route
+    const replays = entries !== undefined
+    route.entriesLeft = entries ?? 0
+    routes.table.setPhase(route, 'moving')
+    engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
+    routes.rounds.begin('move', route, () => {
+      if (route.phase !== 'moving') return
+      routes.table.setPhase(route, 'replaying')
+      route.activeAt = Number.POSITIVE_INFINITY
+      tell(session, { kind: 'replay' })
+    })
+    if (replays) return
+    // The client has nothing that an earlier route could report, so it need not wait for a silent member.
+    tell(session, { kind: 'replay' })
+    this.#serve(route)
+  }
+
+  #replay(route: Route, call: Call<'reclaim' | 'reclaims-end'>, now: Instant): string | undefined {
+    const { routes, enqueue } = this.#desk
+    const { session } = route
+    route.activeAt = now
+    route.entriesLeft -= call.kind === 'reclaim' ? call.entries.length : 0
+    // A lock that does not come would be freed while its client trusts it.
+    if (route.entriesLeft < 0 || (call.kind === 'reclaims-end' && route.entriesLeft > 0))
+      return 'the ledger has another length than `confirm` said'
+    if (call.kind === 'reclaim')
+      enqueue({ kind: 'reclaim', session, entries: call.entries, places: call.places })
+    else {
+      routes.table.setPhase(route, 'reclaiming')
+      enqueue({ kind: 'reclaims-end', session })
+    }
+    return undefined
+  }
+
+  onStep(
+    output: Extract<EngineOutput, { readonly kind: 'route' }>,
+    isOpen: boolean,
+    now: Instant,
+  ): void {
+    const { routes, end } = this.#desk
+    const route = routes.table.get(output.session)
+    if (output.step === 'forgotten') routes.onForgotten(output.session)
+    else if (!isOpen) return
+    else if (output.step === 'failed') end(output.session, 'refused', output.reason, now)
+    else if (route?.phase === 'reclaiming') this.#serve(route)
+  }
+
+  #serve(route: Route): void {
+    this.#desk.routes.onServing(route)
+    this.#desk.onServing(route)
+    this.#desk.tell(route.session, { kind: 'resumed' })
+  }
+
+  /** True when the engine may get a call of this session. During the replay these are the repeated calls. */
+  takesCalls(session: SessionNumber, now: Instant): boolean {
+    const { table } = this.#desk.routes
+    const route = table.unfinished.size === 0 ? undefined : table.get(session)
+    if (route?.phase === 'replaying') route.activeAt = now
+    return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
+  }
+
+  /** False for a route whose client does not get on with its move. */
+  mayPromise(route: Route, now: Instant): boolean {
+    if (route.phase === 'serving') return true
+    // The wait for the client begins with its first ping after `replay`.
+    route.activeAt = Math.min(route.activeAt, now)
+    const waitsForClient = route.phase === 'attached' || route.phase === 'replaying'
+    return (
+      now < route.attachedAt + RECLAIM_MS &&
+      !(waitsForClient && now > route.activeAt + this.#desk.promiseMs())
+    )
+  }
+}

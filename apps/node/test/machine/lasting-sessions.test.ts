@@ -1,0 +1,123 @@
+/** A session goes on with its locks when its connection ends, or its node leaves or dies. */
+import { TIMING_DEFAULT } from '@holdfast/membership'
+import { expect, test } from 'vitest'
+import { MachineCluster } from './cluster.ts'
+import { Program } from './program.ts'
+
+/** A program on n1 holds a lock, and one on n3 waits for it. */
+function held(next: string, outliveMs: number, cluster = new MachineCluster().ready()) {
+  const holder = new Program(cluster, ['n1', next], outliveMs)
+  const waiter = new Program(cluster, ['n3'])
+  holder.take(1, 'job')
+  const asked = waiter.request(1, 'job')
+  cluster.run(100)
+  return { cluster, holder, waiter, isGivenOn: () => waiter.answer(asked) !== undefined }
+}
+
+/** What the nodes have counted as lost. */
+function losses({ nodes }: MachineCluster) {
+  const facts = [...nodes.values()].flatMap(({ facts }) => facts.map(({ fact }) => fact))
+  return facts.filter(({ kind }) => kind === 'locks-lost')
+}
+
+test('on the same machine the end of the connection is the end of the program', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 0)
+  holder.isFrozen = true
+  holder.cut()
+  expect(cluster.runUntil(isGivenOn)).toBeLessThan(30)
+})
+
+test('elsewhere the lock is kept for as long as its program may trust it', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 1_000)
+  holder.call({ kind: 'ping', sent: 0 })
+  holder.isFrozen = true
+  holder.cut()
+  expect(cluster.runUntil(isGivenOn)).toBeCloseTo(1_000, -2)
+})
+
+test.each(['n1', 'n2'])('the session goes on at %s, and repeats its unanswered call', (next) => {
+  const { cluster, holder, isGivenOn } = held(next, 2_000)
+  const unheard = holder.request(2, 'unheard', { useValue: true })
+  holder.cut()
+  expect(holder.await(unheard)).toMatchObject({ outcome: 'granted', value: { valid: true } })
+  cluster.run(5_000)
+  expect([holder.moves, isGivenOn(), losses(cluster)]).toEqual([1, false, []])
+  holder.call({ kind: 'unlock', lock: 1 })
+  expect(cluster.runUntil(isGivenOn)).toBeLessThan(30)
+})
+
+test('a node leaves as soon as its sessions have moved, and counts no lock as lost', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 0)
+  cluster.give('n1', { kind: 'leave' })
+  expect(cluster.untilStopped('n1')).toBeLessThan(900)
+  cluster.run(5_000)
+  expect([holder.moves, isGivenOn(), losses(cluster)]).toEqual([1, false, []])
+})
+
+test('a node that loses its lease does not count the locks that go on elsewhere', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 10_000)
+  cluster.cut('n1')
+  cluster.run(8_000)
+  expect([holder.moves, isGivenOn(), losses(cluster)]).toEqual([1, false, []])
+})
+
+test('the locks of a program that stays silent count as lost', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 0)
+  holder.isFrozen = true
+  cluster.runUntil(isGivenOn)
+  expect(losses(cluster)).toEqual([{ kind: 'locks-lost', why: 'session-expired', count: 1 }])
+})
+
+test.each([0, 10, 20, 30, 40])(
+  'a program that hangs %i ms into its move leaves its persistent lock and the lock above it as orphans',
+  (afterMs) => {
+    const cluster = new MachineCluster().ready()
+    const program = new Program(cluster, ['n1', 'n2'], 2_000)
+    program.take(1, 'top')
+    program.take(2, 'lasting', { persistent: true, parent: 1 })
+    program.take(3, 'plain', { parent: 2 })
+    program.take(4, 'beside', { parent: 1 })
+    program.cut()
+    cluster.run(afterMs)
+    program.isFrozen = true
+    cluster.run(5_000)
+    const left = [...cluster.nodes.values()].flatMap(({ machine }) => machine.engine.locks(10))
+    expect(left.map(({ resource, orphan }) => [resource.name, orphan]).sort()).toEqual([
+      ['lasting', true],
+      ['top', true],
+    ])
+  },
+)
+
+test('a session that an operator revokes by its id goes on nowhere', () => {
+  const { cluster, holder, waiter, isGivenOn } = held('n2', 2_000)
+  holder.isFrozen = true
+  holder.cut()
+  const revoke = waiter.call({ kind: 'revoke', target: holder.id?.slice(0, 8) })
+  expect(waiter.await(revoke)).toMatchObject({ kind: 'revoked' })
+  holder.isFrozen = false
+  cluster.runUntil(isGivenOn)
+  expect(holder.events).toContainEqual(expect.objectContaining({ reason: 'revoked' }))
+  expect(holder.moves).toBe(0)
+})
+
+test('a node that joins during a grace takes no session before that grace is over', () => {
+  const timing = { ...TIMING_DEFAULT, graceMs: 7_000 }
+  const cluster = new MachineCluster(undefined, {}, { timing }).ready()
+  cluster.crash('n1')
+  cluster.runUntil(() => cluster.at('n2', 'activated', 2) !== undefined)
+  cluster.start('n4')
+  cluster.runUntil(() => cluster.at('n4', 'activated', 3) !== undefined)
+  const attachAt = (node: string): string | undefined => {
+    const session = cluster.session(node)
+    const secret = node.repeat(8)
+    cluster.call(node, session, { kind: 'attach', secret, route: 2, locks: 1, outliveMs: 0 })
+    const answer = cluster.kindsHeard(node, session).at(-1)
+    cluster.call(node, session, { kind: 'close' })
+    return answer
+  }
+  cluster.run(100)
+  expect([attachAt('n2'), attachAt('n4')]).toEqual(['attached', 'closed'])
+  cluster.run(7_500)
+  expect(attachAt('n4')).toBe('attached')
+})

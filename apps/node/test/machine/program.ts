@@ -1,0 +1,150 @@
+/** A program with a lasting session at a `MachineCluster`. It reads its events and sends its pings in virtual time. */
+import {
+  CLIENT_LIMITS,
+  createLastingSession,
+  type LastingInput,
+  type LastingOutput,
+  type LastingSession,
+  type SessionEvent,
+} from '@holdfast/session'
+import { type MachineCluster, named } from './cluster.ts'
+
+const STEP_MS = 10
+const PING_MS = 250
+
+export class Program {
+  readonly events: SessionEvent[] = []
+  /** The nodes that the program dials, in turn. */
+  nodes: readonly string[]
+  /** The node and the session number of the newest connection. */
+  at = { node: '', session: 0 }
+  /** A frozen program reads nothing and sends nothing. */
+  isFrozen = false
+  isEnded = false
+  /** Until when the program may trust its locks. */
+  trustedUntil = 0
+  readonly #cluster: MachineCluster
+  readonly #machine: LastingSession
+  readonly #outliveMs: number
+  readonly #lines = new Map<number, { readonly start; read: number }>()
+  #pingedAt = 0
+  #dials = 0
+  #call = 0
+
+  constructor(cluster: MachineCluster, nodes: readonly string[], outliveMs = 0) {
+    this.#cluster = cluster
+    this.nodes = nodes
+    this.#outliveMs = outliveMs
+    const first = this.#open(nodes[0] ?? '')
+    const secret = String(first.connection).repeat(32).slice(0, 32)
+    this.#machine = createLastingSession({ secret, limits: CLIENT_LIMITS, first })
+    this.call({ kind: 'ping', sent: 0 })
+    this.#step()
+  }
+
+  get id(): string | undefined {
+    return this.events.find((event) => event.kind === 'attached')?.id
+  }
+
+  get moves(): number {
+    return this.events.filter(({ kind }) => kind === 'moved').length
+  }
+
+  call(call: object): number {
+    this.#call += 1
+    this.#put({ kind: 'call', call: { ...call, call: this.#call } } as LastingInput)
+    return this.#call
+  }
+
+  /** Requests EX without any flag, unless the terms say more. */
+  request(lock: number, name: string, terms = {}): number {
+    const plain = { mode: 'EX', noQueue: false, useValue: false, notify: false }
+    return this.call({ kind: 'request', lock, ...named(name), ...plain, ...terms })
+  }
+
+  take(...asked: Parameters<Program['request']>) {
+    return this.await(this.request(...asked))
+  }
+
+  answer(call: number): SessionEvent | undefined {
+    return this.events.find((event) => 'call' in event && event.call === call)
+  }
+
+  /** Runs the cluster until the call has its answer. */
+  await(call: number): SessionEvent | undefined {
+    this.#cluster.runUntil(() => this.answer(call) !== undefined)
+    return this.answer(call)
+  }
+
+  /** Both ends notice that the connections have ended. */
+  cut(): void {
+    for (const connection of [...this.#lines.keys()]) {
+      this.#hangUp(connection)
+      this.#put({ kind: 'disconnected', connection, reason: 'cut', isOwn: false })
+    }
+  }
+
+  #open(node: string) {
+    const connection = this.#cluster.session(node)
+    this.at = { node, session: connection }
+    this.#lines.set(connection, { start: this.#cluster.nodes.get(node), read: 0 })
+    return { connection, outliveMs: this.#outliveMs, mayBreak: this.#outliveMs > 0 }
+  }
+
+  #step(): void {
+    if (this.isEnded) return
+    this.#cluster.later(STEP_MS, () => this.#step())
+    if (this.isFrozen) return
+    for (const [connection, line] of [...this.#lines]) {
+      const heard = line.start.events.get(connection) ?? []
+      while (line.read < heard.length)
+        this.#put({ kind: 'event', connection, event: heard[line.read++] })
+      if (isRunning(line.start) || !this.#lines.delete(connection)) continue
+      this.#put({ kind: 'disconnected', connection, reason: 'the node is gone', isOwn: false })
+    }
+    this.#put({ kind: 'tick' })
+    if (this.#cluster.now < this.#pingedAt + PING_MS) return
+    this.#pingedAt = this.#cluster.now
+    this.call({ kind: 'ping', sent: 0 })
+  }
+
+  #put(input: LastingInput): void {
+    this.#machine.handle(input, this.#cluster.now)
+    for (const output of this.#machine.drain()) this.#carryOut(output)
+  }
+
+  #carryOut(output: LastingOutput): void {
+    if (output.kind === 'send') this.#give(output.connection, 'session-call', { call: output.call })
+    else if (output.kind === 'hang-up') this.#hangUp(output.connection)
+    else if (output.kind === 'dial') this.#cluster.later(1, () => this.#dial())
+    else if (output.kind === 'ended') this.isEnded = true
+    else if (output.kind === 'event') this.events.push(output.event)
+    else if (output.news.kind !== 'ended') {
+      const { kind, at, authorityMs } = output.news
+      this.trustedUntil = Math.max(kind === 'moved' ? 0 : this.trustedUntil, at + authorityMs)
+    }
+  }
+
+  #dial(): void {
+    this.#dials += 1
+    const node = this.nodes[this.#dials % this.nodes.length] ?? ''
+    const isThere = !this.isFrozen && isRunning(this.#cluster.nodes.get(node))
+    this.#put(
+      isThere ? { kind: 'dialed', ...this.#open(node) } : { kind: 'not-dialed', goesOn: false },
+    )
+  }
+
+  #hangUp(connection: number): void {
+    this.#give(connection, 'session-gone')
+    this.#lines.delete(connection)
+  }
+
+  #give(session: number, kind: string, more = {}): void {
+    const start = this.#lines.get(session)?.start
+    if (isRunning(start)) this.#cluster.give(start.name, { kind, session, ...more })
+  }
+}
+
+function isRunning(start): boolean {
+  return start?.up === true && !start.machine.stopped
+}

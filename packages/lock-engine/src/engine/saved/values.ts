@@ -1,0 +1,87 @@
+/** Value blocks over the restart of a node that is alone. To the next start they look like the handover of an old master. */
+import { type Check, hasShape, isListOf } from '@holdfast/primitives'
+import { isOrphan } from '../../master/survival.ts'
+import type { ResourceName } from '../../model/calls.ts'
+import type { ValueBlock } from '../../model/events.ts'
+import { internalSession } from '../../model/lock-id.ts'
+import { canWriteValue } from '../../model/lock-mode.ts'
+import { keyOfPath, nameOf } from '../../model/resource-key.ts'
+import { invalidated } from '../../model/value-block.ts'
+import { isWriterName, type WriterName } from '../../protocol/transfer.ts'
+import type { Tables } from '../tables.ts'
+import {
+  isSavedName,
+  isSavedValueBlock,
+  savedBytesMax,
+  savedFieldBytes,
+  savedLocksMax,
+} from './saved-lock.ts'
+
+/** The value block of a resource. It stays valid when the clients reclaim all these writers. */
+export interface SavedValue {
+  readonly resource: ResourceName
+  readonly value: ValueBlock
+  readonly writers: readonly WriterName[]
+}
+
+/** Checks a saved value that comes from a disk. */
+export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(
+  {
+    resource: isSavedName,
+    value: isSavedValueBlock,
+    writers: isListOf(isWriterName, savedLocksMax),
+  },
+  {},
+)
+
+/** See `LockEngine.saveValues`. The values get the room that other locks would leave, because these may become orphans. */
+export function saveValues(
+  { masters, holders }: Tables,
+  sessions: ReadonlySet<number>,
+): readonly SavedValue[] {
+  const saved: SavedValue[] = []
+  let room = savedBytesMax
+  for (const { session, key, survival, value } of holders.registry.locks.each()) {
+    if (sessions.has(session) && survival === undefined) continue
+    room -= savedFieldBytes + 2 * key.length + (value.block?.bytes.length ?? 0)
+  }
+  // A value that nobody has written is valid, too, but matters least.
+  const resources = [...masters.trees.resources].sort(
+    (a, b) => Number(a.value.sequence === 0) - Number(b.value.sequence === 0),
+  )
+  for (const resource of resources) {
+    const { key, value } = resource
+    const copies = [...resource.copies()].filter(({ session }) => session !== internalSession)
+    if (copies.length === 0) continue
+    const all = copies.filter((copy) => canWriteValue(copy.granted) && !isOrphan(copy))
+    const writers = all.flatMap(({ route, session, sessionLock: lock, grantedCall: call }) =>
+      route !== undefined && sessions.has(session) ? { id: route.id, lock, call } : [],
+    )
+    room -= (1 + writers.length) * savedFieldBytes + 2 * key.length + value.bytes.length
+    if (room < 0 || saved.length === savedLocksMax) break
+    saved.push({
+      resource: nameOf(key),
+      value: writers.length < all.length ? invalidated(value) : value,
+      writers,
+    })
+  }
+  return saved
+}
+
+/** See `LockEngine.restoreValue`. Of two values for one resource the first one counts. */
+export function restoreValue(tables: Tables, { resource, value, writers }: SavedValue): void {
+  const { self, epoch: takenOver } = tables.view
+  const key = keyOfPath(resource)
+  if (!tables.takeover.current.isAwaited(key, takenOver)) return
+  const unreported = writers.map((name) => ({ holder: self, lock: 0, done: 0, name }))
+  const known = tables.masters.trees.treeOf(key)?.takenOver ?? takenOver
+  const root = tables.takeover.master.accept(self, {
+    kind: 'value',
+    key,
+    takenOver: known,
+    value,
+    writers: unreported,
+  })
+  if (root !== undefined) tables.directory.index(root, { master: self, takenOver })
+  tables.handleOwnMessages()
+}

@@ -1,0 +1,83 @@
+/**
+ * The messages that let a session move to another node. `lock` is the new holder's number of the lock. A reclaim and its
+ * answers count only in the view in which they were sent, so the holder repeats the reclaim in each view.
+ *
+ *   holder to any node          route, route-end
+ *   holder to directory         reclaim
+ *   directory to holder         reclaim-at; a directory node that is the master answers like a master
+ *   holder to master            reclaim, with `takenOver`
+ *   master to holder            reclaimed, gone, not-here
+ */
+import { type Epoch, isFlag, isOpenUnion, isUint, type NodeId } from '@holdfast/primitives'
+import type { LockId } from '../model/lock-id.ts'
+import type { Route } from '../model/route.ts'
+import { type Held, isHeld, isLockId } from './lock-messages.ts'
+import { isClaimedLock, isRoute, type LockRecord } from './transfer.ts'
+
+export interface Reclaim {
+  readonly kind: 'reclaim'
+  readonly record: LockRecord
+  /** The number of the unanswered conversion. */
+  readonly converts?: number
+  /** As in `LedgerEntry`. */
+  readonly wasOrphan?: boolean
+  /** The takeover by which the directory node has named the receiver as the master. */
+  readonly takenOver?: Epoch
+  /** The node that the directory has named does not know the name. */
+  readonly isRefuted?: boolean
+}
+
+/** The master has a copy of the lock, under the new route. */
+export interface Reclaimed {
+  readonly kind: 'reclaimed'
+  readonly lock: number
+  readonly takenOver: Epoch
+  /** The place of the unanswered call. Without it the holder sends that call again. */
+  readonly order?: number
+  /** What the lock has in an open tree. */
+  readonly held?: Held
+  /** The orphan that the lock has adopted, while its holder has not let go. */
+  readonly adopted?: LockId
+}
+
+export type ReclaimAnswer =
+  | Reclaimed
+  | {
+      readonly kind: 'reclaim-at'
+      readonly lock: number
+      readonly master: NodeId
+      readonly takenOver: Epoch
+    }
+  | { readonly kind: 'reclaim-not-here'; readonly lock: number }
+  /** No master has the lock, and none takes it back. */
+  | { readonly kind: 'reclaim-gone'; readonly lock: number }
+
+export type RouteMessage =
+  /** Comes before the session's first request at the receiver. */
+  | { readonly kind: 'route'; readonly session: number; readonly route: Route }
+  /** `sweeps`: the sender has forgotten the locks of the route, so the masters free those that were not reclaimed. */
+  | { readonly kind: 'route-end'; readonly session: number; readonly sweeps: boolean }
+  | Reclaim
+  | ReclaimAnswer
+
+const number = isUint()
+
+const isMessage = isOpenUnion<RouteMessage>({
+  route: [{ session: number, route: isRoute }, {}],
+  'route-end': [{ session: number, sweeps: isFlag }, {}],
+  reclaim: [
+    { record: isClaimedLock },
+    { converts: number, wasOrphan: isFlag, takenOver: number, isRefuted: isFlag },
+  ],
+  reclaimed: [
+    { lock: number, takenOver: number },
+    { order: number, held: isHeld, adopted: isLockId },
+  ],
+  'reclaim-at': [{ lock: number, master: number, takenOver: number }, {}],
+  'reclaim-not-here': [{ lock: number }, {}],
+  'reclaim-gone': [{ lock: number }, {}],
+})
+
+export function isRouteMessage(value: unknown): value is RouteMessage {
+  return isMessage(value)
+}

@@ -1,0 +1,213 @@
+/**
+ * The new route's side of a move. The client names its granted locks, and then repeats its unanswered calls. The holder
+ * carries these calls out as usual, but sends nothing. After the last one it reclaims each lock at its master.
+ *
+ * A reclaim takes no part in the lookup of its name (H3), because that lookup may wait until this very reclaim has ended.
+ */
+import { defined, isToken, type NodeId } from '@holdfast/primitives'
+import { newLockFault } from '../holder/check-call.ts'
+import { type HeldLock, noValue } from '../holder/lock.ts'
+import { newLock } from '../holder/new-lock.ts'
+import type { SessionLocks } from '../holder/registry.ts'
+import { valueBytesMax } from '../model/limits.ts'
+import {
+  isKey,
+  keyBelow,
+  keyOfPath,
+  type ResourceKey,
+  rootOf,
+  showKey,
+} from '../model/resource-key.ts'
+import { type LedgerEntry, type LedgerPlace, ledgerNumberMax } from '../model/route.ts'
+import { ownBytes } from '../model/value-block.ts'
+import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
+import type { Job } from '../services/long-work.ts'
+import { lockRecord } from '../takeover/lock-records.ts'
+import type { ReclaimTables } from './tables.ts'
+
+/** The making of a holder's record costs about as much as this many looks at a queue. */
+const looksPerEntry = 48
+
+export class HolderReclaims {
+  readonly #tables: ReclaimTables
+  /** For each session after its `reclaims-end`: the locks for which no master has answered. */
+  readonly #unanswered = new Map<number, Set<HeldLock>>()
+  readonly #formerOrphans = new WeakSet<HeldLock>()
+
+  constructor(tables: ReclaimTables) {
+    this.#tables = tables
+  }
+
+  /** True from the first entry of a session until its last answer. */
+  isUnderWay(session: number): boolean {
+    return this.#replaying(session) !== undefined || this.#unanswered.has(session)
+  }
+
+  #replaying(session: number): SessionLocks | undefined {
+    const entry = this.#tables.holders.registry.sessions.get(session)
+    return entry?.phase === 'replaying' ? entry : undefined
+  }
+
+  take(session: number, entries: readonly LedgerEntry[], places: readonly LedgerPlace[]): void {
+    const locks = this.#replaying(session)
+    if (locks === undefined) return
+    this.#tables.countLooks(entries.length * looksPerEntry)
+    for (const entry of entries) {
+      const lock = this.#hold(session, locks, entry)
+      if (typeof lock === 'string') this.#fail(session, `lock ${entry.lock} of the ledger: ${lock}`)
+    }
+    for (const { call, lock, place, waitedMs } of places) {
+      const pending = locks.locks.get(lock)?.pending
+      if (pending?.call !== call || place > ledgerNumberMax) continue
+      pending.order = place
+      pending.queuedAt = this.#tables.now - Math.min(waitedMs, ledgerNumberMax)
+    }
+  }
+
+  /** Takes back a lock that an earlier start of this node has saved. Call this while the node is alone, and has not opened. */
+  restore(session: number, entry: LedgerEntry): HeldLock | undefined {
+    const locks = this.#tables.holders.registry.sessions.get(session)
+    const lock = locks && this.#hold(session, locks, entry)
+    if (typeof lock !== 'object') return undefined
+    this.#ask(lock)
+    return lock
+  }
+
+  /** Makes the holder's record of a granted lock. Returns the fault of the entry in words, if it has one. */
+  #hold(session: number, locks: SessionLocks, entry: LedgerEntry): HeldLock | string {
+    const { holders, lone, now } = this.#tables
+    const {
+      token,
+      heldMs = 0,
+      call: grantedCall = 0,
+      adopted,
+      value,
+      noted = value,
+      ...terms
+    } = entry
+    const call = { ...terms, kind: 'request', call: 0, noQueue: false, useValue: false } as const
+    const parent = entry.parent === undefined ? undefined : locks.locks.get(entry.parent)
+    const key =
+      parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
+    const attributes = this.#tables.attributesOf(key)
+    const fault = entryFault(entry, locks, key) ?? newLockFault({ call, parent, attributes }, false)
+    if (fault !== undefined) return fault
+    lone.unfoldKey(rootOf(key))
+    const [number, tree] = [holders.registry.nextNumber(), holders.registry.treeFor(rootOf(key))]
+    const lock = newLock({ call, session, number, key, tree, parent, attributes })
+    lock.granted = entry.mode
+    lock.range = lock.pending?.range
+    lock.pending = undefined
+    lock.token = token
+    lock.grantedAt = Math.floor(now - Math.min(heldMs, ledgerNumberMax))
+    lock.grantedCall = grantedCall
+    lock.isReclaiming = true
+    const block = value && { ...value, bytes: ownBytes(value.bytes) }
+    lock.value =
+      noted === undefined
+        ? noValue
+        : { block, sequence: noted.sequence, valid: noted.valid, isUnconfirmed: false }
+    if (adopted === true) this.#formerOrphans.add(lock)
+    holders.registry.add(locks, lock)
+    return lock
+  }
+
+  /** The client has sent its whole ledger. */
+  end(session: number): void {
+    const locks = this.#replaying(session)
+    if (locks === undefined) return
+    locks.phase = undefined
+    const unanswered = new Set(locks.locks.values())
+    this.#unanswered.set(session, unanswered)
+    this.#tables.begin(this.#askAll(session, unanswered))
+  }
+
+  /** Masters drop the reclaims of the view before, and this node drops their answers. */
+  install(): void {
+    for (const [session, locks] of this.#unanswered)
+      this.#tables.later(this.#askAll(session, locks))
+  }
+
+  /** The session has ended, or has moved on. */
+  stop(session: number): void {
+    this.#unanswered.delete(session)
+  }
+
+  *#askAll(session: number, locks: ReadonlySet<HeldLock>): Job {
+    const { epoch } = this.#tables.view
+    this.#endIfDone(session)
+    for (const lock of locks) {
+      if (this.#tables.view.epoch !== epoch || !this.#unanswered.has(session)) return
+      this.#ask(lock)
+      this.#tables.countLooks(looksPerEntry)
+      yield
+    }
+  }
+
+  #ask(lock: HeldLock, to?: NodeId, way: Pick<Reclaim, 'takenOver' | 'isRefuted'> = {}): void {
+    const { holders, masters, view, now } = this.#tables
+    const { pending, tree } = lock
+    lock.attemptCount += 1
+    if (pending !== undefined) {
+      pending.attempt = lock.attemptCount
+      pending.firstAttempt ??= lock.attemptCount
+    }
+    const message = defined<Reclaim>({
+      kind: 'reclaim',
+      record: lockRecord(lock, holders.registry.routeOf(lock), now),
+      converts: pending?.kind === 'convert' ? pending.call : undefined,
+      wasOrphan: this.#formerOrphans.has(lock) || undefined,
+      ...way,
+    })
+    const isHere = masters.masteryOf(tree.key) !== undefined && way.isRefuted !== true
+    this.#tables.send(to ?? (isHere ? view.self : this.#tables.directoryOf(tree.key)), message)
+  }
+
+  onAnswer(from: NodeId, answer: ReclaimAnswer): void {
+    const { holders } = this.#tables
+    const lock = holders.registry.locks.get(answer.lock)
+    if (lock?.isReclaiming !== true || !holders.getsEvents(lock.session)) return
+    if (answer.kind === 'reclaim-at')
+      this.#ask(lock, answer.master, { takenOver: answer.takenOver })
+    else if (answer.kind === 'reclaim-not-here') this.#ask(lock, undefined, { isRefuted: true })
+    else if (
+      answer.kind === 'reclaim-gone' &&
+      lock.granted !== undefined &&
+      lock.unlock === undefined
+    ) {
+      this.#fail(
+        lock.session,
+        `no master has lock ${lock.sessionLock} on ${showKey(lock.key)} any more`,
+      )
+    } else {
+      if (answer.kind === 'reclaimed') holders.onReclaimed(lock, from, answer)
+      else holders.onGone(lock)
+      this.#unanswered.get(lock.session)?.delete(lock)
+      this.#endIfDone(lock.session)
+    }
+  }
+
+  #endIfDone(session: number): void {
+    if (this.#unanswered.get(session)?.size !== 0) return
+    this.#unanswered.delete(session)
+    this.#tables.emit({ kind: 'route', session, step: 'reclaimed' })
+  }
+
+  #fail(session: number, reason: string): void {
+    this.#tables.emit({ kind: 'route', session, step: 'failed', reason })
+  }
+}
+
+/** Finds what no request could have wrong. */
+function entryFault(
+  { lock, value, noted, token = 0n }: LedgerEntry,
+  { locks, lone }: SessionLocks,
+  key: ResourceKey,
+): string | undefined {
+  if (locks.has(lock) || lone.has(lock)) return 'the session has that number already'
+  const sequence = Math.max(value?.sequence ?? 0, noted?.sequence ?? 0)
+  const isTooLarge = sequence > ledgerNumberMax || (value?.bytes.length ?? 0) > valueBytesMax
+  return isTooLarge || !isToken(token) || !isKey(key)
+    ? 'no node has given it that name, value or token'
+    : undefined
+}

@@ -1,0 +1,100 @@
+/**
+ * Finds the tree for a reclaim, as the directory node and as the master. A reclaim passes a closed directory and enters a
+ * closed tree, because both stay closed until the reclaims have ended.
+ *
+ * Invariants:
+ *   M1  A reclaim waits until every member has sent its transfers. So the directory knows each living master, and no record
+ *       of an earlier route comes behind the reclaim.
+ *   M2  A reclaim creates a tree only by a takeover that has not opened. So it creates no lock that may have been given on.
+ */
+import type { Epoch, NodeId } from '@holdfast/primitives'
+import type { Tree } from '../master/resource.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
+import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
+import type { Job } from '../services/long-work.ts'
+import { reclaimInClosedTree } from './closed-tree.ts'
+import { reclaimInOpenTree } from './open-tree.ts'
+import type { ReclaimTables } from './tables.ts'
+
+type Waiting = readonly [from: NodeId, reclaim: Reclaim]
+
+export class MasterReclaims {
+  readonly #tables: ReclaimTables
+  /** The reclaims that wait because of M1, or behind such ones. `undefined` when none has to wait. */
+  #waiting: Waiting[] | undefined = []
+  #hasTransfers = false
+
+  constructor(tables: ReclaimTables) {
+    this.#tables = tables
+  }
+
+  install(): void {
+    this.#waiting = []
+    this.#hasTransfers = false
+  }
+
+  /** Every member has sent its transfers for the installed view. */
+  onTransfersDone(): void {
+    if (this.#hasTransfers) return
+    this.#hasTransfers = true
+    const waiting = this.#waiting ?? []
+    if (waiting.length === 0) this.#waiting = undefined
+    else this.#tables.later(this.#answerAll(waiting))
+  }
+
+  /** The array grows during this loop. */
+  *#answerAll(waiting: readonly Waiting[]): Job {
+    for (const [from, reclaim] of waiting) {
+      if (this.#waiting !== waiting) return
+      this.#answer(from, reclaim)
+      yield
+    }
+    if (this.#waiting === waiting) this.#waiting = undefined
+  }
+
+  onReclaim(from: NodeId, reclaim: Reclaim): void {
+    const { route, session } = reclaim.record
+    if (route !== undefined) this.#tables.masters.copies.routes.learn(from, session, route)
+    if (this.#waiting === undefined) this.#answer(from, reclaim)
+    else this.#waiting.push([from, reclaim]) // M1
+  }
+
+  #answer(from: NodeId, reclaim: Reclaim): void {
+    const { masters, lone } = this.#tables
+    const { key, lock, route, session } = reclaim.record
+    // The route has ended or moved on while its reclaim waited.
+    if (route !== undefined && masters.copies.routes.of(from, session)?.isOutdated !== false) return
+    const root = rootOf(key)
+    lone.unfoldKey(root)
+    const found = masters.trees.treeOf(root) ?? this.#find(root, reclaim)
+    if ('kind' in found) this.#tables.send(from, found)
+    else if (found.state === 'retiring') this.#tables.send(from, { kind: 'reclaim-gone', lock })
+    else if (found.state === 'open') reclaimInOpenTree(this.#tables, from, reclaim)
+    else reclaimInClosedTree(this.#tables, found, from, reclaim)
+  }
+
+  /** For a name that this node does not master. */
+  #find(root: ResourceKey, { record, takenOver, isRefuted }: Reclaim): Tree | ReclaimAnswer {
+    const { directory, view } = this.#tables
+    const { lock } = record
+    const gone = { kind: 'reclaim-gone', lock } as const
+    if (this.#tables.directoryOf(root) !== view.self) {
+      return this.#takeOver(root, takenOver ?? 0) ?? { kind: 'reclaim-not-here', lock }
+    }
+    const entry = directory.entries.get(root)
+    if (entry !== undefined && entry.master !== view.self && isRefuted !== true) {
+      return { kind: 'reclaim-at', lock, master: entry.master, takenOver: entry.takenOver }
+    }
+    if ((record.granted ?? record.queued) === undefined) return gone
+    const own = entry?.master === view.self ? this.#takeOver(root, entry.takenOver) : undefined
+    // In a closed part a lost node may have been the master, and an entry may be an outdated report (D2).
+    return own ?? (directory.isOpen(root) ? undefined : this.#takeOver(root, view.epoch)) ?? gone
+  }
+
+  #takeOver(root: ResourceKey, takenOver: Epoch): Tree | undefined {
+    const { masters, directory, takeover, view } = this.#tables
+    if (!takeover.current.isAwaited(root, takenOver)) return undefined // M2
+    directory.index(root, { master: view.self, takenOver })
+    return masters.trees.takeOver(root, takenOver)
+  }
+}

@@ -1,0 +1,125 @@
+/** A reclaim in an open tree. The master's copy is the truth, so the reclaim can only give that copy a new route, and lower it. */
+
+import { defined, type NodeId } from '@holdfast/primitives'
+import { forgetNotified, pass, watchHolder } from '../master/granting.ts'
+import { convertDown, withdraw } from '../master/operations.ts'
+import { forgetPending, heldOf, noteDemoted, orderOf } from '../master/pending-call.ts'
+import type { MasterCopy } from '../master/resource.ts'
+import { isStranded, noteSurvival } from '../master/survival.ts'
+import { neverWaits } from '../model/conversion.ts'
+import { traits } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import { isSame } from '../model/range.ts'
+import type { Terms } from '../model/terms.ts'
+import type { Reclaim, Reclaimed } from '../protocol/route-messages.ts'
+import type { LockRecord } from '../protocol/transfer.ts'
+import type { ReclaimTables } from './tables.ts'
+
+export function reclaimInOpenTree(tables: ReclaimTables, from: NodeId, reclaim: Reclaim): void {
+  const { record } = reclaim
+  const copy = copyOf(tables, record)
+  if (copy?.placed !== true || !catchUp(tables, copy, reclaim)) {
+    tables.send(from, { kind: 'reclaim-gone', lock: record.lock })
+    return
+  }
+  const isHeard = record.granted !== undefined
+  rebind(tables, copy, from, record)
+  if (isHeard) tables.masters.adoptions.onTook(copy)
+  tables.send(
+    from,
+    reclaimed(copy, isHeard ? { held: heldOf(copy), adopted: copy.survival?.adopted?.from } : {}),
+  )
+  // The last route may have lost a notice, and the deadlock search knew the lock under another party.
+  forgetNotified(copy)
+  if (copy.wanted === undefined) copy.resource.notices.noteGranted(copy)
+  if (copy.wanted === undefined) watchHolder(tables, copy)
+  else tables.watch(copy)
+  pass(tables, copy.resource, [copy.wanted === undefined ? 'nothing' : copy.wanted.range])
+}
+
+/** The copy with the name of the reclaimed lock. */
+export function copyOf(
+  { masters }: ReclaimTables,
+  { route, sessionLock, key }: LockRecord,
+): MasterCopy | undefined {
+  const copy = route && masters.copies.routes.find(route, sessionLock)
+  return copy?.resource.key === key ? copy : undefined
+}
+
+/** Brings the copy up to what the client has heard. Returns false when the client claims more than its lock has. */
+function catchUp(tables: ReclaimTables, copy: MasterCopy, { record, converts }: Reclaim): boolean {
+  const { granted: mode, range, call = 0 } = record
+  if (copy.granted === undefined) return mode === undefined
+  if (copy.wanted !== undefined && (converts === undefined || copy.wanted.call !== converts)) {
+    // The new route has refused this conversion, because the call before it has no answer yet.
+    forgetPending(copy)
+    withdraw(tables, copy)
+  }
+  if (mode === undefined) return true
+  if (call > copy.grantedCall) {
+    if (
+      copy.wanted !== undefined ||
+      !neverWaits({ mode: copy.granted, range: copy.range }, { mode, range })
+    )
+      return false
+    applyLostDownConversions(tables, copy, record)
+  }
+  if (converts === undefined) return copy.granted === mode && isSame(copy.range, range)
+  // The master may have demoted the lock, and then denied the conversion.
+  if (record.conversion?.demote === true && copy.granted === 'NL' && mode !== 'NL')
+    noteDemoted(copy)
+  return true
+}
+
+/** A holder ends a down-conversion at once, so the client may have heard of some whose messages were lost with that holder. */
+function applyLostDownConversions(
+  tables: ReclaimTables,
+  copy: MasterCopy,
+  record: LockRecord,
+): void {
+  const { granted: mode = 'NL', range, flags, priority, call, known, value } = record
+  const { resource } = copy
+  if (canWriteValue(copy.granted) && known > resource.value.sequence) {
+    resource.value =
+      value?.sequence === known ? value : { ...resource.value, sequence: known, valid: false }
+  }
+  convertDown(tables, copy, defined<Terms>({ mode, range, flags: flags & traits, priority, call }))
+}
+
+/** Gives the copy its new holder. The lock keeps its place, token and age. */
+export function rebind(
+  { masters }: ReclaimTables,
+  copy: MasterCopy,
+  holder: NodeId,
+  record: LockRecord,
+): void {
+  const { resource } = copy
+  // A stranded lock does not listen for notices.
+  const isDeaf = isStranded(copy) && copy.placed && copy.queue === 'granted'
+  if (isDeaf) resource.remove(copy)
+  masters.copies.delete(copy)
+  noteSurvival(copy, { stranded: false })
+  copy.holder = holder
+  copy.lock = record.lock
+  copy.session = record.session
+  copy.attempt = record.ask
+  copy.grantedAttempt = copy.grantedCall > (record.call ?? 0) ? record.ask : 0
+  copy.version = resource.tree.nextVersion()
+  masters.copies.add(copy)
+  if (isDeaf) resource.insert(copy)
+}
+
+export function reclaimed(
+  copy: MasterCopy,
+  more: { readonly [Field in 'held' | 'adopted']?: Reclaimed[Field] | undefined },
+): Reclaimed {
+  const { lock, wanted, resource } = copy
+  const order = wanted && orderOf(copy)
+  return defined<Reclaimed>({
+    kind: 'reclaimed',
+    lock,
+    takenOver: resource.tree.takenOver,
+    order,
+    ...more,
+  })
+}

@@ -1,0 +1,114 @@
+/** Begins and ends the routes of this node's sessions, and gives each message about routes to the part that it is for. */
+import type { Epoch, NodeId } from '@holdfast/primitives'
+import type { HeldLock } from '../holder/lock.ts'
+import type { Route } from '../model/route.ts'
+import type { RouteMessage } from '../protocol/route-messages.ts'
+import type { Job } from '../services/long-work.ts'
+import { HolderReclaims } from './holder-reclaims.ts'
+import { MasterReclaims } from './master-reclaims.ts'
+import { sweep } from './sweep.ts'
+import type { ReclaimTables } from './tables.ts'
+
+/** Unfolding and forgetting a lock costs about as much as this many looks at a queue. */
+const looksPerLock = 48
+
+export class Reclaims {
+  readonly holder: HolderReclaims
+  readonly master: MasterReclaims
+  readonly #tables: ReclaimTables
+
+  constructor(tables: ReclaimTables) {
+    this.#tables = tables
+    this.holder = new HolderReclaims(tables)
+    this.master = new MasterReclaims(tables)
+  }
+
+  /** With `replays` the session's calls count as repeated ones until its `reclaims-end`. */
+  begin(session: number, route: Route, replays: boolean): void {
+    const { holders, masters, view } = this.#tables
+    const entry = holders.registry.sessions.get(session)
+    if (entry === undefined) return
+    if (replays) entry.phase = 'replaying'
+    holders.registry.routes.set(session, { route, told: new Set(), isKnown: false })
+    masters.copies.routes.learn(view.self, session, route)
+  }
+
+  /** See `Services.hasRoute`. */
+  has(session: number, to: NodeId | undefined): boolean {
+    const own = this.#tables.holders.registry.routes.get(session)
+    if (own === undefined) return false
+    if (to === undefined || to === this.#tables.view.self || own.told.has(to)) return true
+    own.told.add(to)
+    own.isKnown = true
+    this.#tables.send(to, { kind: 'route', session, route: own.route })
+    return true
+  }
+
+  /**
+   * Drops the holder's records of a session that goes on elsewhere, and unlocks nothing. Otherwise this node could report
+   * a lock that the client has given back since. The session's orphans stay.
+   */
+  *forget(session: number): Job {
+    const { holders, lone } = this.#tables
+    const entry = holders.registry.sessions.get(session)
+    this.holder.stop(session)
+    if (entry !== undefined) entry.phase = 'replaced'
+    while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
+      for (const lock of [
+        ...entry.lone.keys(),
+        ...Array.from(entry.locks.values(), (one) => one.sessionLock),
+      ]) {
+        lone.unfoldOne(session, lock)
+        const held = entry.locks.get(lock)
+        if (held !== undefined) this.#forgetLock(held)
+        this.#tables.countLooks(looksPerLock)
+        yield
+      }
+    }
+    this.#tables.emit({ kind: 'route', session, step: 'forgotten' })
+  }
+
+  #forgetLock(lock: HeldLock): void {
+    const { key, mastery } = lock.tree
+    // A record of the lock may still be in flight, and would create its tree.
+    const isTakenOver =
+      mastery !== undefined && mastery.takenOver > 0 && mastery.master !== this.#tables.view.self
+    if (isTakenOver && !lock.isReclaiming) this.#tables.movedTrees.add(key, mastery)
+    this.#tables.holders.forget(lock)
+  }
+
+  /** Call this before the holder ends the session. The masters free the locks that this node has forgotten. */
+  end(session: number): void {
+    const { holders, view } = this.#tables
+    const own = holders.registry.routes.get(session)
+    if (own === undefined) return
+    holders.registry.routes.delete(session)
+    const sweeps = holders.registry.sessions.get(session)?.phase === 'replaced'
+    const others = own.isKnown ? view.members.filter(({ id }) => id !== view.self) : []
+    for (const { id } of others) this.#tables.send(id, { kind: 'route-end', session, sweeps })
+    this.#onEnd(view.self, session, sweeps)
+  }
+
+  #onEnd(from: NodeId, session: number, sweeps: boolean): void {
+    const route = this.#tables.masters.copies.routes.end(from, session)
+    if (route !== undefined && sweeps) this.#tables.begin(sweep(this.#tables, route))
+  }
+
+  /** `epoch`: the view of the sender. */
+  onMessage(from: NodeId, epoch: Epoch, message: RouteMessage): void {
+    const { masters, view } = this.#tables
+    if (message.kind === 'route') masters.copies.routes.learn(from, message.session, message.route)
+    else if (message.kind === 'route-end') this.#onEnd(from, message.session, message.sweeps)
+    else if (epoch !== view.epoch) return
+    else if (message.kind === 'reclaim') this.master.onReclaim(from, message)
+    else this.holder.onAnswer(from, message)
+  }
+
+  install(lost: ReadonlySet<NodeId>): void {
+    for (const { told } of this.#tables.holders.registry.routes.values()) {
+      for (const node of lost) told.delete(node)
+    }
+    this.master.install()
+    this.holder.install()
+  }
+}

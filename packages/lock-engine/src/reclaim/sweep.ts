@@ -1,0 +1,48 @@
+/** A master frees the copies that an ended route still has, as the end of their session would. Persistent locks stay as orphans. */
+import { pass } from '../master/granting.ts'
+import type { MasterCopy } from '../master/resource.ts'
+import type { KnownRoute } from '../master/routes.ts'
+import { noteSurvival } from '../master/survival.ts'
+import { flag, has } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
+import { invalidated } from '../model/value-block.ts'
+import type { Job } from '../services/long-work.ts'
+import type { ReclaimTables } from './tables.ts'
+
+export function* sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): Job {
+  const copies = route.copies.values()
+  const staying = new Set<MasterCopy>()
+  // Requests go first, so that no pass grants what is about to be freed.
+  for (const copy of copies) {
+    if (copy.route === route && copy.granted === undefined) free(tables, copy)
+    else if (has(copy.traits, flag.persistent)) {
+      for (
+        let one: MasterCopy | undefined = copy;
+        one !== undefined;
+        one = route.copies.get(one.parent ?? -1)
+      )
+        staying.add(one)
+    }
+    yield
+  }
+  const stays = (copy: MasterCopy): boolean =>
+    copy.route === route && staying.has(copy) && copy.placed && copy.resource.tree.state === 'open'
+  yield* tables.takeover.orphans.hold(copies, stays)
+  for (const copy of copies.toReversed()) {
+    if (copy.route === route) free(tables, copy)
+    yield
+  }
+}
+
+function free(tables: ReclaimTables, copy: MasterCopy): void {
+  const { masters } = tables
+  const { resource, granted, range } = copy
+  resource.end(copy)
+  masters.copies.delete(copy)
+  masters.adoptions.onTook(copy)
+  noteSurvival(copy, { stranded: false })
+  if (resource.tree.state !== 'open') return
+  if (canWriteValue(granted)) resource.value = invalidated(resource.value)
+  pass(tables, resource, [granted === undefined ? 'nothing' : range])
+  masters.noteIdle(resource)
+}

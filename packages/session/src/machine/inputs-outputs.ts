@@ -1,0 +1,68 @@
+/** The inputs and outputs of a session machine. */
+import type { Millis } from '@holdfast/primitives'
+import type { LockEnd, SessionEnd } from '../ends.ts'
+import type { LockMode, SessionCall, SessionEvent } from '../messages.ts'
+import type { DeprecatedInput, DeprecatedOutput } from './deprecated.ts'
+import type {
+  Answer,
+  AskedOfLock,
+  AskedOfNode,
+  CompletionEvent,
+  LockListener,
+  Opened,
+  RecoveryEvent,
+  StandInNews,
+} from './session-words.ts'
+
+/** What the program of a session tells the machine. */
+export type SessionInput =
+  | { readonly kind: 'tick' }
+  | AskedOfLock
+  | AskedOfNode
+  | { readonly kind: 'event'; readonly event: SessionEvent }
+  /** `isOwn`: the program's side has ended the connection, so the node may live on. */
+  | { readonly kind: 'disconnected'; readonly reason: string; readonly isOwn?: boolean }
+  /** The machine was suspended, and its monotonic clock did not count that time. */
+  | { readonly kind: 'clock-jumped' }
+  | { readonly kind: 'close' }
+  /** What the port has heard. Comes before all else, because the program may have stood still. */
+  | { readonly kind: 'heard'; readonly news: StandInNews }
+  | DeprecatedInput
+
+/** What the program has to do for the machine, or what it hears. */
+export type SessionOutput =
+  | { readonly kind: 'send'; readonly call: SessionCall }
+  /** The node has answered the first ping, so the program may make calls. */
+  | { readonly kind: 'ready'; readonly opened: Opened }
+  /** The node may act and does not leave, so it grants locks from now on. Comes again after each move. */
+  | { readonly kind: 'authority' }
+  /** The session goes on at this node, under this name. */
+  | { readonly kind: 'rerouted'; readonly opened: Opened }
+  | DeprecatedOutput
+  /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
+  | { readonly kind: 'leaving'; readonly forMs: Millis }
+  /** The node has read enough calls, so the program may ask for new locks. */
+  | { readonly kind: 'room' }
+  | {
+      readonly kind: 'completed'
+      readonly asked: AskedOfLock
+      readonly completion: CompletionEvent
+    }
+  /** The answer to a call that names no lock. `undefined` when the session ended before the answer. */
+  | {
+      readonly kind: 'answered'
+      readonly asked: AskedOfNode
+      readonly answer: Answer | undefined
+    }
+  | ({ readonly kind: 'blocking'; readonly mode: LockMode } & LockWithListener)
+  /** The program has unlocked the lock, or a lock above it. */
+  | ({ readonly kind: 'unlocked' } & LockWithListener)
+  | ({ readonly kind: 'lost'; readonly end: LockEnd } & LockWithListener)
+  | { readonly kind: 'recovery'; readonly recovery: RecoveryEvent }
+  /** The session has ended. No output follows. */
+  | { readonly kind: 'ended'; readonly end: SessionEnd }
+
+interface LockWithListener {
+  readonly lock: number
+  readonly listener: LockListener | undefined
+}

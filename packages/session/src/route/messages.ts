@@ -1,0 +1,58 @@
+/**
+ * The calls and events with which a session moves from one connection to another. None of the calls has an answer of its own.
+ *
+ *   attach, ping ──► attached, pong     the new node promises at once, from its own lease
+ *   confirm      ──► replay             each member has given up the earlier routes
+ *   reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
+ */
+import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { Millis, NodeName } from '@holdfast/primitives'
+
+/** The most entries, and the most places, in one `reclaim`. */
+export const RECLAIMS_MAX = 256
+
+export type RouteCall =
+  /** The connection only waits for a later `attach`. The node lists no session for it. */
+  | { readonly kind: 'spare'; readonly call: number }
+  /** Replaces `ticket` on each connection after the first. The node ends the connection when it cannot take the session. */
+  | {
+      readonly kind: 'attach'
+      readonly call: number
+      readonly secret: string
+      /** Higher than in each earlier `attach` of the session. The first connection is route 1. */
+      readonly route: number
+      /** About how many locks will come. */
+      readonly locks: number
+      readonly outliveMs: Millis
+    }
+  /** From now on the client trusts only this route. Without `entries` it has no lock and no unanswered call on one. */
+  | { readonly kind: 'confirm'; readonly call: number; readonly entries?: number }
+  | {
+      readonly kind: 'reclaim'
+      readonly call: number
+      /** Parents come first. */
+      readonly entries: readonly LedgerEntry[]
+      readonly places: readonly LedgerPlace[]
+    }
+  | { readonly kind: 'reclaims-end'; readonly call: number }
+
+export type RouteEvent =
+  | {
+      readonly kind: 'attached'
+      /** The session keeps it for life. */
+      readonly id: string
+      /** The node has a disk and was started without peers, so it may answer `save`. */
+      readonly saves: boolean
+      readonly hasOthers: boolean
+    }
+  | { readonly kind: 'replay' }
+  | { readonly kind: 'resumed' }
+  /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. */
+  | { readonly kind: 'moving'; readonly doubts?: readonly number[] }
+  /** For the session machine: the session goes on at this node. */
+  | {
+      readonly kind: 'moved'
+      readonly session: string
+      readonly leaseMs: Millis
+      readonly node: NodeName
+    }

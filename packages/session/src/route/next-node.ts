@@ -1,0 +1,186 @@
+/**
+ * Finds the node for the next route. A *spare* is a connection to another node that waits without a session, because the
+ * time to move is too short for thousands of handshakes.
+ *
+ *   dial ──► spare ──► attach, ping ──► pong: the session may confirm
+ *     └─────────────────────┘
+ */
+import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { ClientLimits } from '../limits.ts'
+import type { SessionEvent } from '../messages.ts'
+import { Line } from './line.ts'
+import { type Connection, OWN_CALL, type Put } from './words.ts'
+
+/** `move`: the present route is in trouble. */
+export type Wish = 'move' | 'spare' | undefined
+
+export interface NextNodeContext {
+  readonly limits: ClientLimits
+  readonly put: Put
+  present(): Line
+  /** Sends `attach` with the next number. */
+  attach(line: Line, now: Instant): void
+}
+
+/** One address may lead to any node, so the first attempts follow each other at once. */
+const QUICK_TRIES = 3
+const MOVE_PAUSE_MS = { first: 10, most: 100 }
+/** A drained node may keep its sessions for days. */
+const LEAVE_PAUSE_MS = { first: 10, most: 2_000 }
+const SPARE_PAUSE_MS = { first: 500, most: 30_000 }
+/** A shorter route was a failure: a repeated call may end the next one, too. */
+const SHORT_ROUTE_MS: Millis = 1_000
+/** The first node gets this part of a promise for its answer. Each further one gets longer, because the program may be slow. */
+const ANSWER_PART = 1 / 10
+
+export class NextNode {
+  line: Line | undefined
+  /** How many attempts in a row have failed for the present wish. */
+  failures = 0
+  readonly #context: NextNodeContext
+  #wish: Wish
+  #state: 'new' | 'spare' | 'attaching' = 'new'
+  #isDialing = false
+  #dialAt: Instant = Number.NEGATIVE_INFINITY
+  /** When the line must have answered. */
+  #answerAt: Instant | undefined
+  #timeOuts = 0
+  #takenAt: Instant = Number.NEGATIVE_INFINITY
+  /** How many routes in a row were short. */
+  #shortRoutes = 0
+
+  constructor(context: NextNodeContext) {
+    this.#context = context
+  }
+
+  get hasSpare(): boolean {
+    return this.#state === 'spare' && this.line?.promise !== undefined
+  }
+
+  /** True when the quick attempts are over. */
+  get isInVain(): boolean {
+    return this.failures > QUICK_TRIES
+  }
+
+  /** Takes the step that is due. */
+  watch(wish: Wish, now: Instant): void {
+    if (wish !== this.#wish) this.#begin(wish)
+    if (now >= (this.#answerAt ?? Number.POSITIVE_INFINITY)) {
+      this.#timeOuts += 1
+      this.drop(now)
+    }
+    const { line } = this
+    if (line === undefined) this.#dialIfDue(now)
+    else if (wish === 'move' && this.#state !== 'attaching') this.#attach(line, now)
+    else if (wish === 'spare' && this.#state === 'new') this.#keepAsSpare(line, now)
+    else if (wish === undefined || (wish === 'spare' && this.#state === 'attaching')) this.drop(now)
+  }
+
+  #begin(wish: Wish): void {
+    this.#wish = wish
+    this.failures = 0
+    this.#timeOuts = 0
+    const isHasty = this.#shortRoutes > QUICK_TRIES
+    this.#dialAt = this.#takenAt + (isHasty ? MOVE_PAUSE_MS.most : 0)
+  }
+
+  #dialIfDue(now: Instant): void {
+    if (this.#wish === undefined || this.#isDialing || now < this.#dialAt) return
+    this.#isDialing = true
+    this.#context.put({ kind: 'dial' })
+  }
+
+  #attach(line: Line, now: Instant): void {
+    const { promise, roundTripMs } = this.#context.present()
+    const answerMs = Math.max(
+      (promise?.authorityMs ?? 0) * ANSWER_PART,
+      3 * Math.max(roundTripMs, line.roundTripMs),
+    )
+    // Only a spare can have died unnoticed. A node that has just been dialled gets longer.
+    const factor = 2 ** this.#timeOuts * (this.#state === 'spare' ? 1 : 3)
+    this.#state = 'attaching'
+    this.#answerAt = now + Math.min(this.#context.limits.openMs, 1 + answerMs * factor)
+    this.#context.attach(line, now)
+  }
+
+  #keepAsSpare(line: Line, now: Instant): void {
+    this.#state = 'spare'
+    line.send({ kind: 'spare', call: OWN_CALL })
+    this.#pingSpare(line, now)
+  }
+
+  #pingSpare(line: Line, now: Instant): void {
+    this.#answerAt = now + this.#context.limits.openMs
+    line.ping(now)
+  }
+
+  /** Call this with each ping of the program. The node of a spare must hear from it within the lease. */
+  onPing(now: Instant): void {
+    const { line } = this
+    if (line === undefined || !this.hasSpare || this.#answerAt !== undefined) return
+    if (now >= line.heardAt + (line.opened?.leaseMs ?? 0) / 3) this.#pingSpare(line, now)
+  }
+
+  onDialed(connection: Connection): void {
+    const { limits, put } = this.#context
+    this.#isDialing = false
+    this.#state = 'new'
+    this.line = new Line(connection, limits.guardMs, put)
+  }
+
+  onNotDialed(goesOn: boolean, now: Instant): void {
+    this.#isDialing = goesOn
+    this.failures = Math.max(this.failures, QUICK_TRIES)
+    this.#pause(now)
+  }
+
+  /** Returns true when the node has promised for the newest `attach`. */
+  onEvent(line: Line, event: SessionEvent, now: Instant): boolean {
+    if (event.kind === 'opened') line.opened = event
+    else if (event.kind === 'attached') line.onAttached(event)
+    else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
+    if (event.kind !== 'pong') return false
+
+    if (line.onPong(event, now) === undefined) return false
+    const isUseless =
+      this.#state === 'spare' && line.opened?.node === this.#context.present().opened?.node
+    if (event.authorityMs === 0 || isUseless) this.drop(now)
+    else if (this.#state === 'spare') {
+      this.#answerAt = undefined
+      this.failures = 0
+    }
+    return this.line?.attached !== undefined
+  }
+
+  /** Gives the line to the session. */
+  take(now: Instant): void {
+    this.#shortRoutes = now - this.#takenAt < SHORT_ROUTE_MS ? this.#shortRoutes + 1 : 0
+    this.#takenAt = now
+    this.line = undefined
+    this.#answerAt = undefined
+    this.#begin(undefined)
+  }
+
+  drop(now: Instant): void {
+    this.line?.hangUp({ close: true })
+    this.line = undefined
+    this.#answerAt = undefined
+    this.#pause(now)
+  }
+
+  #pause(now: Instant): void {
+    const { isLeaving, end } = this.#context.present()
+    const moveMs = isLeaving && end === undefined ? LEAVE_PAUSE_MS : MOVE_PAUSE_MS
+    const { first, most } = this.#wish === 'move' ? moveMs : SPARE_PAUSE_MS
+    this.failures += 1
+    const pauseMs: Millis = this.isInVain
+      ? Math.min(most, first * 2 ** (this.failures - QUICK_TRIES))
+      : 0
+    this.#dialAt = now + pauseMs
+  }
+
+  deadline(): Instant | undefined {
+    const isPaused = this.#wish !== undefined && this.line === undefined && !this.#isDialing
+    return earliestOf(this.#answerAt, isPaused ? this.#dialAt : undefined)
+  }
+}

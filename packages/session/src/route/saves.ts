@@ -1,0 +1,79 @@
+/**
+ * Answers the call `save`, for `lock.backUp()`. Locks survive the crash of their node when the session has a spare
+ * connection. A node that is alone must have the session on its disk instead.
+ */
+import type { Instant } from '@holdfast/primitives'
+import type { Event } from '../machine/session-words.ts'
+import type { Line } from './line.ts'
+import type { NextNode } from './next-node.ts'
+import { OWN_SAVE, type Put } from './words.ts'
+
+export class Saves {
+  /** True once the program has asked. */
+  isWanted = false
+  readonly #put: Put
+  /** The calls that wait for the node's disk, with the time of their sending. */
+  readonly #atNode = new Map<number, Instant>()
+  #forSpare: number[] = []
+
+  constructor(put: Put) {
+    this.#put = put
+  }
+
+  get wantsSpare(): boolean {
+    return this.#forSpare.length > 0
+  }
+
+  ask(call: number, line: Line, next: NextNode, now: Instant): void {
+    const { outliveMs, mayBreak } = line.terms
+    if (line.attached === undefined || (outliveMs === 0 && mayBreak)) {
+      this.#refuse(call, 'the session ends with its connection')
+      return
+    }
+    this.isWanted = true
+    if (!line.attached.saves || next.hasSpare) this.#forSpare.push(call)
+    else {
+      this.#atNode.set(call, now)
+      line.send({ kind: 'save', call })
+    }
+  }
+
+  /** The next start of a node that is alone promises more only to a session that asks again. */
+  onAttach(line: Line, last: Line): void {
+    if (this.isWanted && last.attached?.saves === true) line.send({ kind: 'save', call: OWN_SAVE })
+  }
+
+  /** Returns false for the answer to another call. */
+  onAnswer(answer: Event<'saved' | 'refused'>, line: Line): boolean {
+    const at = this.#atNode.get(answer.call)
+    if (at === undefined) return answer.call === OWN_SAVE
+    this.#atNode.delete(answer.call)
+    // Other nodes may have joined.
+    if (answer.kind === 'refused') this.#forSpare.push(answer.call)
+    else {
+      line.onPromise(at, answer.keptMs)
+      this.#put({ kind: 'news', news: { kind: 'answered', at, authorityMs: answer.keptMs } })
+      this.#put({ kind: 'event', event: answer })
+    }
+    return true
+  }
+
+  onMoved(): void {
+    for (const call of this.#atNode.keys()) this.#refuse(call, 'the session has moved')
+    this.#atNode.clear()
+  }
+
+  /** Call this after each step of the search. */
+  watch({ hasSpare, isInVain }: NextNode): void {
+    if (!this.wantsSpare || !(hasSpare || isInVain)) return
+    for (const call of this.#forSpare) {
+      if (hasSpare) this.#put({ kind: 'event', event: { kind: 'saved', call, keptMs: 0 } })
+      else this.#refuse(call, 'no other node takes this program')
+    }
+    this.#forSpare = []
+  }
+
+  #refuse(call: number, reason: string): void {
+    this.#put({ kind: 'event', event: { kind: 'refused', call, reason } })
+  }
+}

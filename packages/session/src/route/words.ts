@@ -1,0 +1,65 @@
+/** The inputs and outputs of a lasting session. */
+import type { Machine, Millis } from '@holdfast/primitives'
+import type { ClientLimits } from '../limits.ts'
+import type { StandInNews } from '../machine/session-words.ts'
+import type { SessionCall, SessionEvent } from '../messages.ts'
+
+/** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */
+export interface Connection {
+  readonly connection: number
+  readonly outliveMs: Millis
+  readonly mayBreak: boolean
+}
+
+export interface LastingOptions {
+  /** 16 to 48 random letters and digits. Whoever knows them can take the session. */
+  readonly secret: string
+  readonly limits: ClientLimits
+  readonly first: Connection
+  /** With false the session ends with its first connection. Default true. */
+  readonly lasts?: boolean
+}
+
+/** What the session machine and the connections tell a lasting session. */
+export type LastingInput =
+  | { readonly kind: 'tick' }
+  /** From the session machine. */
+  | { readonly kind: 'call'; readonly call: SessionCall }
+  | { readonly kind: 'event'; readonly connection: number; readonly event: SessionEvent }
+  /** `isOwn`: the program's side has ended the connection, so the node may live on. */
+  | {
+      readonly kind: 'disconnected'
+      readonly connection: number
+      readonly reason: string
+      readonly isOwn: boolean
+    }
+  | ({ readonly kind: 'dialed' } & Connection)
+  /** No node has answered. With `goesOn` the caller tries again by itself. */
+  | { readonly kind: 'not-dialed'; readonly goesOn: boolean }
+  /** The machine was suspended, and its monotonic clock did not count that time. */
+  | { readonly kind: 'clock-jumped' }
+  /** The session machine has ended. */
+  | { readonly kind: 'close' }
+
+/** What the caller has to do for a lasting session. */
+export type LastingOutput =
+  | { readonly kind: 'send'; readonly connection: number; readonly call: SessionCall }
+  /** Close this connection, after the calls that were sent. */
+  | { readonly kind: 'hang-up'; readonly connection: number }
+  /** Open a connection to the next node. Answer with `dialed` or `not-dialed`. */
+  | { readonly kind: 'dial' }
+  /** For the session machine. */
+  | { readonly kind: 'event'; readonly event: SessionEvent }
+  /** For the session machine, before any later event. All its trust comes from these. */
+  | { readonly kind: 'news'; readonly news: StandInNews }
+  /** The session machine must hear `disconnected`. No output follows. */
+  | { readonly kind: 'ended'; readonly reason: string }
+
+/** Moves one session from connection to connection. To its session machine it is a port that does not break. */
+export type LastingSession = Machine<LastingInput, LastingOutput>
+
+export type Put = (output: LastingOutput) => void
+
+/** The numbers of the calls that a lasting session makes by itself. No session machine counts so far. */
+export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
+export const OWN_SAVE: number = OWN_CALL - 1

@@ -1,0 +1,323 @@
+/** The rules of `docs/moves.md` that the client keeps. */
+import { describe, expect, test } from 'vitest'
+import { AUTHORITY_MS, LastingBench } from './lasting-bench.ts'
+
+const LEAVING = { kind: 'leaving', forMs: 5_000 }
+
+function holding(options) {
+  const session = new LastingBench(options)
+  session.hold()
+  return session
+}
+
+describe('the session looks for another node', () => {
+  test.each([
+    ['its connection ends', (session) => session.cut(1)],
+    ['its node leaves', (session) => session.event(1, LEAVING)],
+    [
+      'its node has lost its lease',
+      (session) => session.event(1, { kind: 'closed', reason: 'authority-lost' }),
+    ],
+    [
+      'its node has not answered for a third of a promise',
+      (session) => {
+        session.ping()
+        session.pass(AUTHORITY_MS / 3)
+      },
+    ],
+  ])('when %s', (_, trouble) => {
+    const session = holding()
+    session.pass(400)
+    trouble(session)
+    expect(session.take()).toContain('dial')
+    session.replayAt(2)
+    session.event(2, { kind: 'resumed' })
+    expect(session.take().filter((step) => !step.startsWith('1 '))).toEqual([
+      ...['2 introduce', '2 attach', 'new promise', '2 confirm', 'tell moving'],
+      ...['2 reclaim', '2 reclaims-end', 'tell moved'],
+    ])
+  })
+
+  test('not while the program sends no pings', () => {
+    const session = holding()
+    session.pass(2_500)
+    expect(session.take()).toEqual([])
+  })
+
+  test('no more when its node answers again', () => {
+    const session = holding()
+    session.pass(400)
+    session.ping()
+    session.pass(1_000)
+    session.dialed(2)
+    session.take()
+    session.pong(1)
+    expect(session.take()).toEqual(['2 close', '2 hang-up'])
+  })
+
+  test.each(['revoked', 'session-expired', 'refused'])('not after `closed` with %s', (reason) => {
+    const session = holding()
+    session.event(1, { kind: 'closed', reason })
+    session.cut(1)
+    expect(session.take()).toEqual(['tell closed', 'ended'])
+  })
+
+  test('not at a node of version 1', () => {
+    const session = holding({ version: 1 })
+    session.event(1, LEAVING)
+    session.call({ kind: 'save' })
+    session.cut(1)
+    expect(session.take()).toEqual(['tell leaving', 'tell refused', 'ended'])
+  })
+
+  test.each([
+    ['dial', false, false],
+    ['ended', true, false],
+    ['ended', false, true],
+  ])(
+    'with `outliveMs` 0 only after a death: %s (mayBreak %s, own end %s)',
+    (step, mayBreak, isOwn) => {
+      const session = holding({ outliveMs: 0, mayBreak })
+      session.cut(1, isOwn)
+      expect(session.take().at(-1)).toBe(step)
+    },
+  )
+
+  test('with pauses when each route ends at once', () => {
+    const session = holding()
+    let route = 1
+    for (session.cut(route); session.take().includes('dial') && route < 20; session.cut(route)) {
+      route += 1
+      session.replayAt(route)
+      session.take()
+    }
+    expect(route).toBeLessThan(10)
+    session.pass(100)
+    expect(session.take()).toEqual(['dial'])
+  })
+})
+
+test('each pong counts from its own ping, in whatever order they come', () => {
+  const session = holding()
+  const pings = [100, 200, 300].map((now) => Object.assign(session, { now }).call({ kind: 'ping' }))
+  for (const at of [1, 0, 2]) session.event(1, { ...pings[at], kind: 'pong', authorityMs: 3_000 })
+  expect(session.outputs.flatMap(({ news }) => news?.at ?? [])).toEqual([200, 100, 300])
+})
+
+describe('R1: no gap', () => {
+  test('the session ends with its trust', () => {
+    const session = holding()
+    session.cut(1)
+    session.pass(2_800)
+    expect(session.take()).not.toContain('ended')
+    session.pass(200)
+    expect(session.take()).toEqual(['ended'])
+  })
+
+  test.each([
+    ['late', (session) => Object.assign(session, { now: AUTHORITY_MS })],
+    ['after a suspend', (session) => session.put({ kind: 'clock-jumped' })],
+  ])('a promise that comes %s is not confirmed', (_, gap) => {
+    const session = holding()
+    session.cut(1)
+    session.pass(2_500)
+    session.dialed(2)
+    gap(session)
+    session.promise(2)
+    expect(session.take()).toEqual(expect.not.arrayContaining(['2 confirm', 'new promise']))
+    expect(session.machine.deadline()).toBe(undefined)
+  })
+
+  test('a session without locks moves after a gap, and ends when no node is up', () => {
+    const session = new LastingBench()
+    session.pass(5_000)
+    session.cut(1)
+    session.replayAt(2)
+    expect(session.sent('confirm')).toEqual([{ kind: 'confirm', call: expect.any(Number) }])
+    session.cut(2)
+    session.put({ kind: 'not-dialed', goesOn: true })
+    expect(session.take().at(-1)).toBe('ended')
+  })
+})
+
+describe('R2: only the newest attach', () => {
+  test.each([
+    ['does not answer', (session) => session.pass(950)],
+    ['promises nothing', (session) => session.promise(2, 0)],
+    ['promises too little', (session) => session.promise(2, 500)],
+    ['leaves', (session) => session.event(2, LEAVING)],
+  ])('a node that %s gets no confirm, and the next one a higher number', (_, trouble) => {
+    const session = holding()
+    session.cut(1)
+    session.dialed(2)
+    trouble(session)
+    session.dialed(3)
+    session.promise(2)
+    session.promise(3)
+    expect(session.sent('attach').map(({ route }) => route)).toEqual([2, 3])
+    expect(session.take().filter((step) => step.endsWith('confirm'))).toEqual(['3 confirm'])
+  })
+
+  test('after the confirm the earlier node gives no lock and no promise', () => {
+    const session = holding()
+    const waiting = session.request()
+    session.event(1, LEAVING)
+    session.ping()
+    session.replayAt(2)
+    session.take()
+    session.complete(waiting)
+    session.pong(1, 9_000)
+    expect(session.outputs).toEqual([])
+  })
+
+  test('a ban at the next node ends the session', () => {
+    const session = holding()
+    session.cut(1)
+    session.dialed(2)
+    session.take()
+    session.event(2, { kind: 'closed', reason: 'revoked' })
+    expect(session.take()).toEqual(['tell closed', '2 hang-up', 'ended'])
+  })
+})
+
+describe('R3: the earlier connection', () => {
+  function replaying() {
+    const session = holding({ outliveMs: 0 })
+    session.event(1, LEAVING)
+    session.replayAt(2)
+    expect(session.take()).not.toContain('1 hang-up')
+    return session
+  }
+
+  test('stays open until `resumed`', () => {
+    const session = replaying()
+    session.event(2, { kind: 'resumed' })
+    expect(session.take()).toEqual(['1 hang-up', 'tell moved'])
+  })
+
+  test('may end after `closed`, also with `outliveMs` 0', () => {
+    const session = replaying()
+    session.event(1, { kind: 'closed', reason: 'continued' })
+    session.cut(1)
+    expect(session.take()).toEqual(['1 hang-up'])
+  })
+
+  test('takes the locks with it when it breaks before that', () => {
+    const session = replaying()
+    session.cut(1)
+    expect(session.take()).toContain('ended')
+  })
+})
+
+describe('R4: order', () => {
+  test('unanswered calls come before those of the move, and only `status` passes', () => {
+    const session = holding()
+    const { lock } = session.request()
+    session.cut(1)
+    session.call({ kind: 'cancel', lock })
+    session.dialed(2)
+    session.promise(2)
+    session.take()
+    session.event(2, { kind: 'replay' })
+    session.call({ kind: 'query', what: 'status' })
+    session.call({ kind: 'unlock', lock })
+    session.event(2, { kind: 'resumed' })
+    expect(session.take()).toEqual([
+      ...['2 reclaim', '2 request', '2 reclaims-end', '2 query'],
+      ...['tell moved', '2 cancel', '2 unlock'],
+    ])
+  })
+
+  test('a long replay waits for a pong after each portion', () => {
+    const session = new LastingBench()
+    for (let count = 0; count < 3_000; count += 1) session.hold()
+    session.cut(1)
+    session.replayAt(2)
+    const reclaimed = () => session.sent('reclaim').flatMap(({ entries }) => entries).length
+    expect(reclaimed()).toBeLessThan(3_000)
+    session.pong(2)
+    expect([reclaimed(), session.take().at(-1)]).toEqual([3_000, '2 reclaims-end'])
+  })
+})
+
+describe('the spare', () => {
+  function busy() {
+    const session = holding({ hasOthers: true })
+    for (const _ of [1, 2]) {
+      session.pass(400)
+      session.ping()
+      session.pong(1)
+    }
+    expect(session.take()).toEqual(['dial'])
+    return session
+  }
+
+  test('is at another node, and its own promise counts for no lock', () => {
+    const session = busy()
+    session.dialed(2, 'n1')
+    session.pong(2)
+    session.dialed(3)
+    session.pong(3)
+    expect(session.take()).toEqual(['2 spare', '2 close', '2 hang-up', 'dial', '3 spare'])
+    session.cut(1)
+    expect(session.take()).toEqual(['tell moving', '3 introduce', '3 attach'])
+    session.promise(3)
+    expect(session.take()).toContain('3 confirm')
+  })
+
+  test('is given up soon when it has died unnoticed', () => {
+    const session = busy()
+    session.dialed(2)
+    session.pong(2)
+    session.cut(1)
+    session.pass(400)
+    expect(session.take().slice(-2)).toEqual(['2 hang-up', 'dial'])
+  })
+
+  test('is not opened for a session without locks', () => {
+    const session = new LastingBench({ hasOthers: true })
+    session.ping()
+    session.pass(400)
+    session.ping()
+    expect(session.take()).toEqual([])
+  })
+})
+
+describe('save', () => {
+  test('is answered when the spare is open, and refused when no node takes one', () => {
+    const [lucky, alone] = [holding(), holding()]
+    for (const session of [lucky, alone]) session.call({ kind: 'save' })
+    lucky.dialed(2)
+    lucky.pong(2)
+    alone.put({ kind: 'not-dialed', goesOn: true })
+    expect([lucky.take(), alone.take()]).toEqual([
+      ['dial', '2 spare', 'tell saved'],
+      ['dial', 'tell refused'],
+    ])
+  })
+
+  test('at a node that is alone lets the session wait for the next start, and ask again there', () => {
+    const session = holding({ saves: true })
+    const { call } = session.call({ kind: 'save' })
+    session.event(1, { kind: 'saved', call, keptMs: 10_000 })
+    session.cut(1)
+    session.pass(8_000)
+    session.dialed(2, 'n1')
+    session.promise(2)
+    expect(session.take()).toEqual([
+      ...['1 save', 'tell saved', 'tell moving', 'dial', '2 introduce', '2 attach', '2 save'],
+      ...['new promise', '2 confirm', 'tell moving'],
+    ])
+  })
+
+  test('is not needed before an orderly stop, whose promise counts from the last answered ping', () => {
+    const session = holding()
+    session.pass(1_000)
+    session.event(1, { kind: 'closed', reason: 'node-stopped', keptMs: 5_000 })
+    expect(session.outputs[0].news).toEqual({ kind: 'answered', at: 0, authorityMs: 5_000 })
+    session.pass(3_800)
+    expect(session.take()).not.toContain('ended')
+    session.pass(200)
+    expect(session.take()).toEqual(['tell closed', 'ended'])
+  })
+})

@@ -1,0 +1,125 @@
+/** What the next node hears of a session's locks. */
+import { expect, test } from 'vitest'
+import { createCallReader, createCallWriter } from '../src/wire.ts'
+import { LastingBench } from './lasting-bench.ts'
+
+function replayOf(session) {
+  session.take()
+  session.cut(1)
+  session.replayAt(2)
+  const reclaims = session.sent('reclaim')
+  return {
+    entries: reclaims.flatMap((one) => one.entries),
+    places: reclaims.flatMap((one) => one.places),
+  }
+}
+
+test('a lock comes with its terms, its last grant and a copy of its value, and parents come first', () => {
+  const session = new LastingBench()
+  const value = { bytes: Uint8Array.of(7), valid: true, sequence: 3 }
+  const noted = { sequence: 3, valid: true }
+  const parent = session.hold({ mode: 'PR', owner: 'me', persistent: true }, { value, noted })
+  const range = { start: 1n, end: 5n }
+  const child = session.hold({ parent, mode: 'NL' })
+  session.pass(100)
+  const convert = session.call({ kind: 'convert', lock: child, mode: 'EX' })
+  session.complete(convert, { token: 9n, range })
+  value.bytes[0] = 0
+  session.pass(50)
+  expect(replayOf(session).entries).toMatchObject([
+    {
+      lock: parent,
+      mode: 'PR',
+      owner: 'me',
+      persistent: true,
+      heldMs: 150,
+      value: { bytes: Uint8Array.of(7) },
+    },
+    { lock: child, parent, mode: 'EX', token: 9n, range, call: convert.call, heldMs: 50 },
+  ])
+})
+
+test('locks that have ended do not come', () => {
+  const session = new LastingBench()
+  const [top, below, lost, revoked, kept] = [1, 2, 3, 4, 5].map(() => session.hold())
+  const unlock = session.call({ kind: 'unlock', lock: top, subtree: true })
+  session.complete(unlock, { outcome: 'unlocked', also: [below] })
+  session.event(1, { kind: 'lost', lock: lost })
+  session.call({ kind: 'give-up', locks: [revoked] })
+  session.complete(session.request(), { outcome: 'denied' })
+  expect(replayOf(session).entries).toMatchObject([{ lock: kept }])
+  expect(session.sent('confirm')).toMatchObject([{ entries: 1 }])
+})
+
+test('a waiting call comes again with its number and its place, which the program does not hear', () => {
+  const session = new LastingBench()
+  const request = session.request()
+  const { call, lock } = request
+  session.event(1, { kind: 'queued', call, lock, place: 12 })
+  expect(session.take()).toEqual(['1 request'])
+  session.pass(70)
+  expect(replayOf(session).places).toEqual([{ call, lock, place: 12, waitedMs: 70 }])
+  expect(session.sent('request')).toEqual([request])
+})
+
+test('open lockspaces come first, and the session ends when one is refused', () => {
+  const session = new LastingBench()
+  const attributes = { valueBytes: 8 }
+  for (const [kind, space] of [
+    ['open-space', 'a'],
+    ['open-space', 'b'],
+    ['leave-space', 'b'],
+  ])
+    session.event(1, { kind: 'space', call: session.call({ kind, space }).call, space, attributes })
+  session.hold()
+  replayOf(session)
+  const opened = session.sent('open-space')
+  expect(opened).toMatchObject([{ space: 'a', attributes, again: true }])
+  session.event(2, { kind: 'refused', call: opened[0].call, reason: 'no right' })
+  expect(session.take().slice(-4)).toEqual([
+    '2 open-space',
+    '2 reclaim',
+    '2 reclaims-end',
+    'tell closed',
+  ])
+})
+
+test.each(['purge', 'revoke', 'order'])(
+  'an unanswered %s is in doubt, and is not repeated',
+  (kind) => {
+    const session = new LastingBench()
+    const { call } = session.call({ kind })
+    replayOf(session)
+    expect(session.sent(kind)).toEqual([])
+    expect(session.outputs).toContainEqual({
+      kind: 'event',
+      event: { kind: 'moving', doubts: [call] },
+    })
+  },
+)
+
+test('a lock that was to become an orphan ends at the client, because the last node may have that orphan', () => {
+  const session = new LastingBench()
+  session.call({ kind: 'unlock', lock: session.hold(), orphan: true })
+  expect(replayOf(session).entries).toEqual([])
+  expect(session.take()).toContain('tell unlocked')
+})
+
+test('each reclaim of the largest locks fits into a frame, and the node can read it', () => {
+  const session = new LastingBench()
+  const long = '\xff'.repeat(255)
+  const terms = { resource: { space: long, name: long }, owner: long, label: long }
+  const value = { bytes: new Uint8Array(1_024), valid: true, sequence: 1 }
+  for (let count = 0; count < 100; count += 1)
+    session.hold(terms, { token: 1n, value, noted: { sequence: 1, valid: true } })
+  const { entries } = replayOf(session)
+  const wire = { frameBytesMax: 65_536 }
+  const reader = createCallReader(wire)
+  const read = createCallWriter(wire)
+    .encode(session.sent('reclaim'))
+    .map((frame) => reader.decode(frame))
+  expect(read.filter(({ ok }) => !ok)).toEqual([])
+  expect(read.flatMap(({ items }) => items.flatMap((call) => call.entries)).length).toBe(
+    entries.length,
+  )
+})

@@ -1,0 +1,74 @@
+import type { LedgerPlace } from '@holdfast/lock-engine/messages'
+import type { SessionCall } from '@holdfast/session'
+import { Records } from '../base/records.ts'
+import { type Checker, Violation } from './checker.ts'
+import { KnownRoutes } from './known-routes.ts'
+
+const NAME = 'kept-places'
+
+/** A request, by the number of its lock. */
+interface Request {
+  readonly call: number
+  /** How many calls had lost a deadlock before it was first made. */
+  readonly denials: number
+  /** True when the request may have ended unheard, so that its next route makes it anew. */
+  mayHaveEnded: boolean
+  /** The place that the client has named in a reclaim, and the session that has got that. */
+  named?: { readonly session: number; readonly place: number }
+}
+
+/** A waiting request keeps the place that its client has heard, when its session moves and when its master dies. */
+export function createKeptPlaces(): Checker {
+  const routes = new KnownRoutes()
+  const bySecret = new Records<string, Map<number, Request>>(() => new Map())
+  let denials = 0
+  const take = (requests: Map<number, Request>, session: number, call: SessionCall): void => {
+    if (call.kind === 'request' && !requests.has(call.lock)) {
+      const mayHaveEnded = (call.timeoutMs ?? call.parent) !== undefined
+      requests.set(call.lock, { call: call.call, denials, mayHaveEnded })
+    }
+    for (const lock of endedBy(call, requests.keys())) {
+      const request = requests.get(lock)
+      if (request !== undefined) request.mayHaveEnded = true
+    }
+    if (call.kind === 'reclaim') notePlaces(requests, session, call.places)
+  }
+  return {
+    name: NAME,
+    onDenial() {
+      denials += 1
+    },
+    onCall(fact) {
+      routes.onCall(fact)
+      const secret = routes.get(fact.session)?.secret
+      if (secret !== undefined) take(bySecret.of(secret), fact.session, fact.call)
+    },
+    onEvent({ process, session, event }) {
+      if (event.kind !== 'queued' || event.place === undefined) return
+      const request = bySecret.get(routes.get(session)?.secret ?? '')?.get(event.lock)
+      if (request?.call !== event.call || request.named?.session !== session) return
+      if (request.mayHaveEnded || request.denials < denials) return
+      if (event.place === request.named.place) return
+      throw new Violation(
+        NAME,
+        `request ${event.call} of session ${session} lost its place in the move to ${process.node}`,
+      )
+    },
+  }
+}
+
+function notePlaces(
+  requests: ReadonlyMap<number, Request>,
+  session: number,
+  places: readonly LedgerPlace[],
+): void {
+  for (const { call, lock, place } of places) {
+    const request = requests.get(lock)
+    if (request?.call === call) request.named = { session, place }
+  }
+}
+
+function endedBy(call: SessionCall, all: Iterable<number>): Iterable<number> {
+  if (call.kind === 'cancel' || call.kind === 'unlock') return [call.lock]
+  return call.kind === 'leave-space' ? all : []
+}

@@ -1,0 +1,39 @@
+/** Knows which sessions of nodes are routes of one client session, by the calls that reach the nodes. */
+import { offerIn } from '@holdfast/session'
+import type { CallFact } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
+
+export interface KnownRoute {
+  readonly secret: string
+  readonly number: number
+  /** True once a `confirm` has announced a ledger. */
+  hasLedger: boolean
+}
+
+export class KnownRoutes {
+  /** No two sessions of a world have one number. */
+  readonly #bySession = new Map<number, KnownRoute>()
+  readonly #confirmed = new Records<string, { highest: number }>(() => ({ highest: 1 }))
+
+  onCall({ session, call }: CallFact): void {
+    const secret = call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
+    if (secret !== undefined) this.#bySession.set(session, { secret, number: 1, hasLedger: false })
+    if (call.kind === 'attach')
+      this.#bySession.set(session, { secret: call.secret, number: call.route, hasLedger: false })
+    const route = this.#bySession.get(session)
+    if (call.kind !== 'confirm' || route === undefined) return
+    route.hasLedger = call.entries !== undefined
+    const confirmed = this.#confirmed.of(route.secret)
+    confirmed.highest = Math.max(confirmed.highest, route.number)
+  }
+
+  get(session: number): KnownRoute | undefined {
+    return this.#bySession.get(session)
+  }
+
+  /** True when some node has got the `confirm` of a higher route. */
+  isReplaced(session: number): boolean {
+    const route = this.#bySession.get(session)
+    return route !== undefined && route.number < this.#confirmed.of(route.secret).highest
+  }
+}

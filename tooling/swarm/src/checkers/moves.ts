@@ -1,0 +1,56 @@
+import type { Instant } from '@holdfast/primitives'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { Violation } from './checker.ts'
+
+const NAME = 'moves'
+const NEVER: Instant = Number.NEGATIVE_INFINITY
+
+/**
+ * Checks one session by what passes through its connections, on the clock of its client. The client trusts no longer than
+ * the node of its newest route has promised. The client reclaims nothing after a gap in the promises. No master lacks a
+ * lock that the client reclaims in time.
+ */
+export class Moves {
+  readonly #client: string
+  /** By connection. A node may have read a ping as soon as it was sent, so its promise may count from then. */
+  readonly #promises = new Map<number, Instant>()
+  #connection = 1
+
+  constructor(client: string) {
+    this.#client = client
+  }
+
+  get #promisedUntil(): Instant {
+    return this.#promises.get(this.#connection) ?? NEVER
+  }
+
+  onEvent(connection: number, event: SessionEvent, now: Instant): void {
+    const until = Math.max(
+      this.#promises.get(connection) ?? NEVER,
+      event.kind === 'pong' ? event.sent + 1 + event.authorityMs : NEVER,
+      'keptMs' in event ? now + event.keptMs : NEVER,
+    )
+    this.#promises.set(connection, until)
+  }
+
+  onConfirm(
+    connection: number,
+    { entries }: Extract<SessionCall, { readonly kind: 'confirm' }>,
+    now: Instant,
+  ): void {
+    if (entries !== undefined && now >= this.#promisedUntil)
+      throw new Violation(NAME, `${this.#client} reclaims its locks after a gap in the promises`)
+    this.#connection = connection
+  }
+
+  assertPromised(trustedUntil: Instant): void {
+    if (trustedUntil <= this.#promisedUntil) return
+    throw new Violation(NAME, `${this.#client} trusts for longer than its node has promised`)
+  }
+
+  /** Call this for an end of the session that its client has heard in time. */
+  assertKept(detail = ''): void {
+    if (!/^(no master has|lock \d+ of the ledger|the ledger has)|out of turn/.test(detail)) return
+    throw new Violation(NAME, `${this.#client} lost its session in a move: ${detail}`)
+  }
+}

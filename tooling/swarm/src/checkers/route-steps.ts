@@ -1,0 +1,62 @@
+import type { Incarnation } from '@holdfast/primitives'
+import type { EventFact, PowerFact, Process } from '../base/facts.ts'
+import { type Checker, Violation } from './checker.ts'
+import { KnownRoutes } from './known-routes.ts'
+
+const NAME = 'route-steps'
+
+/**
+ * No node takes a step of a move too early.
+ *
+ * - Each node that may free locks has the node of a new route as a member. Otherwise its roll calls would miss that route.
+ * - A node ends a route as `continued` only after the `confirm` of a higher one.
+ * - A revoked session replays nowhere, while the node that has revoked it is a member.
+ */
+export function createRouteSteps(): Checker {
+  const routes = new KnownRoutes()
+  const powers = new Map<Incarnation, PowerFact>()
+  /** By the secret of the session. */
+  const revokers = new Map<string, Process>()
+  /** The routes that were confirmed after the revocation of their session. */
+  const banned = new Map<number, Process>()
+
+  const assertKnownToAll = ({ at, process }: EventFact): void => {
+    for (const power of powers.values()) {
+      if (power.mayTakeOverUntil <= at || hasMember(power, process)) continue
+      const other = power.process.node
+      throw new Violation(NAME, `${process.node} took a session, and ${other} acts without it`)
+    }
+  }
+  const assertNotBanned = ({ process, session }: EventFact): void => {
+    const revoker = banned.get(session)
+    if (revoker === undefined || !hasMember(powers.get(process.incarnation), revoker)) return
+    throw new Violation(NAME, `${process.node} serves a session that ${revoker.node} has revoked`)
+  }
+  return {
+    name: NAME,
+    onPower: (fact) => void powers.set(fact.process.incarnation, fact),
+    onEnd: ({ process }) => void powers.delete(process.incarnation),
+    onCall(fact) {
+      routes.onCall(fact)
+      const route = fact.call.kind === 'confirm' ? routes.get(fact.session) : undefined
+      const revoker = route?.hasLedger === true ? revokers.get(route.secret) : undefined
+      if (revoker !== undefined) banned.set(fact.session, revoker)
+    },
+    onEvent(fact) {
+      const { process, session, event } = fact
+      const route = routes.get(session)
+      if (route === undefined) return
+      if (event.kind === 'attached' && route.number > 1 && powers.has(process.incarnation))
+        assertKnownToAll(fact)
+      if (event.kind === 'replay') assertNotBanned(fact)
+      if (event.kind !== 'closed') return
+      if (event.reason === 'revoked') revokers.set(route.secret, process)
+      if (event.reason !== 'continued' || routes.isReplaced(session)) return
+      throw new Violation(NAME, `${process.node} ended session ${session}, which has not moved on`)
+    },
+  }
+}
+
+function hasMember(power: PowerFact | undefined, { incarnation }: Process): boolean {
+  return power?.members.some((member) => member.incarnation === incarnation) === true
+}

@@ -1,0 +1,92 @@
+import type { Instant } from '@holdfast/primitives'
+import type { Belief, KeptFact, MasteredFact, SettledFact, Trust } from '../base/facts.ts'
+import { Records } from '../base/records.ts'
+import { type Checker, Violation } from './checker.ts'
+import { claimText } from './conflict.ts'
+import { KnownRoutes } from './known-routes.ts'
+import { weakerOf } from './lock-modes.ts'
+
+const NAME = 'trusted-locks'
+
+/** One session of a client, for its whole life. */
+interface Life {
+  /** The sessions of its routes, from the last one that has served. */
+  routes: readonly number[]
+  readonly beliefs: Set<Belief>
+}
+
+/**
+ * The cluster keeps each lock that a client trusts, whether or not another client wants it.
+ *
+ * - No node forgets a route before the trust has ended, or a higher route has served.
+ * - When all members have recovered, the masters have the lock exactly once. No route below a serving one has it.
+ * - When a replay begins, no member has records of the earlier routes.
+ */
+export function createTrustedLocks(): Checker {
+  const known = new KnownRoutes()
+  const lives = new Records<Trust, Life>(() => ({ routes: [], beliefs: new Set() }))
+  const trusts = new Map<number, Trust>()
+  /** The sessions of the routes before a replay. */
+  const emptied = new Set<number>()
+  const note = ({ belief }: KeptFact): void => void lives.of(belief.trust).beliefs.add(belief)
+  const trusted = (trust: Trust | undefined, at: Instant): readonly Belief[] => {
+    const beliefs = (trust && lives.get(trust)?.beliefs) ?? new Set()
+    for (const belief of beliefs) if (belief.mode === undefined) beliefs.delete(belief)
+    return beliefs.size > 0 && (trust?.until ?? at) > at ? [...beliefs] : []
+  }
+  const routesOf = (trust: Trust | undefined): Life['routes'] =>
+    (trust && lives.get(trust)?.routes) ?? []
+  return {
+    name: NAME,
+    onGrant: note,
+    onKept: note,
+    onCall: (fact) => known.onCall(fact),
+    onRoute({ trust, session }) {
+      trusts.set(session, trust)
+      lives.of(trust).routes = [...routesOf(trust), session]
+    },
+    onEvent({ session, event: { kind } }) {
+      const trust = kind === 'replay' || kind === 'resumed' ? trusts.get(session) : undefined
+      const place = routesOf(trust).indexOf(session)
+      if (trust === undefined || place < 0) return
+      if (kind === 'resumed') lives.of(trust).routes = routesOf(trust).slice(place)
+      else if (known.get(session)?.hasLedger === true)
+        for (const earlier of routesOf(trust).slice(0, place)) emptied.add(earlier)
+    },
+    onForgotten({ at, process, session }) {
+      const trust = trusts.get(session)
+      const [belief] = routesOf(trust).includes(session) ? trusted(trust, at) : []
+      if (belief === undefined) return
+      throw new Violation(NAME, `${process.node} has freed session ${session}, and ${text(belief)}`)
+    },
+    onSettled(fact) {
+      assertEmpty(fact, emptied)
+      const copies = Map.groupBy(fact.mastered, ({ session }) => trusts.get(session))
+      for (const [trust, { routes }] of lives) {
+        for (const belief of trusted(trust, fact.at)) judge(belief, copies.get(trust) ?? [], routes)
+      }
+    },
+  }
+}
+
+function assertEmpty({ holding }: SettledFact, emptied: ReadonlySet<number>): void {
+  const session = [...holding].find((one) => emptied.has(one))
+  if (session === undefined) return
+  throw new Violation(NAME, `session ${session} has records, and its next route has replayed`)
+}
+
+function judge(belief: Belief, ofClient: readonly MasteredFact[], routes: Life['routes']): void {
+  const fail = (what: string): never => {
+    throw new Violation(NAME, `${text(belief)}, and ${what}`)
+  }
+  const copies = ofClient.filter(({ lock }) => lock === belief.lock)
+  const [{ mode, session } = fail('no master has it')] = copies
+  if (copies.length > 1) fail(`the masters have it ${copies.length} times`)
+  if (mode === undefined || weakerOf(mode, belief.mode ?? mode) !== belief.mode)
+    fail(`its master has granted ${mode ?? 'nothing'}`)
+  if (!routes.includes(session)) fail(`it belongs to session ${session}, whose next route serves`)
+}
+
+function text(belief: Belief): string {
+  return `${belief.client} trusts ${claimText(belief)} on ${belief.resource} (lock ${belief.lock})`
+}

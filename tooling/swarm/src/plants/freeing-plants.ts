@@ -1,0 +1,222 @@
+import type { Bug } from './plant.ts'
+
+const routes = 'apps/node/src/machine/routes/routes.ts'
+const calm = 'apps/node/src/machine/routes/calm.ts'
+const desk = 'apps/node/src/machine/sessions/session-desk.ts'
+const layer = 'apps/node/src/machine/lock-layer.ts'
+const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll"
+
+/** Bugs in the rules that say when the locks of a session may be freed. */
+export const freeingPlants: readonly Bug[] = [
+  {
+    name: 'session-expires-early',
+    file: desk,
+    find: 'this.#promises.pass(now)',
+    replace: 'this.#promises.pass(now + 100)',
+    note: 'a node ends the session of a silent program, and frees its locks while the program trusts them',
+    schedule: 'sleepy-clients',
+  },
+  {
+    name: 'freed-without-roll-call',
+    file: routes,
+    find: letGo,
+    replace: "route.phase === 'serving'",
+    note: 'a node frees the locks when its own promise ends, although the client trusts another node',
+    schedule: 'slow-moves',
+  },
+  {
+    name: 'no-roll-call-for-unfinished-route',
+    file: routes,
+    find: letGo,
+    replace: "route.isGivenUp || route.phase !== 'serving'",
+    note: 'a node frees what a client has reclaimed there, when that client has moved on again',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'roll-call-before-promise-ends',
+    file: desk,
+    find: 'outlives ? this.#promises.until(session) : now',
+    replace: 'now',
+    note: 'a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
+    schedule: 'operator-revokes',
+  },
+  {
+    name: 'roll-call-in-inactive-view',
+    file: routes,
+    find: 'this.calm.isCalm &&\n',
+    replace: '',
+    note: 'members answer a roll call while the client may trust an evicted node',
+    schedule: 'next-node-lost',
+  },
+  {
+    name: 'round-survives-a-view',
+    file: 'apps/node/src/machine/routes/rounds.ts',
+    find: 'for (const [ask, round] of this.#byAsk) this.#ask(ask, round)',
+    replace: `for (const [ask, round] of [...this.#byAsk]) {
+      const lost = [...round.waitsFor].filter((id) => !members.includes(id))
+      if (lost.length < round.waitsFor.size) this.#ask(ask, round)
+      else for (const id of lost) this.onAnswer(id, ask)
+    }`,
+    note: 'a round ends when the last member that has not answered is evicted',
+    schedule: 'next-node-lost',
+  },
+  {
+    name: 'higher-routes-hold-nothing-back',
+    file: routes,
+    find: "number <= route || phase === 'serving'",
+    replace: 'true',
+    note: 'a member answers a roll call while the client still replays there',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'lower-routes-hold-answers-back',
+    file: routes,
+    find: "number <= route || phase === 'serving'",
+    replace: "number === route || phase === 'serving'",
+    note: 'the roll calls of two routes wait for each other',
+    schedule: 'clients-die-in-moves',
+  },
+  {
+    name: 'no-sweep',
+    file: 'packages/lock-engine/src/reclaim/reclaims.ts',
+    find: 'route !== undefined && sweeps',
+    replace: 'false',
+    note: 'the locks that nobody has reclaimed stay for ever',
+    schedule: 'clients-die-in-moves',
+  },
+  {
+    name: 'sweep-ignores-the-route',
+    file: 'packages/lock-engine/src/master/routes.ts',
+    find: 'this.#forget(route)\n    return route',
+    replace: 'this.#forget(route)\n    return route && (this.#byId.get(route.id)?.[0] ?? route)',
+    note: 'a sweep frees the locks of the session, also those that were reclaimed',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'sweep-leaves-the-value-valid',
+    file: 'packages/lock-engine/src/reclaim/sweep.ts',
+    find: 'if (canWriteValue(granted))',
+    replace: 'if (false)',
+    note: 'a value stays valid although its writer has died in a move',
+    schedule: 'clients-die-in-moves',
+  },
+  {
+    name: 'reclaims-done-before-activation',
+    file: calm,
+    find: ' || !(this.isCalm || this.#isNewcomer)',
+    replace: '',
+    note: 'a member says `reclaims-done` while clients may still come from a lost node',
+    schedule: 'all-crash-in-grace',
+  },
+  {
+    name: 'reclaims-done-ignores-routes',
+    file: calm,
+    find: 'new Set(unfinished)',
+    replace: 'new Set()',
+    note: 'a member says `reclaims-done` while a client still replays there',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'reclaims-done-counts-for-next-view',
+    file: calm,
+    find: '    this.#done.clear()\n',
+    replace: '',
+    also: [{ file: calm, find: 'this.#done.size === view', replace: 'this.#done.size >= view' }],
+    note: 'a master opens by what the members have said in an earlier view',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'open-without-reclaims-done',
+    file: layer,
+    find: ' || !routes.calm.areAllDone(epoch)',
+    replace: '',
+    note: 'a master opens as soon as the view is active',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'stranded-freed-without-reclaims-done',
+    file: layer,
+    find: '    const epoch = membership.view?.epoch ?? 0\n',
+    replace: `    const epoch = membership.view?.epoch ?? 0
+    if (epoch !== this.freedIn && routes.calm.isCalm) {
+      this.freedIn = epoch
+      for (const rest = this.engine.activate(now); rest?.next(now).done === false; );
+    }
+`,
+    note: 'a calm master frees the locks of a lost node while their clients replay elsewhere',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'waiters-of-lost-node-dropped',
+    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
+    find: "copy.route !== undefined && copy.placed && copy.queue !== 'granted'",
+    replace: 'false',
+    note: 'a waiting request loses its place with its node',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'every-broken-connection-frees',
+    file: desk,
+    find: 'open === undefined || open.outliveMs > 0 || isMoving',
+    replace: 'open === undefined',
+    note: 'a node frees the locks of a broken connection while their client trusts them',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'last-connection-closed-early',
+    file: 'packages/session/src/route/lasting-session.ts',
+    find: 'this.#earlier.push(last)',
+    replace: 'last.hangUp({ close: false })',
+    note: 'a client closes its last connection at `confirm`, and that node takes this for the end of the program',
+    schedule: 'slow-moves',
+  },
+  {
+    name: 'ban-forgotten',
+    file: 'apps/node/src/machine/sessions/route-calls.ts',
+    find: 'routes.banOf(id)',
+    replace: 'undefined',
+    note: 'a revoked session goes on at another node, because its client has not heard',
+    schedule: 'operator-revokes',
+  },
+  {
+    name: 'ban-skips-the-promise',
+    file: desk,
+    find: "if (this.#sessions.has(session)) this.#endByNode(session, 'revoked', now, detail)",
+    replace: `this.#promises.forget(session)
+    if (this.#sessions.has(session)) this.#endByNode(session, 'revoked', now, detail)`,
+    note: 'a node frees the locks of a revoked session before its client has heard',
+    schedule: 'operator-revokes',
+  },
+  {
+    name: 'node-leaves-with-routes',
+    file: 'apps/node/src/machine/departure/departure.ts',
+    find: 'times.isHandedOver && this.#isQuiet',
+    replace: 'times.isHandedOver',
+    note: 'a node leaves while clients still trust it, and no view waits for that',
+    schedule: 'moves-in-recovery',
+  },
+  {
+    name: 'no-wait-for-the-grace',
+    file: calm,
+    find: 'if (ghosts.length > 0)',
+    replace: 'if (false)',
+    note: 'the members are calm while clients trust a lost node for its grace',
+    schedule: 'all-crash-in-grace',
+  },
+  {
+    name: 'next-view-ends-the-grace',
+    file: calm,
+    find: '    this.#view = view\n',
+    replace: '    this.#view = view\n    this.#graceUntil = undefined\n',
+    note: 'a view without ghosts ends the wait for the grace of the view before',
+    schedule: 'view-in-grace',
+  },
+  {
+    name: 'founder-ignores-the-grace',
+    file: 'packages/membership/src/by-store/entry.ts',
+    find: ' + (timing.graceMs ?? 0)',
+    replace: '',
+    note: 'a node founds a cluster on an empty store while clients trust the last one for its grace',
+    schedule: 'record-lost-in-grace',
+  },
+]

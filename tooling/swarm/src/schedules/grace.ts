@@ -1,0 +1,85 @@
+/** Worlds whose timing has a grace, so that clients trust their locks for longer than the lease of their node. */
+import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import type { Millis } from '@holdfast/primitives'
+import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
+import { withMovingClients } from './moves.ts'
+import { type Schedule, withGrace } from './schedule.ts'
+import { inRounds, type Stage } from './stage.ts'
+import { stagedOnStore } from './store-worlds.ts'
+
+/** In promises. That is enough for an election, and for the wait for the earlier starts. */
+const GRACE = 4
+const ROUND = 2 * GRACE + 2
+
+/** All nodes crash, and are back within the grace. Programs must keep their locks. */
+export const allCrashInGrace: Schedule = inRounds({
+  name: 'all-crash-in-grace',
+  prepare: (options) => ({ ...withLongGrace(options), mayLose: 'no lock' }),
+  promises: ROUND,
+  round: (stage) => crashAll(stage, () => stage.random.below(stage.promiseMs / 4)),
+})
+
+/** The same on a store. Without exclusive names the next starts would wait for the outage time, which outlasts any grace. */
+export const allCrashOnStore: Schedule = inRounds({
+  name: 'all-crash-on-store',
+  prepare: (options) => stagedOnStore(allCrashInGrace.prepare(options), 3, 0, EXCLUSIVE),
+  promises: ROUND,
+  round: (stage) => crashAll(stage, () => stage.random.below(stage.promiseMs / 4)),
+})
+
+const EXCLUSIVE = { exclusiveName: true }
+
+/** All nodes crash, and the store loses their record. The clients hang, and trust their locks for the whole grace. */
+export const recordLostInGrace: Schedule = inRounds({
+  name: 'record-lost-in-grace',
+  prepare: (options) => stagedOnStore(withLongGrace(options), 3),
+  promises: ROUND,
+  round(stage) {
+    const { promiseMs, world } = stage
+    if (world.counts.rounds > 1) return
+    crashAll(stage, () => 0)
+    stage.after(promiseMs, () => {
+      for (const { name } of world.nodes) world.givenTimings.set(name, world.options.timing)
+      for (const { client } of world.workingClients) client.hang(GRACE * promiseMs)
+      world.store.put(undefined)
+      world.forgetEpochs()
+    })
+  },
+})
+
+/** All nodes crash, and one comes back during the grace. Some clients hang until after that view. */
+export const viewInGrace: Schedule = inRounds({
+  name: 'view-in-grace',
+  prepare: withLongGrace,
+  promises: ROUND,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const late = random.pick(stage.others())
+    const startsInMs = promiseMs * random.pick([2.2, 2.6])
+    crashAll(stage, (name) => (name === late.name ? startsInMs : 0))
+    stage.after(promiseMs, () => {
+      for (const { client } of world.workingClients)
+        if (random.chance(1, 2)) client.hang(promiseMs * random.pick([2, 3, GRACE]))
+    })
+  },
+})
+
+/** The crash comes a promise after the beginning of the round. */
+function crashAll(stage: Stage, awayMs: (node: string) => Millis): void {
+  stage.after(stage.promiseMs, () => {
+    for (const node of stage.others()) {
+      node.crash()
+      stage.after(1 + awayMs(node.name), () => node.start())
+    }
+  })
+}
+
+function withLongGrace(options: SwarmOptions): SwarmOptions {
+  const { promiseMs } = options.timing
+  const world = withGrace(
+    withMovingClients(options),
+    Math.min(ORDERED_PROMISE_MAX, Math.round(GRACE * promiseMs)),
+  )
+  const faultMs = Math.max(world.faultMs, ROUND * promiseMs)
+  return { ...world, faultMs, leasesDiffer: false, connectionMs: NO_CUTS_MS }
+}

@@ -1,0 +1,229 @@
+/** Moves that meet a change of view, or the end of their client. */
+import type { Millis } from '@holdfast/primitives'
+import type { LockMode } from '@holdfast/session'
+import type { WorldNode } from '../base/world-node.ts'
+import type { WorkloadOptions } from '../client/behaviours/workload.ts'
+import type { Client, ClientLock } from '../client/contract.ts'
+import { drainNode } from '../faults/drain.ts'
+import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
+import { lateConversions, withMovingClients } from './moves.ts'
+import { type Schedule, staged, voters } from './schedule.ts'
+import { inRounds, type Stage, type Way } from './stage.ts'
+
+/** Clients move to a node whose lock messages are lost. Then that node is cut off, while these clients hang and trust it. */
+export const nextNodeLost: Schedule = inRounds({
+  name: 'next-node-lost',
+  prepare: withRestlessClients,
+  takesGrace: true,
+  promises: 4,
+  round(stage, leader) {
+    const { promiseMs, random } = stage
+    const next = random.pick(stage.others(leader))
+    stage.after(promiseMs, () => stage.loseLink({ from: next }))
+    stage.after(promiseMs * random.pick([1.6, 1.9, 2.2]), () => {
+      stage.isolate(next)
+      hangClientsOf(stage, next, () => 1.2 * promiseMs)
+    })
+  },
+})
+
+/** A node dies, leaves or is drained. Its clients come late, and one link is slow at some time of the recovery. */
+export const movesInRecovery: Schedule = inRounds({
+  name: 'moves-in-recovery',
+  prepare: withRestlessClients,
+  takesGrace: true,
+  promises: 4,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const node = random.pick(stage.others())
+    const way = random.pick(['dies', 'dies', 'leaves', 'is drained'])
+    const from = random.pick(stage.others(...(way === 'dies' ? [node] : [])))
+    const to = random.pick(stage.others(node, from))
+    stage.after(promiseMs * random.pick([1, 1.4, 1.7]), () =>
+      delay(stage, { from, to }, random.pick([0.5, 1, 1.5])),
+    )
+    stage.after(promiseMs, () => {
+      hangClientsOf(stage, node, () => random.below(0.7 * promiseMs))
+      if (way === 'dies') node.crash()
+      else if (way === 'leaves') node.give({ kind: 'leave' })
+      else stage.atEnd(drainNode(world, random, node.name))
+    })
+  },
+})
+
+/** A node leaves, and the records for one new master are late. Meanwhile their sessions move to that master. */
+export const recordsComeLate: Schedule = inRounds({
+  name: 'records-come-late',
+  prepare: (options) => withWorkers(options, { hotNames: 20, locksMax: 4, convertShare: 0 }),
+  promises: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    const leaver = busiestMaster(stage)
+    const to = random.pick(stage.others(leaver))
+    // A move that begins before the view is active would keep the trees closed.
+    stage.after(0.8 * promiseMs, () => {
+      stage.abandon(leaver)
+      cutClientsOf(stage, [leaver])
+    })
+    stage.after(promiseMs, () => {
+      delay(stage, { to }, 1)
+      leaver.give({ kind: 'leave' })
+    })
+    stage.after(1.4 * promiseMs, () => cutClientsOf(stage, stage.others(to)))
+  },
+})
+
+/** Writers convert down while the link to one master is slow. Then they move, so their reclaims pass these conversions. */
+export const downConversionsOvertaken: Schedule = inRounds({
+  name: 'down-conversions-overtaken',
+  prepare: (options) =>
+    withWorkers(options, { modes: ['PW', 'EX'], hotNames: 12, locksMax: 2, convertShare: 0 }),
+  promises: 2,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const from = random.pick(stage.others())
+    stage.after(promiseMs, () => {
+      delay(stage, { from, to: random.pick(stage.others(from)) }, 0.6)
+      const down = { mode: 'NL', noQueue: false, queueFair: false } as const
+      for (const client of clientsOf(stage, [from]))
+        for (const lock of client.locks.values())
+          client.later(0, () => client.convert(lock, { ...down, value: world.nextValue() }))
+    })
+    stage.after(1.15 * promiseMs, () => cutClientsOf(stage, [from]))
+  },
+})
+
+/** A master carries out conversions and unlocks, and one node misses its answers. The master dies, and the clients of that node move. */
+export const answersDieWithNode: Schedule = inRounds({
+  name: 'answers-die-with-node',
+  prepare: (options) =>
+    withWorkers(options, { modes: ['PR', 'CW', 'EX'], hotNames: 20, convertShare: 0 }),
+  promises: 3,
+  round(stage) {
+    const { promiseMs, random } = stage
+    stage.after(promiseMs, () => {
+      const master = busiestMaster(stage)
+      const deaf = random.pick(stage.others(master))
+      const rivals = clientsOf(stage, stage.others(deaf))
+      stage.loseLink({ from: master, to: deaf })
+      for (const client of rivals.length > 0 ? clientsOf(stage, [deaf]) : [])
+        for (const lock of client.locks.values()) giveWay(stage, client, lock, random.pick(rivals))
+      stage.after(0.3 * promiseMs, () => {
+        master.crash()
+        cutClientsOf(stage, [deaf])
+      })
+    })
+  },
+})
+
+const RIVAL_MODES: Partial<Record<LockMode, LockMode>> = { PR: 'CW', CW: 'PR', EX: 'EX' }
+
+/** A writer unlocks, and its rival writes a newer value. Any other lock converts sideways, and its rival takes the new mode, too. */
+function giveWay(
+  { world, promiseMs }: Stage,
+  client: Client,
+  lock: ClientLock,
+  rival: Client,
+): void {
+  const { resource, granted, pending, unlocking } = lock
+  const mode = granted && RIVAL_MODES[granted]
+  if (mode === undefined || pending !== undefined || unlocking) return
+  const value = world.nextValue()
+  if (mode === 'EX') client.unlock(lock, { value })
+  else client.convert(lock, { mode, noQueue: false, queueFair: false, value })
+  rival.later(0.05 * promiseMs, () => {
+    const next = rival.request({ resource, mode, noQueue: false, useValue: true, notify: false })
+    rival.later(0.15 * promiseMs, () => {
+      if (next.granted === 'EX' && next.pending === undefined)
+        rival.unlock(next, { value: world.nextValue() })
+    })
+  })
+}
+
+/** A node joins, and clients move to it, while a member hears of no new view. */
+export const newcomerUnknown: Schedule = inRounds({
+  name: 'newcomer-unknown',
+  prepare: (options) => ({
+    ...staged(withRestlessClients(options), [...voters(3), { name: 'n4', votes: 0, late: true }]),
+    connectionMs: options.timing.promiseMs / 3,
+    joinsLater: true,
+  }),
+  promises: 4,
+  round(stage, leader) {
+    const newcomer = stage.node('n4')
+    const deaf = stage.random.pick(stage.others(leader, newcomer))
+    stage.lose(['commit', 'view', 'activate', 'propose', 'prepare', 'join-answer'], { to: deaf })
+    stage.restart(newcomer)
+  },
+})
+
+/** Writers die while their moves wait for the answer of a member. */
+export const clientsDieInMoves: Schedule = inRounds({
+  name: 'clients-die-in-moves',
+  prepare(options) {
+    const world = lateConversions.prepare(withRestlessClients(options))
+    const plain = { modes: ['EX'] as const, convertShare: 30, closeShare: 0, noQueueShare: 0 }
+    return { ...world, workload: { ...world.workload, ...plain }, faultMs: options.faultMs }
+  },
+  promises: 3,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const from = random.pick(stage.others())
+    const to = random.pick(stage.others(from))
+    stage.after(promiseMs, () => delay(stage, { from, to }, 1))
+    stage.after(1.9 * promiseMs, () => {
+      const [keeper] = world.workingClients
+      for (const client of clientsOf(stage, [from, to]))
+        if (client !== keeper?.client) client.crash(random.below(50))
+    })
+  },
+})
+
+/** The lock messages on this way are lost for so many promises, and then sent again. */
+function delay(stage: Stage, way: Way, promises: number): void {
+  const { simulation } = stage.world
+  const healsAt = simulation.now + promises * stage.promiseMs
+  stage.loseLink({ ...way, until: () => simulation.now > healsAt })
+}
+
+function busiestMaster(stage: Stage): WorldNode {
+  const mastered = ({ machine }: WorldNode): number => machine?.engine.locks(1_000).length ?? 0
+  return stage.others().reduce((a, b) => (mastered(a) > mastered(b) ? a : b))
+}
+
+function clientsOf({ world }: Stage, nodes: readonly WorldNode[]): readonly Client[] {
+  const clients = world.workingClients.map(({ client }) => client)
+  return clients.filter((client) => nodes.some(({ name }) => name === client.node))
+}
+
+function cutClientsOf(stage: Stage, nodes: readonly WorldNode[]): void {
+  for (const client of clientsOf(stage, nodes)) client.cut()
+}
+
+function hangClientsOf(stage: Stage, node: WorldNode, drawMs: () => Millis): void {
+  for (const client of clientsOf(stage, [node])) client.hang(drawMs())
+}
+
+/** A keeper and seven workers use value blocks. Only the script breaks their connections. */
+function withWorkers(options: SwarmOptions, change: Partial<WorkloadOptions>): SwarmOptions {
+  const world = lateConversions.prepare(withRestlessClients(options))
+  const workload = { ...world.workload, closeShare: 0, leaveShare: 0, ...change }
+  return { ...world, workload, connectionMs: NO_CUTS_MS, faultMs: 12 * options.timing.promiseMs }
+}
+
+/** Eight clients hold their locks for long, and each connection lasts about as long as a promise. */
+function withRestlessClients(options: SwarmOptions): SwarmOptions {
+  const world = withMovingClients(options)
+  const clients = world.clients.flatMap((client) => [client, client, client, client])
+  const more = clients.slice(world.clients.length, 8).map((client, at) => {
+    const place = world.clients.length + at
+    return { ...client, name: `c${place + 1}`, kind: 'worker', place } as const
+  })
+  return {
+    ...world,
+    clients: [...world.clients, ...more],
+    workload: { ...world.workload, hotNames: 3, hotShare: 60 },
+    connectionMs: options.timing.promiseMs,
+    allOutlive: true,
+  }
+}

@@ -1,0 +1,40 @@
+import type { SessionCall } from '@holdfast/session'
+import { Records } from '../base/records.ts'
+import type { Checker } from '../checkers/checker.ts'
+import type { WorkCounts } from './counts.ts'
+
+/** Counts what the replays bring. A move counts when its new route serves. */
+export function createMoveCounter(counts: WorkCounts): Checker {
+  const replays = new Records<number, SessionCall[]>(() => [])
+  return {
+    name: 'move-counter',
+    onCall({ session, call }) {
+      const isAgain = call.kind === 'open-space' && call.again === true
+      if (isAgain || call.kind === 'reclaim') replays.of(session).push(call)
+    },
+    onEvent({ session, event }) {
+      if (event.kind !== 'resumed') return
+      counts.moves += 1
+      for (const call of replays.get(session) ?? []) count(counts, call)
+      replays.delete(session)
+    },
+    onBlockedMove() {
+      counts.blockedMoves += 1
+    },
+  }
+}
+
+function count(counts: WorkCounts, call: SessionCall): void {
+  if (call.kind !== 'reclaim') {
+    counts.movedSpaces += 1
+    return
+  }
+  counts.reclaimedPlaces += call.places.length
+  for (const { range, parent, persistent, adopted } of call.entries) {
+    counts.reclaimedLocks += 1
+    if (range !== undefined) counts.reclaimedRanges += 1
+    if (parent !== undefined) counts.reclaimedChildren += 1
+    if (persistent === true) counts.reclaimedPersistent += 1
+    if (adopted === true) counts.reclaimedAdopted += 1
+  }
+}

@@ -1,0 +1,126 @@
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { describe, expect, test } from 'vitest'
+import type { MasteredFact, Process } from '../../src/base/facts.ts'
+import type { Checker } from '../../src/checkers/checker.ts'
+import { createKeptPlaces } from '../../src/checkers/kept-places.ts'
+import { Moves } from '../../src/checkers/moves.ts'
+import { createRouteSteps } from '../../src/checkers/route-steps.ts'
+import { createTrustedLocks } from '../../src/checkers/trusted-locks.ts'
+import { belief, grant, power, process } from './made-up.ts'
+
+const [n1, n2] = [process('n1'), process('n2')]
+const secret = 'the_secret_of_c1'
+const ticket = { kind: 'ticket', call: 0, ticket: `v2-lasting-${secret}`, outliveMs: 0 } as const
+const attach = { kind: 'attach', call: 0, secret, route: 2, locks: 1, outliveMs: 0 } as const
+const confirm = { kind: 'confirm', call: 0, entries: 1 } as const
+
+/** Session 1 at n1 is the first route, and session 2 at n2 the second. */
+function routesOf(checker: Checker) {
+  const at = (process: Process, session: number) => ({
+    calls: (call: SessionCall) => checker.onCall?.({ at: 1, process, session, call }),
+    hears: (event: SessionEvent) => checker.onEvent?.({ at: 2, process, session, event }),
+  })
+  const [first, second] = [at(n1, 1), at(n2, 2)]
+  first.calls(ticket)
+  second.calls(attach)
+  return { first, second }
+}
+
+describe('trusted-locks', () => {
+  function moving() {
+    const checker = createTrustedLocks()
+    const held = belief('c1', { trust: { until: 500 } })
+    const { second } = routesOf(checker)
+    checker.onGrant?.(grant(held, 'EX'))
+    for (const session of [1, 2]) checker.onRoute?.({ trust: held.trust, session })
+    second.calls(confirm)
+    const settle = (copies: Partial<MasteredFact>[], holding: number[] = []) => {
+      const usual = { session: 1, lock: held.lock, mode: 'EX' } as const
+      const mastered = copies.map((copy) => ({ ...usual, ...copy }))
+      checker.onSettled?.({ at: 200, mastered, holding: new Set(holding) })
+    }
+    const forget = (at: number) => checker.onForgotten?.({ at, process: n1, session: 1 })
+    return { second, settle, forget }
+  }
+
+  test('a route may go only when the trust has ended, or the next route serves', () => {
+    const { second, forget } = moving()
+    expect(() => forget(499)).toThrow(/has freed session 1/)
+    forget(500)
+    second.hears({ kind: 'resumed' })
+    forget(499)
+  })
+
+  test.each([
+    [[], /no master has it/],
+    [[{}, { session: 2 }], /2 times/],
+    [[{ mode: 'PR' }], /has granted PR/],
+  ])('the copies %j do not fit a trusted lock', (copies, words) => {
+    expect(() => moving().settle(copies)).toThrow(words)
+  })
+
+  test('the last route has no records in the replay, and no copies after it', () => {
+    const { second, settle } = moving()
+    settle([{}], [1])
+    second.hears({ kind: 'replay' })
+    expect(() => settle([{}], [1])).toThrow(/has records/)
+    second.hears({ kind: 'resumed' })
+    expect(() => settle([{}])).toThrow(/next route serves/)
+    settle([{ session: 2 }], [2])
+  })
+})
+
+describe('route-steps', () => {
+  function acting(members: Process[]) {
+    const checker = createRouteSteps()
+    checker.onPower?.(power(n1, 1, { at: 0, until: 100, members }))
+    checker.onPower?.(power(n2, 1, { at: 0, until: 100, members: [n1, n2] }))
+    return routesOf(checker)
+  }
+
+  test('no node takes a session while another one acts without it', () => {
+    const attached = { kind: 'attached', id: 'c1', saves: false, hasOthers: true } as const
+    acting([n1, n2]).second.hears(attached)
+    expect(() => acting([n1]).second.hears(attached)).toThrow(/n1 acts without it/)
+  })
+
+  test('a route is continued only after the next one is confirmed', () => {
+    const { first, second } = acting([n1, n2])
+    const end = () => first.hears({ kind: 'closed', reason: 'continued' })
+    expect(end).toThrow(/has not moved on/)
+    second.calls(confirm)
+    end()
+  })
+
+  test('a revoked session replays nowhere', () => {
+    const { first, second } = acting([n1, n2])
+    first.hears({ kind: 'closed', reason: 'revoked' })
+    second.calls(confirm)
+    expect(() => second.hears({ kind: 'replay' })).toThrow(/n1 has revoked/)
+  })
+})
+
+test('kept-places: a request has the place that its client names, unless it may have ended', () => {
+  const checker = createKeptPlaces()
+  const { second } = routesOf(checker)
+  const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false } as const
+  const names = { call: 1, lock: 1 }
+  second.calls({ kind: 'request', ...names, resource: { space: 'a', name: 'r' }, ...terms })
+  const places = [{ ...names, place: 7, waitedMs: 0 }]
+  second.calls({ kind: 'reclaim', call: 0, entries: [], places })
+  const queue = (place: number) => second.hears({ kind: 'queued', ...names, place })
+  queue(7)
+  expect(() => queue(8)).toThrow(/lost its place/)
+  checker.onDenial?.({ at: 3, words: 'a deadlock' })
+  queue(8)
+})
+
+test('moves: only the promise of the confirmed route counts, and it must follow without a gap', () => {
+  const moves = new Moves('c1')
+  moves.onEvent(1, { kind: 'pong', call: 1, sent: 0, authorityMs: 1_000 }, 5)
+  moves.onEvent(2, { kind: 'pong', call: 1, sent: 100, authorityMs: 500 }, 105)
+  moves.assertPromised(900)
+  expect(() => moves.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
+  moves.onConfirm(2, confirm, 105)
+  expect(() => moves.assertPromised(900)).toThrow(/for longer/)
+})

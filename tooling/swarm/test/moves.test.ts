@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest'
+import { runSeed } from '../src/run/run-seed.ts'
+
+test.each(['all-crash-in-grace', 'all-crash-on-store'])(
+  'clients keep their locks in the script %s',
+  async (schedule) => {
+    const { failure, counts } = await runSeed(2, { schedule })
+    expect(failure).toBeUndefined()
+    expect(counts.reclaimedLocks).toBeGreaterThan(0)
+    expect(counts.settledReadings).toBeGreaterThan(0)
+  },
+)
+
+test('a new cluster on an empty store waits for the grace of the last one', async () => {
+  const { failure, counts } = await runSeed(2, { schedule: 'record-lost-in-grace' })
+  expect(failure).toBeUndefined()
+  expect(counts.rounds).toBeGreaterThan(0)
+})
+
+test('a client that lies in its reclaims gets nothing, and the others notice nothing', async () => {
+  const { failure, counts } = await runSeed(2, { schedule: 'lying-client' })
+  expect(failure).toBeUndefined()
+  expect(counts.lies).toBeGreaterThan(20)
+})

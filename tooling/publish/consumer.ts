@@ -70,7 +70,7 @@ export async function createRelease(commit: string): Promise<Consumer> {
     await run('git', ['clone', '--quiet', repository, cwd])
     await run('git', ['checkout', commit], { cwd })
     await run('npx', ['-y', 'pnpm@12', 'install', '--frozen-lockfile', '--ignore-scripts'], { cwd })
-    return await createConsumer(['@holdfast/cli'], {}, cwd)
+    return await createConsumer(['@holdfast/cli', '@holdfast/client'], {}, cwd)
   } finally {
     await rm(cwd, { recursive: true })
   }

@@ -17,7 +17,8 @@ export type {
   SavedSession,
 } from './engine/saved/saved-lock.ts'
 export { asStale, isSavedSession, savedLocksMax } from './engine/saved/saved-lock.ts'
-export { isSavedValue, type SavedValue } from './engine/saved/values.ts'
+export type { SavedValue } from './engine/saved/saved-lock.ts'
+export { isSavedValue } from './engine/saved/values.ts'
 export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
 export { counterMax } from './model/fencing-tokens.ts'

@@ -1,6 +1,6 @@
 /** A granted lock keeps its age when its master or its session changes. */
 import { expect, test } from 'vitest'
-import { TICKET, ticketed } from './harness/tickets.ts'
+import { entryOf, replace, replay, routed } from './harness/routes.ts'
 import { World } from './harness/world.ts'
 
 /** Node 3 masters the resource. A session of node 1 has held its lock for a minute. */
@@ -8,7 +8,7 @@ function heldForLong() {
   const world = new World({ nodes: 4 })
   world.hold(world.session(3), 'a', 'NL')
   world.cluster.pass(120_000)
-  const session = ticketed(world, 1)
+  const session = routed(world, 1)
   const lock = world.hold(session, 'a', 'EX')
   world.cluster.pass(60_000)
   return { world, session, lock }
@@ -33,9 +33,10 @@ test('the age begins anew with a conversion, also for the next master', () => {
   expect(minutesIn(world, 'PR')).toEqual([0])
 })
 
-test.each(['moves', 'has a backup'])('a lock that %s keeps its age in the next session', (how) => {
+test('a lock keeps its age on the next route', () => {
   const { world, session, lock } = heldForLong()
-  world.continue(world.session(2), session, TICKET, how === 'moves' ? undefined : [lock.number])
+  replace(world, session)
+  replay(world, routed(world, 2, 2), [entryOf(lock, { heldMs: 60_000 })])
   world.settle()
   world.kill(1)
   expect(minutesIn(world)).toEqual([1])
@@ -46,7 +47,7 @@ test.each(['moves', 'has a backup'])('a lock that %s keeps its age in the next s
 test('an orphan keeps its age in the next start of its node', () => {
   const world = new World({ nodes: 1 })
   world.cluster.pass(120_000)
-  const session = ticketed(world, 1)
+  const session = world.session(1)
   world.hold(session, 'a', 'EX', { persistent: true })
   world.cluster.pass(60_000)
   world.hold(session, 'b', 'EX', { persistent: true })

@@ -5,8 +5,8 @@ import { counterMax, eraMax, erasToWarnOf, usesFrom } from '../src/model/fencing
 import { keyOf } from '../src/model/resource-key.ts'
 import { allBut } from './harness/cluster.ts'
 import { moveNote, nameIndexedBy } from './harness/directory-node.ts'
+import { entryOf, replace, replay, routed } from './harness/routes.ts'
 import { holdersIn, queuesIn } from './harness/tables.ts'
-import { TICKET } from './harness/tickets.ts'
 import { type Held, outcomes, type RequestOptions, World } from './harness/world.ts'
 
 const name = nameIndexedBy(1, 3, 1)
@@ -161,7 +161,7 @@ describe('a conversion that fails after its lost grant brings a token above thos
   function loseGrant(noQueue: boolean): { world: World; moving: Held; floor: bigint } {
     const world = new World({ nodes: 4, checksEachStep: true })
     world.hold(world.session(1), name, 'NL')
-    const moving = world.hold(world.session(2), name, 'EX', low)
+    const moving = world.hold(routed(world, 2), name, 'EX', low)
     world.convert(moving, 'EX', { ...high, noQueue })
     const meantime = request(world, 3, 'EX', low)
     world.cluster.settle(allBut('1>2'))
@@ -203,21 +203,22 @@ describe('a conversion that fails after its lost grant brings a token above thos
     })
   })
 
-  test('also when an heir repeats the conversion', () => {
+  test('also when the next route repeats the conversion', () => {
     const { world, moving, floor } = loseGrant(false)
     world.settle()
-    const [former, heir] = [moving.session, world.session(4)]
-    world.cluster.give(former.process, {
-      kind: 'session-ticket',
-      session: former.number,
-      ticket: TICKET,
-    })
-    world.continue(heir, former, TICKET)
+    replace(world, moving.session)
+    const next = routed(world, 4, 2)
+    next.calls = moving.session.calls - 1
+    const [lock] = replay(
+      world,
+      next,
+      [entryOf(moving, { resource: { space: 'test', name } })],
+      ([own]) => void world.convert(own, 'EX', high),
+    )
     world.settle()
-    const inherited = world.newLock(heir)
-    world.convert(inherited, 'EX', { ...high, noQueue: true })
+    world.cancel(lock)
     world.settle()
-    expect(inherited.completions).toMatchObject([{ outcome: 'denied', ...low }])
-    expect(inherited.completions[0]?.token ?? 0n).toBeGreaterThan(floor)
+    expect(lock.completions[0]).toMatchObject({ outcome: 'cancelled', ...low })
+    expect(lock.completions[0]?.token ?? 0n).toBeGreaterThan(floor)
   })
 })

@@ -50,7 +50,6 @@ test.each<Row>([
   ['key', key, part('test')],
   ['key', key, part('test') + part('')],
   ['key', key, `${part('test')}\u0005r`],
-  ['former', { holder: 1, lock: 1, joined: 1 }, { holder: 1, lock: 1 }],
 ])('a request: %s', (...row) => judge(isLockMessage, request, row))
 
 test('other messages about locks', () => {

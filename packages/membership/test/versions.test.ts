@@ -83,9 +83,21 @@ describe('the version of the protocol', () => {
     const process = replace(running(), 'c', NEXT)
     expect(process.endedReason).toBe(
       'the cluster speaks version 1 of the protocol, and this release only from 2 on: ' +
-        'upgrade all nodes to the release before this one first',
+        'upgrade all nodes to the release before this one first, or stop them all and start them with this one',
     )
   })
+
+  it.each([[NAMES], [['a', 'b']]])(
+    'rises when a stopped cluster starts with a release two steps ahead: %j',
+    (names) => {
+      const world = running()
+      for (const node of NAMES) world.crash(node)
+      const processes = names.map((node) => world.start(node, { protocols: NEXT }))
+      world.run(20_000)
+      expect(processes.map((process) => world.mayTakeOver(process))).toEqual(names.map(() => true))
+      for (const process of processes) expect(protocolOf(process)).toBeGreaterThanOrEqual(2)
+    },
+  )
 
   it('is judged by the newest view, so not before a leader is heard', () => {
     const world = running()

@@ -1,5 +1,6 @@
+import { reclaimRows } from './reclaim.ts'
 import type { Row } from '../measure/row.ts'
-import { backedUpRows } from './backed-up.ts'
+
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
@@ -20,7 +21,7 @@ export const rows: readonly Row[] = [
   ...clientRows,
   ...rightsRows,
   ...consoleRows,
-  ...backedUpRows,
+  
   ...coldRows,
   ...remoteRows,
   ...storeRows,
@@ -30,4 +31,5 @@ export const rows: readonly Row[] = [
   ...fileRows,
   ...turnRows,
   ...burdenRows,
+...reclaimRows,
 ]

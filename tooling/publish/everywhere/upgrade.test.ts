@@ -1,4 +1,4 @@
-/** Three nodes go from the last release to this one and back, node by node, while programs use them. */
+/** Three nodes go from 57f3d7ca over the bridge to this release, node by node, while programs use them. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -9,11 +9,11 @@ import type * as Client from '@holdfast/client'
 import { afterAll, expect, test } from 'vitest'
 import { type Consumer, createConsumer, createRelease } from '../consumer.ts'
 
-const LAST_RELEASE = '57f3d7ca'
-const last = await createRelease(LAST_RELEASE)
+const last = await createRelease('57f3d7ca')
+const bridge = await createRelease('a04cd672')
 const next = await createConsumer(['@holdfast/cli', '@holdfast/client'])
-// Clients are upgraded first: see `apps/docs/versions.md`.
-const { connect }: typeof Client = createRequire(`${next.folder}/`)('@holdfast/client')
+const clientOf = ({ folder }: Consumer): typeof Client => createRequire(`${folder}/`)('@holdfast/client')
+const { connect } = clientOf(next)
 
 /** Below the ports that the system gives to outgoing connections. */
 const firstPort = randomInt(20_000, 30_000)
@@ -24,7 +24,7 @@ const nodes = new Map<number, ChildProcess>()
 
 afterAll(async () => {
   for (const node of nodes.values()) node.kill('SIGKILL')
-  await Promise.all([last.remove(), next.remove()])
+  await Promise.all([last.remove(), bridge.remove(), next.remove()])
 })
 
 /** Resolves when the node is in an active view with both others. */
@@ -67,27 +67,31 @@ async function write(space: Client.Lockspace, end: AbortSignal): Promise<void> {
   }
 }
 
-test('an upgrade and a downgrade cost no held lock and fail no call', async () => {
-  await Promise.all(ports.map((port) => start(port, last)))
+/** Restarts the nodes in turn, while programs with this client hold a lock each, and write. */
+async function upgrade(release: Consumer, client: typeof Client): Promise<void> {
   const lists = ports.map((_, at) => [...ports.slice(at), ...ports.slice(0, at)].map(addressOf))
-  const clusters = await Promise.all(lists.map((addresses) => connect(addresses, access)))
+  const clusters = await Promise.all(lists.map((addresses) => client.connect(addresses, access)))
   const spaces = clusters.map((cluster) => cluster.lockspace('upgrade'))
   const held = await Promise.all(spaces.map((space, at) => space.acquire(`held-${at}`)))
   const end = new AbortController()
   const writing = spaces.map((space) => write(space, end.signal))
-  for (const release of [next, last]) {
-    for (const port of ports) {
-      await restart(port, release)
-      const { writes } = store
-      await delay(2_000)
-      expect(store.faults).toEqual([])
-      expect(store.writes).toBeGreaterThan(writes)
-      expect(held.map((lock) => lock.held)).toEqual([true, true, true])
-      expect(await spaces[1]?.tryAcquire('held-0')).toBeUndefined()
-    }
+  for (const port of ports) {
+    await restart(port, release)
+    const { writes } = store
+    await delay(2_000)
+    expect(store.faults).toEqual([])
+    expect(store.writes).toBeGreaterThan(writes)
+    expect(held.map((lock) => lock.held)).toEqual([true, true, true])
+    expect(await spaces[1]?.tryAcquire('held-0')).toBeUndefined()
   }
   end.abort()
   await Promise.all(writing)
   await Promise.all(clusters.map((cluster) => cluster.close()))
+}
+
+test('an upgrade over the bridge costs no held lock and fails no call', async () => {
+  await Promise.all(ports.map((port) => start(port, last)))
+  await upgrade(bridge, clientOf(last))
+  await upgrade(next, clientOf(next))
   console.info(`${store.writes} writes`)
 })

@@ -38,7 +38,7 @@ export type NodeFact =
   | { readonly kind: 'recovered'; readonly epoch: Epoch }
   /** The time of a departure begins again, because locks are still moving, or a program cannot move them yet. `locks`: how many its sessions have. */
   | { readonly kind: 'handing-over'; readonly locks: number }
-  /** The node has taken so many locks from a session. Its program may have backups of them. */
+  /** The node has taken so many locks from a session.  Its program may reclaim them elsewhere. */
   | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }
   /** A node that is alone has saved locks for its next start, or that start has granted them again. */
   | ({ readonly kind: 'locks-saved' } & SavedCounts)

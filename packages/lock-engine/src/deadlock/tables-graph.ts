@@ -80,12 +80,10 @@ export class TablesGraph implements WaitGraph {
   }
 
   *waitsOf(party: Party): Looked<QueuedCall> {
-    for (const { pending, sentTo, unlock, number, session } of this.#locksOf(party)) {
+    for (const { pending, sentTo, unlock, number } of this.#locksOf(party)) {
       const isAsked = pending !== undefined && sentTo !== undefined && unlock === undefined
-      // No program waits for a placeholder.
-      yield isAsked && this.#registry.sessions.get(session)?.isContinued !== true
-        ? { lock: number, master: sentTo }
-        : undefined
+
+      yield isAsked ? { lock: number, master: sentTo } : undefined
     }
   }
 

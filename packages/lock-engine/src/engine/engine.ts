@@ -2,7 +2,7 @@
  * The lock tables of one node.
  *
  * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
- * directory. A is for adoptions, B for batches of the deadlock search, and C for continuations. F is for fencing
+ * directory. A is for adoptions, B for batches of the deadlock search, and M for reclaims. F is for fencing
  * tokens, L for lone locks, O for open lockspaces, and S for the steps of a takeover.
  *
  * Holders, directory nodes and masters send each other messages:
@@ -21,7 +21,7 @@
  * one engine make these synchronous calls:
  *
  *   holder       ──► master        is this node the master? (`masteryOf`)
- *                ──► continuation  the master of this lock has answered (`onAnswered`); `queries` hears that, too
+ *                ──► queries       the master of this lock has answered (`onAnswered`)
  *   directory    ──► master        is this node the master? Become the master; answer this lookup as a request
  *   master       ──► deadlock      watch this lock
  *                ──► remastering   a node has used that tree
@@ -30,8 +30,9 @@
  *                ──► directory     may this node have the name? Add or delete its entry; note its token counter
  *                ──► remastering   do other nodes use this name?
  *                ──► takeover      this name unfolds (`onUnfold`), only while entries are being sent
- *   continuation ──► holder        read the locks; end the former session; `confirm`, `letGo`, `dropPlaceholder`;
- *                                  `inherit`, `useBackups`, `askForPlace`
+ *   reclaim      ──► holder        make or forget the records of a session; `onReclaimed`, `onGone`
+ *                ──► master        give a copy its new route, or free it; `takeover/` accepts it in a closed tree
+ *                ──► directory     who masters this name? Take it over
  *                ──► lone          unfold this lock, or this name
  *   deadlock     ──► master        read the queues; deny the call that lost
  *                ──► holder        read the pending calls
@@ -72,7 +73,6 @@ import { tokenOfLone } from '../model/lone-lock.ts'
 import type { ResourceName } from '../model/messages.ts'
 import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
-import { isContinuationMessage } from '../protocol/continuation-messages.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
 import { isQueryMessage } from '../protocol/query-messages.ts'
@@ -86,7 +86,8 @@ import type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './loc
 import { restoreLock } from './saved/restore.ts'
 import { saveOrphans } from './saved/save.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
-import { restoreValue, type SavedValue, saveValues } from './saved/values.ts'
+import { restoreValue, saveValues } from './saved/values.ts'
+import type { SavedValue } from './saved/saved-lock.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
 import { WholeSteps } from './whole-steps.ts'
@@ -128,7 +129,7 @@ class Engine implements LockEngine {
     tables.now = now
     // A session may open while the node must not act, or during a step of recovery. That changes no lock.
     if (input.kind === 'session-opened') tables.holders.openSession(input.session, input.label)
-    else if (input.kind === 'session-ticket') tables.holders.setTicket(input.session, input.ticket)
+    else if (input.kind === 'session-ticket') return
     else if (input.kind === 'session-quota') tables.holders.registry.quotas.set(input)
     else if (input.kind === 'session-route')
       tables.reclaims.begin(input.session, input.route, input.replays)
@@ -162,7 +163,7 @@ class Engine implements LockEngine {
   }
 
   #onReceived(from: NodeId, epoch: Epoch, message: unknown): void {
-    const { view, lone, holders, search, queries, continuations, now } = this.#tables
+    const { view, lone, holders, search, queries, now } = this.#tables
     if (isLockMessage(message)) {
       if ('key' in message) lone.unfoldKey(rootOf(message.key))
       const appointed =
@@ -174,8 +175,7 @@ class Engine implements LockEngine {
       if (epoch === view.epoch) search.onMessage(from, message, now)
     } else if (isQueryMessage(message)) {
       if (epoch === view.epoch) queries.onMessage(from, message)
-    } else if (isContinuationMessage(message)) continuations.onMessage(from, message)
-    else if (isRouteMessage(message)) this.#tables.reclaims.onMessage(from, epoch, message)
+    } else if (isRouteMessage(message)) this.#tables.reclaims.onMessage(from, epoch, message)
     else this.#tables.observe({ kind: 'rejected', from, reason: 'not a lock message' })
   }
 

@@ -15,13 +15,13 @@ import type { LockTimes } from '../services/lock-times.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
 import type { OrphansTaken } from '../takeover/left-orphans.ts'
 import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
-import type { SavedValue } from './saved/values.ts'
+import type { SavedValue } from './saved/saved-lock.ts'
 
 /** What the caller tells the engine. */
 export type EngineInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'session-opened'; readonly session: number; readonly label: string }
-  /** Another session may continue this one if it shows the ticket. Without a ticket, none may. */
+  /** Outdated: changes nothing. Use `session-route`. */
   | {
       readonly kind: 'session-ticket'
       readonly session: number
@@ -53,13 +53,13 @@ export type EngineInput =
   | { readonly kind: 'session-closed'; readonly session: number }
   /**
    * Frees these locks, named by the session's own numbers, as at the end of the session. The caller has told the
-   * session before. Without locks: the session has made its waiting requests again, and needs no other places.
+   * session before.
    */
   | {
       readonly kind: 'locks-revoked'
       readonly session: number
       readonly locks: readonly number[]
-      /** Those of `locks` that may stay as orphans, by the rule for the end of a session. */
+      /** @deprecated The engine does not read it. */
       readonly lost?: readonly number[]
     }
   /** Frees one orphan that the session has left, and the orphans below it, as a purge does. */
@@ -76,9 +76,9 @@ export type EngineInput =
 export type EngineOutput =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: EngineMessage }
   | { readonly kind: 'event'; readonly session: number; readonly event: EngineEvent }
-  /** Another session continues this one, so this one has ended. Its locks must stay for the other session. */
+  /** Outdated: no engine says this. */
   | { readonly kind: 'session-continued'; readonly session: number }
-  /** The other session has the locks, so this one may be closed now. */
+  /** Outdated: no engine says this. */
   | { readonly kind: 'session-taken'; readonly session: number }
   | RouteStep
   | OrphansTaken
@@ -193,7 +193,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   holds(session: number): boolean
   /** True while the session is open, and while a lock of it is left, such as an orphan. */
   knows(session: number): boolean
-  /** How many locks a session has been granted, without backups, and how many new ones it waits for. */
+  /** How many locks a session has been granted, and how many new ones it waits for. */
   countsOf(session: number): SessionCounts
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
   placeOf(session: number, lock: number): LockPlace | undefined

@@ -85,7 +85,7 @@ export class SessionInputs {
       this.#tables.holders.registry.sessions.get(session)?.phase === 'replaced'
     )
       return undefined
-    else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks, input.lost)
+    else if (input.kind === 'locks-revoked') this.#revoke(session, input.locks)
     else if (input.kind === 'orphan-revoked')
       this.#tables.holders.calls.revokeOrphan(session, input.lock)
     else if (this.#tables.view === noView) {
@@ -98,18 +98,18 @@ export class SessionInputs {
   }
 
   #call(session: number, call: Exclude<EngineCall, LeaveCall>): void {
-    const { lone, holders, spaces, queries, continuations } = this.#tables
+    const { lone, holders, spaces, queries } = this.#tables
     if ('lock' in call) {
       if (!lone.call(session, call)) holders.calls.call(session, call)
-    } else if (call.kind === 'continue') continuations.call(session, call)
+    } else if (call.kind === 'continue')
+      this.#tables.event(session, { kind: 'continued', call: call.call, isKnown: false })
     else if (call.kind === 'open-space') spaces.open(session, call)
     else queries.call(session, call)
   }
 
-  #revoke(session: number, locks: readonly number[], lost: readonly number[] = []): void {
-    if (locks.length === 0) this.#tables.continuations.dropUnusedPlaces(session)
+  #revoke(session: number, locks: readonly number[]): void {
     for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
-    this.#tables.holders.calls.revoke(session, locks, new Set(lost))
+    this.#tables.holders.calls.revoke(session, locks)
   }
 
   /** No master has answered for some locks, so only a sweep can free them. */
@@ -119,9 +119,9 @@ export class SessionInputs {
   }
 
   #close(session: number): void {
-    const { lone, holders, spaces, queries, continuations } = this.#tables
+    const { lone, holders, spaces, queries } = this.#tables
     const locks = holders.lone.of(session)
-    continuations.sessionEnded(session)
+
     this.#tables.reclaims.end(session)
     holders.calls.closeSession(session)
     if (locks !== undefined && locks.size > 0) this.#tables.begin(lone.freeAll(session, locks))

@@ -1,7 +1,6 @@
 /** Connects the tables of one engine. `engine.ts` draws the messages and the calls between them. */
 
 import { type Epoch, Fifo, type Instant, type NodeId } from '@holdfast/primitives'
-import { Continuations } from '../continuation/continuations.ts'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { TablesGraph } from '../deadlock/tables-graph.ts'
@@ -16,10 +15,9 @@ import type { EngineLimits } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
 import { type Candidate, candidatesOf, directoryNode } from '../model/rendezvous.ts'
-import { type ResourceKey, rootOf, spaceOf } from '../model/resource-key.ts'
+import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import type { EngineView } from '../model/view.ts'
-import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
@@ -82,7 +80,7 @@ export class Tables implements MasterServices, LockTables {
   readonly activity: Activity
   readonly locks: LocksHere
   readonly queries: Queries
-  readonly continuations: Continuations
+
   readonly takeover: Takeovers
   readonly reclaims: Reclaims = new Reclaims(this)
   readonly proposals: Proposals = new Proposals((notes) =>
@@ -107,10 +105,7 @@ export class Tables implements MasterServices, LockTables {
     this.holders = new HolderTable(
       this,
       (key) => this.masters.masteryOf(key),
-      (lock) => {
-        this.continuations.onAnswered(lock)
-        this.queries.onAnswered(lock)
-      },
+      (lock) => this.queries.onAnswered(lock),
     )
     this.lone = new LoneLocks(this, this, loneLocks)
     this.takeover = {
@@ -126,11 +121,6 @@ export class Tables implements MasterServices, LockTables {
     this.spaces = new Spaces(this)
     this.locks = new LocksHere(this.masters, this.lone.reader)
     this.queries = new Queries(this, this.locks, this.holders.calls)
-    this.continuations = new Continuations(this, this.holders, {
-      unfold: (session, lock) => this.lone.unfoldOne(session, lock),
-      unfoldRoot: (key) => this.lone.unfoldKey(rootOf(key)),
-      tell: (kind, session) => this.#outputs.push({ kind, session }),
-    })
     this.holders.openSession(internalSession, 'lockspaces')
   }
 
@@ -259,8 +249,6 @@ export class Tables implements MasterServices, LockTables {
     const { self, epoch } = this.view
     if (isOf<DeadlockMessage>(message, 'deadlock-')) this.search.onMessage(self, message, this.now)
     else if (isOf<QueryMessage>(message, 'query-', 'purge-')) this.queries.onMessage(self, message)
-    else if (isOf<ContinuationMessage>(message, 'session-'))
-      this.continuations.onMessage(self, message)
     else if (isOf<RouteMessage>(message, 'reclaim')) this.reclaims.onMessage(self, epoch, message)
     else dispatch(this, { from: self, epoch, message })
   }

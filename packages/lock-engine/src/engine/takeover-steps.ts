@@ -23,7 +23,6 @@ export class TakeoverSteps {
   readonly #tables: Tables
   readonly #portion: number
 
-  #lostNodes: ReadonlySet<NodeId> = new Set()
   /** The records of locks and moved trees that recovery has not taken yet. The next one is last. */
   #lockTransfers: Transfer[] = []
   /** The entries for directory nodes. Recovery takes them after `#lockTransfers`. */
@@ -64,7 +63,7 @@ export class TakeoverSteps {
       members: view.members.map(({ id }) => id),
       lost: died,
     })
-    this.#lostNodes = change.lost
+
     this.#lockTransfers = values.concat(locks).reverse()
     this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
   }
@@ -83,9 +82,7 @@ export class TakeoverSteps {
   }
 
   *resume(): Job {
-    const { continuations, takeover } = this.#tables
-    continuations.install(this.#lostNodes)
-    yield* takeover.holder.resume()
+    yield* this.#tables.takeover.holder.resume()
     yield* this.#handleOwnMessages()
   }
 

@@ -52,14 +52,13 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   const before = lock.granted
   lock.granted = granted.mode
   if (pending.kind === 'convert') lock.grantedCall = pending.call ?? lock.grantedCall
-  lock.grantedAt = Math.floor(engine.now) - (granted.heldMs ?? 0)
+  lock.grantedAt = Math.floor(engine.now)
   lock.range = granted.range
   lock.token = canWrite(granted.mode) ? granted.token : undefined
   takeTerms(lock, pending)
   if (granted.adopted !== undefined) {
     noteAdopted(lock, granted.adopted.from)
     lock.priority = granted.adopted.priority ?? priorityDefault
-    if (pending.former !== undefined) lock.partner = granted.partner ?? lock.partner
   }
   const useValue = has(pending.flags, flag.useValue)
   noteValue(lock, granted, useValue ? newBytes(pending, before, granted) : undefined)

@@ -181,15 +181,13 @@ export function unlockFault(
 }
 
 function orphanFault(
-  { granted, pending, traits, isReclaiming }: HeldLock,
+  { granted, pending, isReclaiming }: HeldLock,
   { value, invalidate, subtree, force }: UnlockCall,
 ): string | undefined {
   if (isReclaiming) return 'orphan: not during a move of the session: wait for its end'
   const hasOtherOptions = [value, invalidate, subtree, force].some(Boolean)
   if (hasOtherOptions)
     return 'orphan: not with value, invalidate, subtree or force: leave them out, and write a value by a conversion first'
-  if (has(traits, flag.backup))
-    return 'orphan: a backup cannot become one: unlock it without the flag, and use the flag in the first session'
   const isAdopting = pending !== undefined && has(pending.flags, flag.adopt)
   return granted === undefined && !isAdopting
     ? 'orphan: the lock is not granted: wait for the grant, or unlock without the flag'

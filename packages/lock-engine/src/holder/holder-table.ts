@@ -13,12 +13,10 @@
  */
 
 import { BusyMap, type Epoch, type Instant, type NodeId, NumberMap } from '@holdfast/primitives'
-import { flag, has } from '../model/flags.ts'
 import { internalSession } from '../model/lock-id.ts'
 import type { ValueBlock } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { isMemberSince, type Mastery } from '../model/view.ts'
-import type { FormerLock } from '../protocol/lock-messages.ts'
 import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import {
@@ -33,7 +31,6 @@ import {
   onUnlocked,
   takeHeld,
 } from './answers.ts'
-import { canHaveBackup } from './backups.ts'
 import { endUnsent } from './completions.ts'
 import {
   forgetLostHolders,
@@ -49,7 +46,6 @@ import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { SessionCalls } from './session-calls.ts'
-import { isBeingInherited } from './subtree.ts'
 import { WaitClocks } from './wait-clocks.ts'
 
 /** Reads the master table of the same engine. Returns nothing when this node does not master the tree. */
@@ -107,15 +103,10 @@ export class HolderTable {
       this.registry.sessions.set(session, { label, locks: new BusyMap(), lone: new NumberMap() })
   }
 
-  setTicket(session: number, ticket: string | undefined): void {
-    const entry = this.registry.sessions.get(session)
-    if (entry !== undefined) entry.ticket = ticket
-  }
-
-  /** False for a session that has ended, or that another session continues. */
+  /** False for a session that has ended, or has moved on. */
   getsEvents(session: number): boolean {
     const entry = this.registry.sessions.get(session)
-    return entry !== undefined && entry.isContinued !== true && entry.phase !== 'replaced'
+    return entry !== undefined && entry.phase !== 'replaced'
   }
 
   /** Does for a lock what is possible now: sends its call, looks its master up, or ends the lock. */
@@ -255,50 +246,25 @@ export class HolderTable {
     onQueued(this.#engine, lock, answer)
     this.#clocks.start(lock, this.#engine.now)
     const { session, sessionLock, pending } = lock
-    if (pending?.call === undefined) return
-    if (this.#engine.hasRoute(session)) {
-      this.#engine.event(session, {
-        kind: 'queued',
-        call: pending.call,
-        lock: sessionLock,
-        place: answer.order,
-      })
-    }
-    if (!canHaveBackup(lock)) return
-    if (this.registry.sessions.get(session)?.ticket === undefined) return
-    this.#engine.event(session, { kind: 'queued', call: pending.call, lock: sessionLock })
+    if (pending?.call === undefined || !this.#engine.hasRoute(session)) return
+    this.#engine.event(session, {
+      kind: 'queued',
+      call: pending.call,
+      lock: sessionLock,
+      place: answer.order,
+    })
   }
 
   #onGranted(lock: HeldLock, answer: Extract<Answer, { readonly kind: 'granted' }>): void {
-    // The grant of a backup names no former lock, and a repeated grant may name none.
-    const isInherited = isBeingInherited(lock)
     if (answer.adopted !== undefined) this.registry.setOwner(lock, answer.adopted.owner)
     onGranted(this.#engine, lock, answer)
-    if (has(lock.traits, flag.backup) || !(isInherited || answer.adopted?.from)) return
-    this.#sendTook(lock)
-    if (this.registry.sessions.get(lock.session)?.isContinued !== true) return
-    // The next heir gets the lock only after the former holder has let go (C2). The earlier cancel did not show that.
-    lock.attemptCount += 1
-    this.confirm(lock)
+    if (answer.adopted?.from !== undefined) this.#sendTook(lock)
   }
 
-  /** The session has continued another one, so its backups are its ordinary locks. Its next call may need any of them. */
-  useBackups(session: number): void {
-    for (const lock of this.registry.sessions.get(session)?.locks.values() ?? []) {
-      if (!has(lock.traits, flag.backup) || lock.unlock !== undefined) continue
-      lock.traits &= ~flag.backup
-      // A backup that is not granted yet is used with its grant. Until then no new master would learn of it.
-      const { pending } = lock
-      if (pending === undefined) this.#sendTook(lock)
-      else lock.pending = { ...pending, flags: pending.flags & ~flag.backup }
-    }
-  }
-
-  /** Confirms the adoption, so that the former holder can let go of its lock. A used backup adopts its partner. */
+  /** Confirms the adoption, so that the former holder can let go of its lock. */
   #sendTook(lock: HeldLock): void {
     const { sentTo, number, sentFor: takenOver, attemptCount: attempt } = lock
-    if (lock.partner !== undefined) noteAdopted(lock, lock.partner)
-    lock.partner = undefined
+
     // The master forgets that an adopter is an orphan.
     if (lock.survival?.orphan === 'sent') lock.survival.orphan = 'unsent'
     if (sentTo === undefined) return
@@ -308,11 +274,10 @@ export class HolderTable {
   /** Frees a lock that has an adopter, and leaves the value valid. An old master may send this message, too. */
   onAdopted(number: number): void {
     const lock = this.registry.locks.get(number)
-    if (lock === undefined) return
     // A faulty master could send this for a lock whose session is still there.
-    const isContinued = this.registry.sessions.get(lock.session)?.isContinued === true
-    if (lock.survival?.orphan === undefined && !isContinued) this.registry.adoptedEarly.add(lock)
-    else this.letGo(lock)
+    if (lock?.survival?.orphan === undefined || lock.unlock !== undefined) return
+    lock.unlock = newUnlock(lock)
+    this.advance(lock)
   }
 
   /** The master has given the name up. Looks for the new master, if a call still needs one. */
@@ -373,35 +338,6 @@ export class HolderTable {
     if (tree.lookup !== lock) return
     tree.lookup = undefined
     this.#lookUpFor(tree)
-  }
-
-  // --- what `continuation/` and `saved/` ask ------------------------------------------------------
-
-  /** Frees a lock that has a new holder. */
-  letGo(lock: HeldLock): void {
-    if (lock.unlock !== undefined) return
-    lock.unlock = newUnlock(lock)
-    this.advance(lock)
-  }
-
-  /** Sends a cancel, also for a lock without a pending call. The master's answer makes the lock's state certain. */
-  confirm(lock: HeldLock): void {
-    lock.cancel ??= { outcome: 'cancelled', attempt: lock.attemptCount, sent: false }
-    this.advance(lock)
-  }
-
-  /** Repeats a queued request with the name of its placeholder. */
-  askForPlace(lock: HeldLock, former: FormerLock): void {
-    if (lock.pending === undefined) return
-    // The request counts as unanswered again, so a new master gets it, too.
-    const { order: _, ...unanswered } = lock.pending
-    lock.pending = { ...unanswered, former }
-    sendPending(this.#engine, lock)
-  }
-
-  /** Call this before the session closes. Then the placeholder leaves no orphan, and the value stays valid. */
-  dropPlaceholder(lock: HeldLock): void {
-    lock.unlock ??= newUnlock(lock)
   }
 
   /** Gives a granted lock the token and the value that it had before a restart. */

@@ -7,7 +7,6 @@ import type { ResourceKey } from '../model/resource-key.ts'
 import type { Terms } from '../model/terms.ts'
 import { emptyValue, ownBytes } from '../model/value-block.ts'
 import type { Mastery } from '../model/view.ts'
-import type { FormerLock } from '../protocol/lock-messages.ts'
 import type { SmallSet } from '../services/small-set.ts'
 
 /** A request or conversion that the master has not answered finally. */
@@ -27,8 +26,6 @@ export interface Pending extends Terms {
   /** The master has changed the lock, and the session has not heard so. The master repeats its notices behind the answer. */
   isAhead?: boolean
   readonly clock?: WaitClock
-  /** The very lock that this request adopts, or whose place in the queue it takes. */
-  readonly former?: FormerLock
 }
 
 /** The time limit of a call. `endsAt` is set while the limit counts. */
@@ -125,7 +122,7 @@ interface Grant {
   value: KnownValue
   /** The number of the last granted conversion. */
   grantedCall: number
-  /** For a backup, and for the orphan of a node that has left: its partner, while this node may think that the partner exists. */
+  /** For an orphan that this master has taken: its adopter, which knows the orphan by another name. */
   partner: LockId | undefined
 }
 

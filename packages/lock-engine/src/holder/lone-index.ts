@@ -51,7 +51,7 @@ export class LoneIndex {
   /** Returns the session for `add`, if it may have a new lock of that number. */
   admit(session: number, lock: number): SessionLocks | undefined {
     const entry = this.#registry.sessions.get(session)
-    if (entry === undefined || entry.isContinued) return undefined
+    if (entry === undefined) return undefined
     if (entry.lone.has(lock) || entry.locks.has(lock)) return undefined
     return this.#calls.roomFault(entry) === undefined ? entry : undefined
   }

@@ -20,12 +20,6 @@ export interface SessionLocks {
   /** `replaying`: the client repeats its unanswered calls. `replaced`: the session has moved, and gets no more events. */
   phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
-  /** Another session must show this ticket to continue this one. */
-  ticket?: string | undefined
-  /** True when another session continues this one. Then this session can make no more calls. */
-  isContinued?: boolean
-  /** The parent of each lock when the continuation began, because a parent moves before the locks below it. */
-  parents?: ReadonlyMap<number, number>
 }
 
 /** The route of a session of this node. */
@@ -49,8 +43,6 @@ export class LockRegistry {
   readonly orphans: Set<HeldLock> = new Set()
   /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
   readonly leftBehind: Map<number, number> = new Map()
-  /** Locks that another session has adopted, although their own session has not heard yet that it is continued. */
-  readonly adoptedEarly: Set<HeldLock> = new Set()
   readonly quotas: Quotas = new Quotas(this)
   loneCount = 0
   readonly #byOwner = new Map<string, Set<HeldLock>>()
@@ -105,7 +97,7 @@ export class LockRegistry {
     const { tree } = lock
     const wasThere = this.locks.delete(lock.number)
     this.orphans.delete(lock)
-    this.adoptedEarly.delete(lock)
+
     this.#unindex(lock)
     lock.parent?.below?.delete(lock)
     for (const below of lock.below ?? []) below.parent = undefined
@@ -145,14 +137,6 @@ export class LockRegistry {
   /** Call this after a change of view, because the remembered masters may be out of date. */
   forgetMasters(): void {
     this.#knownMasters.clear()
-  }
-
-  /** Marks a session as continued, so that the engine takes no more calls from it. Returns true the first time. */
-  noteContinued(entry: SessionLocks): boolean {
-    const isNews = entry.isContinued !== true
-    entry.isContinued = true
-    entry.parents ??= parentsIn(entry)
-    return isNews
   }
 
   /** The route for the record of a lock. An orphan belongs to none. */
@@ -209,12 +193,4 @@ export class LockRegistry {
     locks?.delete(lock)
     if (locks?.size === 0) this.#byOwner.delete(lock.owner)
   }
-}
-
-function parentsIn({ locks }: SessionLocks): ReadonlyMap<number, number> {
-  const parents = new Map<number, number>()
-  for (const { sessionLock, parent } of locks.values()) {
-    if (parent !== undefined) parents.set(sessionLock, parent.sessionLock)
-  }
-  return parents
 }

@@ -40,7 +40,7 @@ function requestFrom<Kind extends 'request' | 'lookup'>(
   if (owner !== undefined) fields.owner = owner
   if (label !== undefined) fields.label = label
   if (parent !== undefined) fields.parent = parent.sessionLock
-  if (pending.former !== undefined) fields.former = pending.former
+
   addTerms(fields, pending)
   return fields
 }

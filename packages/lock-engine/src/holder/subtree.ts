@@ -33,17 +33,12 @@ function waits({ pending }: HeldLock): number {
   return pending === undefined ? 0 : 1
 }
 
-/**
- * The locks that stay when their session ends: granted persistent locks, and all their parents. A backup that nobody
- * has used does not stay, because its partner leaves the orphan.
- */
+/** The locks that stay when their session ends: granted persistent locks, and all their parents. */
 export function stayingAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLock> {
   const staying = new Set<HeldLock>()
   for (const lock of locks) {
     const { traits, granted, unlock } = lock
-    const isHeld = granted !== undefined || isBeingInherited(lock)
-    const stays = has(traits, flag.persistent) && !has(traits, flag.backup)
-    if (!stays || !isHeld || unlock !== undefined) continue
+    if (!has(traits, flag.persistent) || granted === undefined || unlock !== undefined) continue
     for (let at: HeldLock | undefined = lock; at !== undefined; at = at.parent) staying.add(at)
   }
   return staying
@@ -54,11 +49,6 @@ export function stayingAsOrphans(locks: Iterable<HeldLock>): ReadonlySet<HeldLoc
  * The lock keeps no parent alive, because the master may also have found no orphan.
  */
 export function isAdoptingPersistently({ pending, traits, unlock }: HeldLock): boolean {
-  if (pending === undefined || pending.former !== undefined || unlock !== undefined) return false
+  if (pending === undefined || unlock !== undefined) return false
   return has(pending.flags, flag.adopt) && has(traits, flag.persistent)
-}
-
-/** The master may have given the lock of a former session to this one already. Then the former session leaves no orphan. */
-export function isBeingInherited({ pending }: HeldLock): boolean {
-  return pending?.former !== undefined && has(pending.flags, flag.adopt)
 }

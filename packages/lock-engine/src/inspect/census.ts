@@ -1,7 +1,6 @@
 /** Counts the locks of a node for its metrics. The count is long work, so that no lock call pays for it. */
 import type { Instant } from '@holdfast/primitives'
 import type { LoneLocks } from '../lone/lone-locks.ts'
-import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { modeOf } from '../model/lone-lock.ts'
@@ -66,7 +65,7 @@ function count(census: Census, copy: MasterCopy): void {
   const space = spaceOf(copy.resource.key)
   // The lockspace with the empty name belongs to the cluster.
   const counts = space === '' ? noCounts() : countsOf(census, space)
-  if (copy.granted !== undefined && !isBackup(copy)) {
+  if (copy.granted !== undefined) {
     census.held[copy.granted] += 1
     counts.held += 1
   }

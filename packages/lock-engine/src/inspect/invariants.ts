@@ -1,13 +1,10 @@
 import { invariant } from '@holdfast/primitives'
 import type { HolderTable } from '../holder/holder-table.ts'
-import type { Adoptions } from '../master/adoptions.ts'
-import { backupInTheWay } from '../master/backups.ts'
 import { haveSameOwner } from '../master/claims.ts'
-import { grantableMode, isGrantableWithout } from '../master/grant-test.ts'
+import { grantableMode } from '../master/grant-test.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { isOrphan, isStranded, partnerOf } from '../master/survival.ts'
-import { flag, has } from '../model/flags.ts'
+import { isOrphan, isStranded } from '../master/survival.ts'
 import { isSameLock } from '../model/lock-id.ts'
 import { isCompatible, lockModes } from '../model/lock-mode.ts'
 import { overlaps } from '../model/range.ts'
@@ -63,25 +60,21 @@ function checkQueues(resource: Resource): void {
 }
 
 /** Checks G1, and that nothing stays queued that the rules would grant. */
-function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): void {
+function checkGrants(resource: Resource, { passes }: MasterTable): void {
   const holders = [...resource.copies()].filter(({ granted }) => granted !== undefined)
   const locks = numberLocks(holders)
   holders.forEach((copy, index) => {
     for (let next = index + 1; next < holders.length; next += 1) {
       const other = holders[next]
       if (other === undefined || locks[index] === locks[next]) continue
-      if (!isLeftOver(copy, other, adoptions) && !isLeftOver(other, copy, adoptions))
-        checkPair(copy, other)
+
+      checkPair(copy, other)
     }
   })
   if (passes.has(resource)) return
   for (const queue of [resource.converting, resource.waiting]) {
     for (const copy of queue) {
-      const backup = backupInTheWay(copy)
-      const isStuck =
-        backup === undefined
-          ? grantableMode(resource, copy, 'queued') !== undefined
-          : isGrantableWithout(backup, copy) && backup.notified?.ofDenied !== 'EX'
+      const isStuck = grantableMode(resource, copy, 'queued') !== undefined
       invariant(!isStuck, 'nothing stays queued that the rules would grant')
     }
   }
@@ -89,37 +82,18 @@ function checkGrants(resource: Resource, { passes, adoptions }: MasterTable): vo
 
 /**
  * Gives each copy the number of its lock. An adopter and its former lock are one lock until the former holder has let
- * go. So are a lock and its backup. Either of these may have an adopter.
+ * go.
  */
 function numberLocks(all: readonly MasterCopy[]): readonly number[] {
   let numbers = all.map((_, at) => at)
   for (const [at, copy] of all.entries()) {
     const from = copy.survival?.adopted?.from
     const former = from && all.find((other) => isSameLock(other, from) && !isOrphan(other))
-    for (const same of [partnerOf(copy), former]) {
-      if (same === undefined) continue
-      const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(same)]]
-      numbers = numbers.map((number) => (number === other ? own : number))
-    }
+    if (former === undefined) continue
+    const [own, other] = [numbers[at] ?? at, numbers[all.indexOf(former)]]
+    numbers = numbers.map((number) => (number === other ? own : number))
   }
   return numbers
-}
-
-/**
- * A backup of a broken session may have lost its partner, while the program's lock goes on under another name. That lock
- * has the backup's token. Or it has gone down to a mode without a token. Then this master has granted it nothing,
- * or its heir has just dismissed the backup.
- */
-function isLeftOver(backup: MasterCopy, lock: MasterCopy, adoptions: Adoptions): boolean {
-  const isBackup = has(backup.traits, flag.backup) || adoptions.lacksAdopter(backup)
-  if (!isBackup || partnerOf(backup)?.placed === true) return false
-  const { sessionLock, token, grantedAttempt } = lock
-  return (
-    sessionLock === backup.sessionLock &&
-    (token === undefined
-      ? grantedAttempt === 0 || adoptions.isAdopted(lock)
-      : token === backup.token)
-  )
 }
 
 function checkPair(a: MasterCopy, b: MasterCopy): void {

@@ -6,7 +6,6 @@ import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { commonMode } from '../model/conversion.ts'
-import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { keyOfLone, type LoneLock, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import type { LockRange, ResourceName } from '../model/messages.ts'
@@ -35,7 +34,7 @@ export interface EngineLockReport extends LockFacts {
   readonly lock: number
   /** When the lock came into its queue, on the clock of the master. */
   readonly since: Instant
-  /** True for a backup, and for a lock that has a new holder. Lists for people leave these out. */
+  /** True for a lock that has a new holder. Lists for people leave it out. */
   readonly isUnlisted?: true
 }
 
@@ -46,7 +45,7 @@ export interface HeldReport {
   readonly lock: number
   /**
    * The mode that the session may rely on. While a conversion is pending, that is the common part of the old and
-   * the new mode. Absent for a backup of another session's lock.
+   * the new mode. Absent while the lock is being reclaimed.
    */
   readonly granted?: LockMode
   /** The part of the resource; absent: all of it. */
@@ -63,11 +62,9 @@ export interface SessionCounts {
   readonly waiting: number
 }
 
-/** A backup is not counted, because the program has that lock in another session. */
 export function countsOf(session: SessionLocks | undefined): SessionCounts {
   let [held, waiting] = [session?.lone.size ?? 0, 0]
-  for (const { granted, traits } of session?.locks.values() ?? []) {
-    if (has(traits, flag.backup)) continue
+  for (const { granted } of session?.locks.values() ?? []) {
     if (granted === undefined) waiting += 1
     else held += 1
   }
@@ -133,10 +130,9 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
     const { key, session, sessionLock, pending, token, unlock, owner, survival } = lock
     // Nobody relies on a lock whose session has ended, or goes on as another one.
     const program = holders.registry.sessions.get(session)
-    const isOrphan =
-      survival?.orphan !== undefined || program === undefined || program.isContinued === true
+    const isOrphan = survival?.orphan !== undefined || program === undefined
     const marks = { orphan: isOrphan, unlocking: unlock !== undefined }
-    const relied = has(lock.traits, flag.backup) || lock.isReclaiming ? {} : reliableGrant(lock)
+    const relied = lock.isReclaiming ? {} : reliableGrant(lock)
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }
     return defined<HeldReport>({ resource: nameOf(key), session, lock: sessionLock, ...facts })
   })

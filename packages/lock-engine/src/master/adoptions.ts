@@ -1,6 +1,5 @@
 /**
- * An adoption gives a lock a new holder. The *former* lock is an orphan, the lock of a continued session, or the
- * partner of a backup. The *adopter* is the lock of the new holder. The master keeps both copies for four steps:
+ * An adoption gives a lock a new holder. The *former* lock is an orphan. The *adopter* is the lock of the new holder. The master keeps both copies for four steps:
  *
  *   1  `begin`    master        ── granted ──► new holder
  *   2  `onTook`   new holder    ── took ─────► master
@@ -13,7 +12,6 @@
  *   A2  Until step 4 the former lock blocks others, and the messages of the adopter wait. So the master grants
  *       nothing that the adopter gives up. If the new holder and the master die, the former holder reports the
  *       lock in its old mode. That mode must still conflict with no other lock.
- *   A3  Until step 4 the adopter gets no backup. The backup would not know the former lock, so it could not wait for it.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { flag, has } from '../model/flags.ts'
@@ -32,10 +30,8 @@ interface Adoption {
   /** Absent when the adopter has ended, or has adopted another lock since. */
   readonly adopter: MasterCopy | undefined
   readonly messages: WaitingMessage[]
-  /** True before step 2, for a former lock that stays when its session ends. */
+  /** True before step 2. */
   isDurable: boolean
-  /** The unused backup by which the adopter has got this lock. The messages wait for its end, too. */
-  readonly earlier?: MasterCopy | undefined
 }
 
 /** The adoptions between step 1 and step 4. */
@@ -53,12 +49,7 @@ export class Adoptions {
     return this.#adoptionByFormer.has(copy)
   }
 
-  /** True for a former lock that no adopter waits for, such as a dismissed backup. */
-  lacksAdopter(copy: MasterCopy): boolean {
-    return this.isAdopted(copy) && this.#adoptionByFormer.get(copy)?.adopter === undefined
-  }
-
-  /** The adopter of an orphan or a persistent lock, while its holder may not know of the grant. */
+  /** The adopter of an orphan, while its holder may not know of the grant. */
   unsureAdopterOf(former: MasterCopy): MasterCopy | undefined {
     const adoption = this.#adoptionByFormer.get(former)
     return adoption?.isDurable === true ? adoption.adopter : undefined
@@ -72,7 +63,7 @@ export class Adoptions {
 
   #link(former: MasterCopy, adoption: Adoption): void {
     const { adopter } = adoption
-    // A used backup and an heir may both name the former lock to a new master. Only one of them can wait for it.
+    // Two adopters may name the former lock to a new master. Only one of them can wait for it.
     this.#release(this.#adoptionByFormer.get(former)?.adopter)
     noteSurvival(former, { orphan: false })
     this.#adoptionByFormer.set(former, adoption)
@@ -101,11 +92,7 @@ export class Adoptions {
   end(former: MasterCopy): readonly WaitingMessage[] {
     const adoption = this.#adoptionByFormer.get(former)
     if (adoption === undefined) return []
-    const { adopter, messages, earlier } = adoption
-    if (earlier !== undefined && earlier !== former && this.isAdopted(earlier)) {
-      this.passOn(former, earlier)
-      return []
-    }
+    const { adopter, messages } = adoption
     this.#adoptionByFormer.delete(former)
     this.#release(adopter)
     return adopter === undefined || isStranded(adopter) ? [] : messages
@@ -146,15 +133,6 @@ export class Adoptions {
     if (former === undefined || adoption === undefined) return false
     this.#link(former, { ...adoption, adopter: next, messages: [] })
     return true
-  }
-
-  /** Steps 1 to 3 at once: a program goes on with its backup, so the backup adopts its partner. */
-  adoptPartner(backup: MasterCopy, partner: MasterCopy): void {
-    const earlier = this.#formerByAdopter.get(backup)
-    const messages = [...this.waitingOf(backup)]
-    if (earlier !== undefined) this.begin(earlier, undefined)
-    this.#link(partner, { adopter: backup, messages, isDurable: false, earlier })
-    this.askToLetGo(partner)
   }
 
   /** Forgets the adoptions of a copy whose tree this node drops. */

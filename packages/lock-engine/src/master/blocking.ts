@@ -9,7 +9,6 @@ import {
 } from '../model/lock-mode.ts'
 import { overlaps } from '../model/range.ts'
 import type { Job } from '../services/long-work.ts'
-import { backsConversion } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
 import { isBlocking } from './grant-test.ts'
@@ -81,7 +80,7 @@ function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode 
 }
 
 function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
-  if (!has(copy.traits, flag.notify) || isStranded(copy) || backsConversion(copy)) return
+  if (!has(copy.traits, flag.notify) || isStranded(copy)) return
   const isNews = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
   noteWaiter(copy, mode)
   if (isNews) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
@@ -141,11 +140,11 @@ export function notifyBlockers(master: MasterServices, waiter: WantingCopy): voi
 }
 
 function notifyOfDenied(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
-  if (!isStranded(copy) && !backsConversion(copy)) notifyOnce(master, copy, mode)
+  if (!isStranded(copy)) notifyOnce(master, copy, mode)
 }
 
 /** Notifies a holder of a mode, unless an earlier call of this function has named one as high. */
-export function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
+function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
   if (!isHigher(mode, copy.notified?.ofDenied)) return
   copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofDenied: mode }
   master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })

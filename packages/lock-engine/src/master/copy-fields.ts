@@ -81,12 +81,7 @@ interface Place {
   version: number
 }
 
-export interface CopyFields<Partner = unknown>
-  extends Identity,
-    Grant,
-    Call,
-    Place,
-    Survivor<Partner> {}
+export interface CopyFields extends Identity, Grant, Call, Place, Survivor {}
 
 /** The lock is granted or converting. */
 export interface Holding {

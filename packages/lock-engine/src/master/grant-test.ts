@@ -5,7 +5,6 @@ import { flag, has } from '../model/flags.ts'
 import { isCompatible, type LockMode } from '../model/lock-mode.ts'
 import { overlaps } from '../model/range.ts'
 import { showKey } from '../model/resource-key.ts'
-import { backupInTheWay } from './backups.ts'
 import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
@@ -32,15 +31,6 @@ export function grantableMode(
   return canBeGranted(resource, copy, alternate, occasion) ? alternate : undefined
 }
 
-/** True when a queued call could be granted if that holder were not there. */
-export function isGrantableWithout(holder: MasterCopy, copy: MasterCopy): boolean {
-  const { resource, granted = 'NL', range } = holder
-  resource.held.remove(holder, granted, range)
-  const mode = grantableMode(resource, copy, 'queued')
-  resource.held.add(holder, granted, range)
-  return mode !== undefined
-}
-
 /**
  * True when the lock can have that mode now. The rules have the order of `_can_be_granted` of Linux fs/dlm,
  * which follows the algorithm published for VMS (Davis, VAXcluster Principles, chapter 6).
@@ -61,7 +51,6 @@ function canBeGranted(
   const isConversion = copy.granted !== undefined
   // In place: a conversion without conflicts overtakes other conversions, unless it has `queueFair`.
   if (isConversion && occasion === 'new') {
-    if (overtakesGrant(copy, mode)) return false
     return !has(flags, flag.queueFair) || resource.converting.size === 0 || hasAlready(copy, mode)
   }
   if (has(flags, flag.anyOrder)) return true
@@ -71,17 +60,6 @@ function canBeGranted(
   if (resource.converting.size > 0) return false
   if (occasion === 'new') return resource.waiting.size === 0
   return resource.waiting.first === copy
-}
-
-/** True when the mode conflicts with a conversion that waits only for its backup. That conversion counts as granted. */
-function overtakesGrant(copy: WantingCopy, mode: LockMode): boolean {
-  const head = copy.resource.converting.first
-  const backup = head && backupInTheWay(head)
-  if (head === undefined || backup === undefined || haveSameOwner(copy, head)) return false
-  const { wanted } = head
-  if (isCompatible(mode, wanted.mode) || !overlaps(copy.wanted.range, wanted.range)) return false
-  // A new conversion is in no queue, so the resource does not count its granted mode.
-  return !isBlocking(copy, head) && isGrantableWithout(backup, head)
 }
 
 /** True when a holder repeats a conversion that an old master has granted. That call has had its turn. */

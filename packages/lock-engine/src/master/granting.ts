@@ -9,13 +9,11 @@ import type { LockRange } from '../model/messages.ts'
 import type { Terms } from '../model/terms.ts'
 import { invalidated, valueMove, written } from '../model/value-block.ts'
 import type { DenialReason, MasterMessage } from '../protocol/lock-messages.ts'
-import { backupInTheWay, isBackup, isBackupInUse } from './backups.ts'
-import { notifyHolders, notifyOnce } from './blocking.ts'
-import { grantableMode, isGrantableWithout } from './grant-test.ts'
+import { notifyHolders } from './blocking.ts'
+import { grantableMode } from './grant-test.ts'
 import type { MasterServices } from './master-services.ts'
 import { correctionsOf, forgetPending, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource } from './resource.ts'
-import { isStranded, partnerOf } from './survival.ts'
 
 /** Grants a lock what it wants, in that mode, and answers its holder. */
 export function grant(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
@@ -125,8 +123,6 @@ export function keepGranted(master: MasterServices, copy: MasterCopy): void {
   if (granted === undefined) return
   placeGranted(master, copy, granted, range)
   if (queue === 'granted') copy.since = since
-  const backup = partnerOf(copy)
-  if (backup !== undefined && isBackup(backup)) copy.resource.notices.noteGranted(backup)
 }
 
 type Granted = Extract<MasterMessage, { readonly kind: 'granted' }>
@@ -149,11 +145,7 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
   if (withValue) message.value = bytes
   if (pending?.demoted === true) message.demoted = true
   if (alternate) message.alternate = true
-  if (survival?.adopted === undefined) return message
-  message.adopted = survival.adopted
-  const { partner } = survival
-  if (partner !== undefined && isBackupInUse(copy) && !isStranded(partner))
-    message.partner = { holder: partner.holder, lock: partner.lock }
+  if (survival?.adopted !== undefined) message.adopted = survival.adopted
   return message
 }
 
@@ -258,12 +250,6 @@ function grantAnyOrder(
 }
 
 function grantIfPossible(master: MasterServices, copy: MasterCopy, freed: Freed[]): boolean {
-  const backup = backupInTheWay(copy)
-  if (backup !== undefined) {
-    // The program may go on with its backup until it has given that up.
-    if (isGrantableWithout(backup, copy)) notifyOnce(master, backup, 'EX')
-    return false
-  }
   const mode = grantableMode(copy.resource, copy, 'queued')
   if (mode === undefined) return false
   const { granted, range } = copy

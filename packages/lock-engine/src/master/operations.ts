@@ -7,8 +7,6 @@ import { orphanNotReady } from '../model/orphan-not-ready.ts'
 import type { Terms } from '../model/terms.ts'
 import { invalidated, valueMove, written } from '../model/value-block.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
-import { wholeMs } from '../services/lock-times.ts'
-import { isBackup, isBackupInUse, isHeldTwice, pairAgain, pairUp } from './backups.ts'
 import { notifyBlockers, notifyKeepers } from './blocking.ts'
 import { beginCall } from './copy-fields.ts'
 import {
@@ -113,7 +111,7 @@ export function repeatAnswer(
 
 function repeatGrant(master: MasterServices, copy: MasterCopy, { mode, flags }: Terms): void {
   master.send(copy.holder, grantedMessage(copy, has(flags, flag.useValue), copy.granted !== mode))
-  // A notice that followed the lost answer is lost too. Only a pass notifies the backup of a converting lock.
+  // A notice that followed the lost answer is lost too.
   forgetNotified(copy)
   copy.resource.notices.noteGranted(copy)
   pass(master, copy.resource, [copy.range])
@@ -253,7 +251,7 @@ function demoteQueued(master: MasterServices, copy: MasterCopy): Freed {
   return copy.range
 }
 
-export function sendQueued(master: MasterServices, copy: MasterCopy): void {
+function sendQueued(master: MasterServices, copy: MasterCopy): void {
   const { holder, lock, attempt, resource } = copy
   const { takenOver } = resource.tree
   const order = orderOf(copy)
@@ -272,8 +270,7 @@ export function unlock(master: MasterServices, copy: MasterCopy, message: Unlock
   const { resource, holder, lock } = copy
   const isWriter = canWriteValue(copy.granted)
   if (message.invalidate && (isWriter || mayHaveBeenWriter(copy, message))) {
-    const isSpared = isHeldTwice(copy) && (message.ended === true || isBackup(copy))
-    if (!isSpared) resource.value = invalidated(resource.value)
+    resource.value = invalidated(resource.value)
   } else if (isWriter && message.value !== undefined) {
     resource.value = written(resource.value, message.value)
   }
@@ -332,9 +329,9 @@ export function adopt(
   // A lock and its parent have the same owner, or both have none.
   const whose = owner === undefined && parent === undefined ? anybody : owner
   const orphan = resource.orphans?.oldest(mode, whose)
-  // A used backup may have become an orphan, while a later session has inherited its partner.
-  if (orphan === undefined || resource.isBlocked(orphan, mode, orphan.range)) {
-    const others = !orphan && lockModes.some((other) => resource.orphans?.oldest(other, whose))
+
+  if (orphan === undefined) {
+    const others = lockModes.some((other) => resource.orphans?.oldest(other, whose))
     if (resource.orphans?.hasUnready())
       deny(master, copy, { why: 'no-orphan', words: orphanNotReady })
     else deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })
@@ -348,26 +345,6 @@ export function adopt(
   return grantInPlaceOf(master, copy, orphan, mode)
 }
 
-/**
- * Gives the lock of a former session to its heir. The lock keeps its mode, token and age. A backup gets the same, and
- * the former holder keeps its lock.
- */
-export function inherit(
-  master: MasterServices,
-  copy: MasterCopy,
-  held: MasterCopy | undefined,
-): MasterCopy | undefined {
-  const isThere = held?.resource === copy.resource && !isStranded(held)
-  const obstacle = has(copy.traits, flag.backup) ? held?.survival?.partner : held?.wanted
-  if (held?.granted === undefined || !isThere || obstacle !== undefined || isBackupInUse(held)) {
-    deny(master, copy, { why: 'no-orphan' })
-    return undefined
-  }
-  copy.token = held.token
-  copy.since = held.since
-  return grantInPlaceOf(master, copy, held, held.granted)
-}
-
 function grantInPlaceOf(
   master: MasterServices,
   requested: MasterCopy,
@@ -376,17 +353,11 @@ function grantInPlaceOf(
 ): MasterCopy {
   const { resource, owner, priority, range } = former
   const copy: MasterCopy = { ...requested, owner, priority }
-  if (has(requested.traits, flag.backup)) pairUp(former, copy)
-  else {
-    noteAdopted(copy, former)
-    pairAgain(former, copy)
-  }
+  noteAdopted(copy, former)
   placeGranted(master, copy, mode, range)
-  copy.since = requested.since
   watchHolder(master, copy)
   const useValue = has(requested.wanted?.flags ?? 0, flag.useValue)
-  const heldMs = wholeMs(master.now, copy.since)
-  master.send(copy.holder, { ...grantedMessage(copy, useValue, false), heldMs })
+  master.send(copy.holder, grantedMessage(copy, useValue, false))
   pass(master, resource, ['nothing'])
   return copy
 }

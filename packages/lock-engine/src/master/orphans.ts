@@ -1,7 +1,7 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives'
 import type { LockMode } from '../model/lock-mode.ts'
-import { isAbandoned, isOrphan, isStranded, type Survivor } from './survival.ts'
+import { isOrphan, isStranded, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable extends Survivor {
@@ -25,11 +25,11 @@ export class Orphans<Item extends Adoptable> {
   /** Locks that could not be adopted yet when they were added. */
   readonly #unready = new Set<Item>()
 
-  /** Call this again when the lock was taken off the resource and put back, or has lost its backup. */
+  /** Call this again when the lock was taken off the resource and put back. */
   add(item: Item): void {
     const { granted, owner } = item
     if (granted === undefined) return
-    if (!isAbandoned(item)) this.#unready.add(item)
+    if (!isOrphan(item)) this.#unready.add(item)
     this.#add(item, granted, anybody)
     this.#add(item, granted, owner)
   }
@@ -45,10 +45,10 @@ export class Orphans<Item extends Adoptable> {
     return this.#byKind.get(kindOf(mode, whose))?.peek()
   }
 
-  /** True while an orphan still has its backup, or an adopter that gives its lock back waits for the former holder. */
+  /** True while an adopter that gives its lock back waits for the former holder. */
   hasUnready(): boolean {
     for (const item of this.#unready) {
-      const waits = isOrphan(item) ? !isAbandoned(item) : item.survival?.adopted?.from !== undefined
+      const waits = !isOrphan(item) && item.survival?.adopted?.from !== undefined
       if (waits && !isStranded(item)) return true
       this.#unready.delete(item)
     }
@@ -69,7 +69,7 @@ export class Orphans<Item extends Adoptable> {
 
 function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   return new Schedule(
-    (item) => isAbandoned(item) && !isStranded(item) && item.placed && item.granted === mode,
+    (item) => isOrphan(item) && !isStranded(item) && item.placed && item.granted === mode,
   )
 }
 

@@ -16,7 +16,7 @@ import type { KnownRoute } from './routes.ts'
 import { isOrphan } from './survival.ts'
 
 /** A lock as its master keeps it. `Queue` links the copies through themselves. */
-export interface MasterCopy extends CopyFields<MasterCopy> {
+export interface MasterCopy extends CopyFields {
   readonly resource: Resource
   /** Only `CopyIndex` sets it. Absent for an orphan, and in a session that cannot move. */
   route: KnownRoute<MasterCopy> | undefined

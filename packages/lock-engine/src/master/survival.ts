@@ -1,57 +1,44 @@
 /**
- * The fields of a copy that only orphans, stranded locks, adopters and partners have. These fields are in an object of their
+ * The fields of a copy that only orphans, stranded locks and adopters have. These fields are in an object of their
  * own, so that an ordinary copy stays small.
  */
 import type { LockId } from '../model/lock-id.ts'
 import type { Adopted } from '../protocol/lock-messages.ts'
 
-interface Survival<Copy> {
+interface Survival {
   /** The session has ended, and the lock stays. */
   readonly orphan: boolean
   /** The holder's node is lost. The lock blocks others until the view is active. */
   readonly stranded: boolean
   /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
-  /** The other lock of a program that has a backup: see `backups.ts`. */
-  readonly partner: Copy | undefined
 }
 
-export interface Survivor<Copy = unknown> {
+export interface Survivor {
   /** Absent for an ordinary lock. Only `noteSurvival` sets it. */
-  survival: Survival<Copy> | undefined
+  survival: Survival | undefined
 }
 
-const ordinary: Survival<never> = {
+const ordinary: Survival = {
   orphan: false,
   stranded: false,
   adopted: undefined,
-  partner: undefined,
 }
 // One death can leave a million orphans or stranded locks, so they share these objects.
-const plainOrphan: Survival<never> = { ...ordinary, orphan: true }
-const plainStranded: Survival<never> = { ...ordinary, stranded: true }
+const plainOrphan: Survival = { ...ordinary, orphan: true }
+const plainStranded: Survival = { ...ordinary, stranded: true }
 
 export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
-}
-
-/** True for an orphan that its program has left for good. While the orphan has a backup, the program may go on with that. */
-export function isAbandoned(copy: Survivor): boolean {
-  return isOrphan(copy) && partnerOf(copy) === undefined
 }
 
 export function isStranded({ survival }: Survivor): boolean {
   return survival?.stranded === true
 }
 
-export function partnerOf<Copy>({ survival }: Survivor<Copy>): Copy | undefined {
-  return survival?.partner
-}
-
-export function noteSurvival<Copy>(copy: Survivor<Copy>, news: Partial<Survival<Copy>>): void {
+export function noteSurvival(copy: Survivor, news: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...news }
-  const namesOthers = next.adopted !== undefined || next.partner !== undefined
-  if (namesOthers || (next.orphan && next.stranded)) copy.survival = next
+  if (next.adopted !== undefined || (next.orphan && next.stranded)) copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
   else copy.survival = next.stranded ? plainStranded : undefined
 }

@@ -206,28 +206,12 @@ export type EngineCall =
       readonly space: string
       readonly force: 'unused' | 'idle' | 'discard'
     }
-  /**
-   * Continues an earlier session, named as in its `opened` event. The earlier session ends, and its pending
-   * calls are cancelled. Each of its locks belongs to this session from its `inherited` event on. Answered by
-   * `continued` after the last of them, or by `refused`. A program with several earlier sessions continues the
-   * latest one first: it may have the locks above those that the others still have.
-   *
-   * A request that waits keeps its place. The program makes it again here, with the same number, mode and range.
-   *
-   * With `locks` the earlier session goes on, and this one gets a backup of each of these locks: a second lock with
-   * the same number, mode, range and token. The two do not conflict. When this session continues the earlier one
-   * later, the backups become its ordinary locks.
-   */
+  /** Outdated: clients of version 1 send this. The answer is `continued`, and no lock comes with it. */
   | {
       readonly kind: 'continue'
       readonly call: number
       readonly session: string
       readonly ticket: string
-      /**
-       * At most 256 numbers. A lock with a pending call is left out, unless that is a conversion which was `queued`. So is a
-       * lock whose parent has no backup in this session. Unlock a backup only after the answers for all backups below it.
-       * A backup whose mode conflicts with the conversion gets a `blocking` event when the conversion waits for nothing else.
-       */
       readonly locks?: readonly number[]
     }
   /** Asks for the locks that the node knows; answered by `report` or `refused`. */

@@ -124,10 +124,7 @@ export type EngineEvent =
    * them.
    */
   | { readonly kind: 'purged'; readonly call: number; readonly count: number }
-  /**
-   * This session has inherited a lock from the session that it continues. The lock keeps its number, its owner
-   * and its parent.
-   */
+  /** Outdated: no engine sends this. */
   | {
       readonly kind: 'inherited'
       readonly lock: number
@@ -137,10 +134,7 @@ export type EngineEvent =
       /** Present when the lock has used the value block. */
       readonly value?: ValueBlock
     }
-  /**
-   * This session has all locks that `inherited` events named. The other locks of the earlier session are gone.
-   * `isKnown` is false when the ticket was wrong, or when the earlier node is lost with its locks.
-   */
+  /** Outdated: answers `continue`. `isKnown` is always false. */
   | { readonly kind: 'continued'; readonly call: number; readonly isKnown: boolean }
   /** Answers `open-space` and `leave-space`. */
   | {

@@ -33,14 +33,13 @@ const ofCalls: Readonly<Record<FlagName, number>> = {
 
 /**
  * More flags. `adopt` stands for the call of that name, and `hashed` comes from the lockspace. `routed` marks the
- * request of a session with a route. `backup` marks
- * the second lock of a program on the same resource, which the program uses when the node of the first one dies.
+ * request of a session with a route. Bit 20 had a meaning in version 1 of the protocol.
  */
-export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'backup' | 'routed', number>> = {
+export const flag: Readonly<Record<FlagName | 'adopt' | 'hashed' | 'routed', number>> = {
   ...ofCalls,
   adopt: 1 << 18,
   hashed: 1 << 19,
-  backup: 1 << 20,
+
   routed: 1 << 21,
 }
 
@@ -49,9 +48,9 @@ export const flagsMax: number = (1 << 22) - 1
 
 /** The flags that stay with a lock from call to call. */
 export const traits: number =
-  flag.notify | flag.noDeadlockBlock | flag.persistent | flag.alone | flag.keep | flag.backup
+  flag.notify | flag.noDeadlockBlock | flag.persistent | flag.alone | flag.keep
 
-/** The flags that a call may set. `adopt`, `hashed` and `backup` are not among them. */
+/** The flags that a call may set. `adopt`, `hashed` and `routed` are not among them. */
 const named: ReadonlyMap<string, number> = new Map(Object.entries(ofCalls))
 
 /** Collects the flags of a call. Walks its few fields, because that is quicker than a test of each flag. */

@@ -9,7 +9,7 @@
  *   directory to master         retired
  *   new master to old master    taken
  */
-import type { Check, Epoch, Millis, NodeId } from '@holdfast/primitives'
+import type { Check, Epoch, NodeId } from '@holdfast/primitives'
 import {
   hasShape,
   isBytes,
@@ -47,22 +47,6 @@ export interface RequestFields extends Terms {
    * owner.
    */
   readonly parent?: number
-  /**
-   * For an adoption: the very lock that its holder has offered. Absent: any orphan will do. For another request: the
-   * placeholder whose place it takes.
-   */
-  readonly former?: FormerLock
-}
-
-/** A lock of another session. */
-export interface FormerLock extends LockId {
-  /** The epoch that admitted its node. After a restart the node uses the numbers of its locks again. */
-  readonly joined: Epoch
-  /**
-   * For a backup: the attempt of that lock whose outcome the backup gets. A down-conversion has no answer, so it may still be
-   * on its way. A queued conversion may have been granted since.
-   */
-  readonly ask?: number
 }
 
 export type DirectoryMessage =
@@ -133,10 +117,6 @@ export type MasterMessage =
       readonly alternate?: boolean
       /** The former lock that this lock has adopted, and what it keeps of it. */
       readonly adopted?: Adopted
-      /** For the heir of an unused backup: the partner of that backup. The heir adopts that lock, too. */
-      readonly partner?: LockId
-      /** For a lock that moves to another session, or a backup: how long the program has had the lock. */
-      readonly heldMs?: Millis
       /** The takeover by which the sender is the master. */
       readonly takenOver: Epoch
     }
@@ -225,14 +205,9 @@ export const termShape: Shape<Terms> = [terms, optionalTerms]
 const holder = { lock: number, takenOver: number, ask: number }
 export const isLockId: Check<LockId> = hasShape<LockId>({ holder: number, lock: number }, {})
 
-const isFormer = hasShape<FormerLock>(
-  { holder: number, lock: number, joined: number },
-  { ask: number },
-)
-
 const request: Shape<RequestFields> = [
   { ...holder, ...terms, session: number, sessionLock: number, key: isKey },
-  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number, former: isFormer },
+  { ...optionalTerms, owner: isOwner, label: isLabel, parent: number },
 ]
 const answer = { lock: number, ask: number }
 
@@ -275,8 +250,6 @@ const isMessage = isOpenUnion<LockMessage>({
       demoted: isFlag,
       alternate: isFlag,
       adopted: isAdopted,
-      partner: isLockId,
-      heldMs: number,
     },
   ],
   queued: [

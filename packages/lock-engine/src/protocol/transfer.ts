@@ -64,7 +64,7 @@ export type TransferRecord =
       readonly orphan?: boolean
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
-      /** For a backup, and for the orphan of a node that has left: its partner. */
+      /** For an orphan that its master has taken: its adopter. */
       readonly partner?: LockId
       /** The newest sequence number of the value block that the holder knows. */
       readonly known: number
@@ -125,8 +125,6 @@ export interface WriterRecord extends LockId {
   readonly inDoubt?: boolean
   /** Lets a reclaim find this writer. */
   readonly name?: WriterName
-  /** The partner of the lock. The value stays valid when a holder reports one of the two. */
-  readonly partner?: LockId
 }
 
 /** The name of a lock in a session with a route, and the number of its last granted conversion. */
@@ -162,8 +160,6 @@ export interface ConversionInFlight {
 export interface UnlockInFlight {
   readonly value?: Uint8Array
   readonly invalidate: boolean
-  /** The lock is a backup. Its unlock changes the value block only when its partner has gone. */
-  readonly isBackup?: boolean
 }
 
 /** A record, and the node that needs it. */
@@ -207,15 +203,12 @@ export const isWriterName: Check<WriterName> = hasShape<WriterName>(
 )
 const isWriter = hasShape<WriterRecord>(
   { holder: number, lock: number, done: number },
-  { partner: isLockId, inDoubt: isFlag, name: isWriterName },
+  { inDoubt: isFlag, name: isWriterName },
 )
 
 const areWriters = isListOf(isWriter, valueWritersMax)
 
-const isUnlock = hasShape<UnlockInFlight>(
-  { invalidate: isFlag },
-  { value: isValue, isBackup: isFlag },
-)
+const isUnlock = hasShape<UnlockInFlight>({ invalidate: isFlag }, { value: isValue })
 
 const resource = { key: isKey, takenOver: number }
 

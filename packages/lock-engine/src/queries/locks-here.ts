@@ -1,5 +1,4 @@
 import type { LoneReader } from '../lone/lone-reader.ts'
-import { isBackup } from '../master/backups.ts'
 import { locksInTheWay } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
@@ -25,7 +24,7 @@ export class LocksHere {
 
   /**
    * Finds locks while others come and go. A lock that is there all the time comes exactly once.
-   * `undefined` stands for a look that found no lock. Backups are left out, and so are locks that have a new holder.
+   * `undefined` stands for a look that found no lock. Locks that have a new holder are left out.
    */
   *find(filter: AskedFilter): Generator<MasterCopy | undefined, void> {
     for (const copy of this.findWithUnlisted(filter)) {
@@ -33,9 +32,9 @@ export class LocksHere {
     }
   }
 
-  /** False for a backup and for a lock that was adopted, because their program has another lock for the same use. */
+  /** False for an orphan that was adopted, because its adopter is listed. */
   isListed(copy: MasterCopy): boolean {
-    return !isBackup(copy) && !this.masters.adoptions.isAdopted(copy)
+    return !this.masters.adoptions.isAdopted(copy)
   }
 
   *findWithUnlisted(filter: AskedFilter): Generator<MasterCopy | undefined, void> {

@@ -2,11 +2,10 @@
 
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives'
-import { isBackup } from '../master/backups.ts'
 import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isAbandoned } from '../master/survival.ts'
+import { isOrphan } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import {
@@ -23,7 +22,7 @@ export function factsOf(copy: MasterCopy): LockFacts {
   const marks = {
     persistent: has(traits, flag.persistent) || undefined,
     kept: has(traits, flag.keep) || undefined,
-    orphan: isAbandoned(copy) || undefined,
+    orphan: isOrphan(copy) || undefined,
   }
   const wants = { wanted: wanted?.mode, wantedRange: wanted?.range }
   return defined<LockFacts>({
@@ -88,9 +87,7 @@ interface Named {
 
 function* blockersOf(copy: MasterCopy): Iterable<Named> {
   const holders = blockingHolders(copy)
-  for (const holder of holders) {
-    if (!isBackup(holder)) yield { copy: holder, mode: holder.granted }
-  }
+  for (const holder of holders) yield { copy: holder, mode: holder.granted }
   for (const other of queuedBefore(copy)) {
     if (!holders.has(other)) yield { copy: other, mode: other.wanted?.mode }
   }

@@ -5,7 +5,6 @@ import type { EngineLimits } from '../model/limits.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
-import type { ContinuationMessage } from '../protocol/continuation-messages.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
@@ -14,12 +13,7 @@ import type { LockTimes } from './lock-times.ts'
 import type { Room } from './room.ts'
 
 /** A message from the engine of one node to that of another. */
-export type EngineMessage =
-  | LockMessage
-  | DeadlockMessage
-  | QueryMessage
-  | ContinuationMessage
-  | RouteMessage
+export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | RouteMessage
 
 /** Facts for logs, metrics and traces. */
 export type EngineFact =

@@ -80,7 +80,7 @@ function isUsed({ locks, lone }: SessionLocks, lock: number): boolean {
 function* discard(tables: SessionTables, session: number, numbers: readonly number[] = []): Job {
   const { holders, lone } = tables
   for (const lock of numbers) {
-    // The locks of a continued session belong to its heir.
+    // The locks of a session that has moved on belong to its next route.
     if (holders.getsEvents(session)) {
       const held = holders.registry.lockOf(session, lock)
       // The session hears of the loss before the end of a pending call.

@@ -15,7 +15,6 @@
 import { lacksToken, nextToken } from '../master/granting.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import { noteDemoted, noteInDoubt, orderOf } from '../master/pending-call.ts'
-import { byPlace } from '../master/places.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { Claim } from '../model/conversion.ts'
 import { lockKey } from '../model/lock-id.ts'
@@ -118,4 +117,9 @@ export function restoreOrder(resource: Resource): void {
       resource.headPlace = Math.min(resource.headPlace, orderOf(copy) - 1)
     }
   }
+}
+
+/** The order of a queue. */
+function byPlace(a: MasterCopy, b: MasterCopy): number {
+  return orderOf(a) - orderOf(b) || a.holder - b.holder || a.lock - b.lock
 }

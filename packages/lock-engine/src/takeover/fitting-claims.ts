@@ -8,7 +8,6 @@
 import { haveSameOwner } from '../master/claims.ts'
 import { IntervalTree } from '../master/interval-tree.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { partnerOf } from '../master/survival.ts'
 import type { Claim } from '../model/conversion.ts'
 import { isSameLock } from '../model/lock-id.ts'
 import { conflictsWith, isCompatible, type LockMode } from '../model/lock-mode.ts'
@@ -91,11 +90,9 @@ export function mayCoexist(a: Claim, b: Claim): boolean {
   return isCompatible(a.mode, b.mode) || !overlaps(a.range, b.range)
 }
 
-/** True for copies that never conflict: those of one owner, partners, and an adopter with its former lock. */
+/** True for copies that never conflict: those of one owner, and an adopter with its former lock. */
 function areFriends(a: MasterCopy, b: MasterCopy): boolean {
-  return (
-    a === b || haveSameOwner(a, b) || partnerOf(a) === b || hasAdopted(a, b) || hasAdopted(b, a)
-  )
+  return a === b || haveSameOwner(a, b) || hasAdopted(a, b) || hasAdopted(b, a)
 }
 
 function hasAdopted({ survival }: MasterCopy, former: MasterCopy): boolean {

@@ -9,11 +9,10 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
-import { isBackupInUse, pairAgain } from '../master/backups.ts'
 import { newCopy } from '../master/new-copy.ts'
 import { firstTakenSession } from '../master/orphans.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isOrphan, noteSurvival, partnerOf } from '../master/survival.ts'
+import { isOrphan, noteSurvival } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import { rootOf } from '../model/resource-key.ts'
@@ -73,14 +72,14 @@ export class LeftOrphans {
   }
 
   /**
-   * A lock lives on in its adopter, or in its backup when the program uses that. An unused backup leaves no orphan.
+   * A lock lives on in its adopter.
    * An adopter that has not heard its grant reports nothing to a new master, so its former lock has to stay (A1).
    */
   #isLeftOrphan(copy: MasterCopy): boolean {
     const { resource, placed, granted, traits } = copy
     const { adoptions } = this.#tables.masters
     if (!placed || granted === undefined || resource.tree.state !== 'open') return false
-    if (has(traits, flag.backup) || isBackupInUse(copy)) return false
+
     if (adoptions.isAdopted(copy)) return adoptions.unsureAdopterOf(copy) !== undefined
     const waiting = adoptions.waitingOf(copy).map(({ message }) => message.kind)
     if (waiting.includes('unlock')) return false
@@ -101,7 +100,7 @@ export class LeftOrphans {
     const { takenOver } = resource.tree
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
-    const other = masters.adoptions.unsureAdopterOf(copy) ?? partnerOf(copy)
+    const other = masters.adoptions.unsureAdopterOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
       session,
@@ -129,7 +128,7 @@ export class LeftOrphans {
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: copy.survival?.adopted?.from },
-      // A backup or an adopter does not know the new name of the orphan. So the orphan names that lock to a new master.
+      // An adopter does not know the new name of the orphan. So the orphan names that lock to a new master.
       partner: other && { holder: other.holder, lock: other.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },
     }
@@ -154,7 +153,7 @@ export class LeftOrphans {
     if (masters.adoptions.isAdopted(former)) masters.adoptions.passOn(former, copy)
     else if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
     else noteSurvival(copy, { orphan: true })
-    pairAgain(former, copy)
+
     resource.remove(former)
     masters.copies.delete(former)
     noteSurvival(former, { stranded: false })

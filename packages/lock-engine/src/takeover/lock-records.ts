@@ -129,11 +129,11 @@ function isOneOfSeveralWriters({ granted, range, owner }: HeldLock, { flags }: P
 }
 
 /** The unlock of a granted lock. The old master may have carried it out. */
-function unlockInFlight({ granted, unlock, traits }: HeldLock): UnlockInFlight | undefined {
+function unlockInFlight({ granted, unlock }: HeldLock): UnlockInFlight | undefined {
   if (granted === undefined || unlock === undefined) return undefined
   const { invalidate, value } = unlock
-  const isBackup = has(traits, flag.backup)
-  return { invalidate, ...(value && { value }), ...(isBackup && { isBackup }) }
+
+  return { invalidate, ...(value && { value }) }
 }
 
 function finalWriteOf(lock: HeldLock): UnlockInFlight | undefined {

@@ -5,7 +5,6 @@
  */
 
 import type { NodeId } from '@holdfast/primitives'
-import { unpair } from '../master/backups.ts'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterServices } from '../master/master-services.ts'
@@ -59,7 +58,7 @@ export class MasterTakeover {
     const stranded = yield* this.#remainingStranded()
     for (const copy of copies.takeHolders(change.lost)) {
       if (this.#lose(copy)) stranded.push(copy)
-      else unpair(copy)
+
       yield
     }
     copies.stranded = stranded

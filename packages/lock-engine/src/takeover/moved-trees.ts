@@ -8,7 +8,6 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { partnerOf } from '../master/survival.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
@@ -66,15 +65,14 @@ export function valueRecordsOf(
   const formers: WriterRecord[] = []
   for (const copy of resource.copies()) {
     const { holder, lock, granted, grantedAttempt: done, pending } = copy
-    const partner = partnerOf(copy)
+
     if (!canWriteValue(granted)) continue
-    const other = partner && { partner: { holder: partner.holder, lock: partner.lock } }
     const list = isAdopted(copy) ? formers : all
     list.push({
       holder,
       lock,
       done,
-      ...other,
+
       ...(copy.route && {
         name: { id: copy.route.id, lock: copy.sessionLock, call: copy.grantedCall },
       }),

@@ -38,7 +38,7 @@ export interface RebuiltLock {
   /** The newest sequence number of the value block that the holder knows. */
   readonly known: number
   unlock: UnlockInFlight | undefined
-  /** For a backup, and for the orphan of a node that has left: its partner. */
+  /** As in `LockRecord`. */
   readonly partner: LockId | undefined
 }
 

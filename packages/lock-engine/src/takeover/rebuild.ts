@@ -1,7 +1,6 @@
 /** Rebuilds a resource that was taken over, from what its holders and a living old master report. */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import { backupInTheWay } from '../master/backups.ts'
 import { grant, pass } from '../master/granting.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { MasterTable } from '../master/master-table.ts'
@@ -97,7 +96,6 @@ export function finishRebuild(
  * every case, and a wrong order could block all conversions for ever.
  */
 function grantOutOfTurn(master: MasterServices, copy: WantingCopy): void {
-  if (backupInTheWay(copy) !== undefined) return
   const { resource, wanted } = copy
   const mode = [wanted.mode, alternateOf(wanted)].find(
     (one) => one !== undefined && !resource.isBlocked(copy, one, wanted.range),
@@ -128,12 +126,7 @@ function writeFinal(rebuilt: RebuiltResource, lock: LockId, unlock: UnlockInFlig
     resource.value = { ...invalidated(resource.value), bytes: unlock.value }
     return
   }
-  const writer = handedOver.writers.find((one) => isSameLock(one, lock))
-  if (writer === undefined) return
-  const { partner } = writer
-  const isPartner = (copy: MasterCopy): boolean =>
-    partner !== undefined && isSameLock(copy, partner)
-  if (unlock.isBackup === true && [...resource.copies()].some(isPartner)) return
+  if (!handedOver.writers.some((one) => isSameLock(one, lock))) return
   if (unlock.invalidate) resource.value = invalidated(resource.value)
   else if (unlock.value !== undefined) resource.value = written(resource.value, unlock.value)
 }

@@ -3,7 +3,6 @@
  * block others until the view is active. Then the master frees all of them at once.
  */
 
-import { isHeldTwice, unpair } from '../master/backups.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
@@ -32,7 +31,7 @@ export function strand(copy: MasterCopy): boolean {
 
 /**
  * Frees stranded locks. A holder of PW or EX may have been about to write a newer value. So the value block is
- * marked not valid, whether or not the holder used it. It stays valid when the program has a backup of its lock.
+ * marked not valid, whether or not the holder used it.
  */
 export function* freeStranded(stranded: readonly MasterCopy[]): Job<ReadonlySet<Resource>> {
   const resources = new Set<Resource>()
@@ -41,10 +40,7 @@ export function* freeStranded(stranded: readonly MasterCopy[]): Job<ReadonlySet<
     resource.remove(copy)
     // A sweep that is under way must not free the lock again.
     copy.route = undefined
-    if (canWriteValue(copy.granted) && !isHeldTwice(copy)) {
-      resource.value = invalidated(resource.value)
-    }
-    unpair(copy)
+    if (canWriteValue(copy.granted)) resource.value = invalidated(resource.value)
     resources.add(resource)
     yield
   }

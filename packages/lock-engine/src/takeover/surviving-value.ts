@@ -10,14 +10,11 @@
  * If no survivor used the value block, the value is empty and not valid.
  */
 
-import { isBackup } from '../master/backups.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { partnerOf } from '../master/survival.ts'
 import { lockKey } from '../model/lock-id.ts'
 import { canWriteValue, rankOf } from '../model/lock-mode.ts'
 import type { ValueBlock } from '../model/messages.ts'
 import { emptyValue, invalidated } from '../model/value-block.ts'
-import type { WriterRecord } from '../protocol/transfer.ts'
 import type { RebuiltLock, RebuiltResource } from './rebuild-state.ts'
 
 export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
@@ -26,7 +23,7 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   let current: ValueBlock | undefined
   for (const copy of resource.allCopies()) {
     const lock = locks.get(copy)
-    if (lock?.value === undefined || isOverwritten(copy, rebuilt)) continue
+    if (lock?.value === undefined) continue
     const { value } = lock
     if (value.sequence > newest.sequence) newest = value
     const isNewer = current === undefined || value.sequence > current.sequence
@@ -35,12 +32,6 @@ export function survivingValue(rebuilt: RebuiltResource): ValueBlock {
   const isOutdated = current !== undefined && current.sequence < Math.max(known, newest.sequence)
   const survivor = handedOverValue(rebuilt, newest) ?? (isOutdated ? undefined : current)
   return survivor ?? { bytes: newest.bytes, sequence: nextSequence(rebuilt), valid: false }
-}
-
-/** True for a backup whose partner writes a value in its unlock. The backup knows only the value before that. */
-function isOverwritten(copy: MasterCopy, { locks }: RebuiltResource): boolean {
-  const partner = partnerOf(copy)
-  return partner !== undefined && isBackup(copy) && locks.get(partner)?.unlock?.value !== undefined
 }
 
 function excludesWriters(copy: MasterCopy, lock: RebuiltLock): boolean {
@@ -74,7 +65,5 @@ function handedOverValue(rebuilt: RebuiltResource, newest: ValueBlock): ValueBlo
   if (known > value.sequence) return { ...value, valid: false, sequence: known }
   const reported = new Set([...resource.allCopies()].map(lockKey))
   // A writer that nobody reports was lost, before or after the old master went.
-  const isThere = ({ partner, ...writer }: WriterRecord): boolean =>
-    reported.has(lockKey(writer)) || (partner !== undefined && reported.has(lockKey(partner)))
-  return writers.every(isThere) ? value : invalidated(value)
+  return writers.every((writer) => reported.has(lockKey(writer))) ? value : invalidated(value)
 }

@@ -32,7 +32,7 @@ export const kinds: readonly Kind[] = ['ranges', 'owners', 'trees', 'orphans', '
 
 const sharing: readonly LockMode[] = ['NL', 'CR', 'PR']
 
-export const ranges: readonly LockRange[] = [
+const ranges: readonly LockRange[] = [
   { start: 0n, end: 9n },
   { start: 10n, end: 19n },
   { start: 5n, end: 14n },

@@ -26,8 +26,6 @@ export interface LifeOptions {
   readonly portion?: number
   /** The limit of locks on a node. With a low one, idle names crowd the node and go at once. */
   readonly locksMax?: number
-  /** Programs move between sessions, and hold backups. The kinds `flags`, `limits` and `hash` do not count then. */
-  readonly moving?: boolean
   /** The trace tells every message that is delivered. */
   readonly tellsAll?: boolean
 }

@@ -1,12 +1,11 @@
 /** Plays a random life, and shortens one that fails. */
 import { shorten } from '../model/shorten.ts'
 import { kindOf, type Life, type LifeOptions, stepsOf } from './life.ts'
-import { MovingRun } from './moving-run.ts'
 import { Run } from './view-changes.ts'
 
 /** Each step has randomness of its own, so that a life can be lived again with fewer steps. */
 export function live(options: LifeOptions, steps: readonly number[] = stepsOf(options)): Life {
-  const run = options.moving === true ? new MovingRun(options) : new Run(options)
+  const run = new Run(options)
   let fault: string | undefined
   try {
     for (const step of steps) run.weather.step(step)

@@ -66,7 +66,7 @@ export interface ClusterOptions {
   /** Gives each transfer record twice. */
   readonly repeatsTransfers?: boolean
   readonly onEvent?: (process: Process, session: number, event: EngineEvent) => void
-  readonly onContinued?: (process: Process, session: number) => void
+  readonly onRoute?: (step: Extract<EngineOutput, { kind: 'route' }>) => void
   readonly onSend?: (from: Process, to: Process, message: unknown) => void
   readonly onDeliver?: (from: Process, to: Process, parcel: Parcel) => void
   readonly onPropose?: (process: Process, notes: readonly string[]) => void
@@ -84,8 +84,6 @@ export class Cluster {
   sent = 0
   readonly #options: ClusterOptions
   readonly #channels = new Map<string, Channel>()
-  /** Sessions of the acting process whose heirs have all locks. They close when its recovery is not busy. */
-  readonly #taken: number[] = []
 
   constructor(options: ClusterOptions = {}) {
     this.#options = options
@@ -266,8 +264,6 @@ export class Cluster {
       return
     }
     this.#options.onStep?.(process)
-    for (const session of this.#taken.splice(0))
-      this.give(process, { kind: 'session-closed', session })
   }
 
   #recover(process: Process, output: RecoveryOutput): void {
@@ -292,11 +288,8 @@ export class Cluster {
       case 'event':
         this.#options.onEvent?.(process, output.session, output.event)
         break
-      case 'session-continued':
-        this.#options.onContinued?.(process, output.session)
-        break
-      case 'session-taken':
-        this.#taken.push(output.session)
+      case 'route':
+        this.#options.onRoute?.(output)
         break
       case 'orphans-taken':
         break

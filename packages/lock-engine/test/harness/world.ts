@@ -23,7 +23,7 @@ export type Answer = Extract<
   EngineEvent,
   { kind: 'report' | 'purged' | 'space' | 'refused' | 'continued' }
 >
-type Inherited = Extract<EngineEvent, { kind: 'inherited' }>
+
 type Query = Extract<EngineCall, { kind: 'query' }>
 
 type Unnumbered<Call> = Call extends unknown
@@ -71,8 +71,6 @@ export interface Session {
   /** Of calls that name no lock. */
   readonly answers: Map<number, Answer>
   readonly locks: Map<number, Held>
-  /** The locks that the session has inherited from earlier sessions, by number. */
-  readonly inherited: Map<number, Inherited>
   /** All events, oldest first. */
   readonly events: EngineEvent[]
   calls: number
@@ -111,10 +109,6 @@ export class World {
       onEvent: (process, session, event) => {
         this.#collect(process, session, event)
         options.onEvent?.(process, session, event)
-      },
-      onContinued: (process, number) => {
-        const session = this.#sessionsAt.get(process)?.get(number)
-        if (session !== undefined) session.closed = true
       },
     })
     for (let id = 1; id <= nodes; id += 1) this.boot(id)
@@ -210,7 +204,7 @@ export class World {
       completions: new Map(),
       answers: new Map(),
       locks: new Map(),
-      inherited: new Map(),
+
       events: [],
       calls: 0,
       closed: false,
@@ -319,16 +313,6 @@ export class World {
     return answer.locks ?? []
   }
 
-  /**
-   * Lets the first session continue the second one. With `locks` it only gets backups of them. Returns the number of
-   * the call.
-   */
-  continue(heir: Session, former: Session, ticket: string, locks?: readonly number[]): number {
-    const session = `n${former.process.id}/${former.number}`
-    const named = locks === undefined ? {} : { locks }
-    return this.call(heir, { kind: 'continue', session, ticket, ...named })
-  }
-
   /** Makes a call and returns its number. Nothing is delivered yet. */
   call(session: Session, words: Words): number {
     const call = { ...words, call: words.call ?? session.calls + 1 } as EngineCall
@@ -355,7 +339,6 @@ export class World {
       session.completions.set(event.call, event)
       session.locks.get(event.lock)?.completions.push(event)
     } else if (event.kind === 'blocking') session.locks.get(event.lock)?.blocking.push(event.mode)
-    else if (event.kind === 'inherited') session.inherited.set(event.lock, event)
     else if ('call' in event && event.kind !== 'queued') {
       if (session.answers.has(event.call)) throw new Error(`call ${event.call} was answered twice`)
       session.answers.set(event.call, event)

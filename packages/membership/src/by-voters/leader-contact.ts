@@ -49,7 +49,7 @@ export function noteLeader(state: VoterState, node: NodeName, ballot: Ballot): v
   state.election.roundSeen = Math.max(state.election.roundSeen, ballot.round)
   if (compareBallots(ballot, state.memory.promised) < 0) return
   if (state.leader?.node !== node) state.out.observe({ kind: 'leader-changed', leader: node })
-  state.leader = { node }
+  state.leader = { node, incarnation: ballot.incarnation }
   state.election.leaderHeardAt = state.now
   if (node === state.self.node) return
   // A leader or candidate has promised its own ballot, so that of the other leader is higher.

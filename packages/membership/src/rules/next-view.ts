@@ -15,7 +15,7 @@ import { nextTiming } from './agreed-timing.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { orderedView } from './orders/ordered-view.ts'
-import { inSharedProtocol } from './protocol.ts'
+import { inSharedProtocol, inSpokenProtocol } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
 
@@ -61,9 +61,10 @@ export function nextView(state: State, base: View, change: Change): View | undef
     replaces: base.replaces,
     reason: '',
   }
-  const view = mayChangeVoters
-    ? inSharedProtocol(orderedView(state, base, plain, reasons), reasons)
-    : plain
+  const view = inSpokenProtocol(
+    state,
+    mayChangeVoters ? inSharedProtocol(orderedView(state, base, plain, reasons), reasons) : plain,
+  )
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
     reasons.push('notes')

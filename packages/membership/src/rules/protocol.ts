@@ -1,10 +1,11 @@
 import type { NodeName } from '@holdfast/primitives'
 import type { Protocols } from '../model/options.ts'
-import type { View } from '../model/view.ts'
+import { isMember, type View } from '../model/view.ts'
 import { halt, type State } from './state.ts'
 
 /**
- * The versions of the protocol that this release speaks: its own version and the one before.
+ * The versions of the protocol that this release speaks. A master of this release must not meet the backups of
+ * version 1.
  *
  * A version covers the messages between nodes and their meaning. The view names the version in use: the
  * newest that every member speaks. The version rises by itself once all members are upgraded, and never
@@ -13,7 +14,7 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 1, newest: 2 }
+const PROTOCOLS: Protocols = { oldest: 2, newest: 2 }
 
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS
@@ -24,15 +25,22 @@ export function protocolsOf(state: State): Protocols {
  */
 export function inSharedProtocol(view: View, reasons: string[]): View {
   const { members, voters, names, protocol } = view
-  const isMember = (node: NodeName): boolean => members.some((member) => member.node === node)
+  const isThere = (node: NodeName): boolean => members.some((member) => member.node === node)
   // An absent voter may come back with its earlier release.
   const isAway = (node: NodeName): boolean =>
-    !isMember(node) && names.some((known) => known.node === node)
+    !isThere(node) && names.some((known) => known.node === node)
   if (members.length === 0 || voters.some(({ node }) => isAway(node))) return view
   const shared = Math.min(...members.map(({ speaks }) => speaks))
   if (shared <= protocol) return view
   reasons.push(`protocol ${shared}`)
   return { ...view, protocol: shared }
+}
+
+/** Lets a cluster that was stopped as a whole go on with a release that does not speak its version. */
+export function inSpokenProtocol(state: State, view: View): View {
+  const { oldest } = protocolsOf(state)
+  const rises = view.protocol < oldest && view.members.every(({ speaks }) => speaks >= oldest)
+  return rises ? { ...view, protocol: oldest } : view
 }
 
 /**
@@ -49,12 +57,13 @@ export function compareProtocol(state: State, view: View): void {
         'install the release that the other nodes run',
     )
   }
-  // The view may be old. Only a process that hears a leader knows that the cluster has no newer view.
-  if (oldest > inUse && state.leader !== undefined) {
+  // The view may be from before a stop of all nodes. Then its leader is a new process, or the view never becomes active.
+  const { node = '', incarnation = '' } = state.leader ?? {}
+  if (oldest > inUse && isMember(view, { node, incarnation }) && state.activeEpoch >= view.epoch) {
     halt(
       state,
       `the cluster speaks version ${inUse} of the protocol, and this release only from ${oldest} on: ` +
-        'upgrade all nodes to the release before this one first',
+        'upgrade all nodes to the release before this one first, or stop them all and start them with this one',
     )
   }
 }

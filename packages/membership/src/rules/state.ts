@@ -54,7 +54,7 @@ export interface State {
   readonly waits: Waits
   now: Instant
   activeEpoch: Epoch
-  leader: { readonly node: NodeName } | undefined
+  leader: { readonly node: NodeName; readonly incarnation?: string | undefined } | undefined
 }
 
 export function epochOf(state: State): Epoch {

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const routes = 'apps/node/src/machine/routes/routes.ts'
 const calm = 'apps/node/src/machine/routes/calm.ts'
-const desk = 'apps/node/src/machine/sessions/session-desk.ts'
+const desk = 'apps/node/src/machine/sessions/lifetimes.ts'
 const layer = 'apps/node/src/machine/lock-layer.ts'
 const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasCalledRoll"
 
@@ -181,9 +181,9 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'ban-skips-the-promise',
     file: desk,
-    find: "if (this.#sessions.has(session)) this.#endByNode(session, 'revoked', now, detail)",
+    find: "if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)",
     replace: `this.#promises.forget(session)
-    if (this.#sessions.has(session)) this.#endByNode(session, 'revoked', now, detail)`,
+    if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)`,
     note: 'a node frees the locks of a revoked session before its client has heard',
     schedule: 'operator-revokes',
   },

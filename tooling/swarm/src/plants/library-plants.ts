@@ -77,14 +77,6 @@ const bugs: readonly Bug[] = [
     schedule: 'one-node-fails',
   },
   {
-    name: 'blocked-program-left-behind',
-    file: 'apps/node/src/machine/departure/departure.ts',
-    find: 'if (held + waiting > 0) this.times.awaitProgram(now)',
-    replace: '',
-    note: 'a node leaves while a program with locks blocks its event loop',
-    schedule: 'rolling-restarts',
-  },
-  {
     name: 'orphans-not-saved',
     file: 'packages/lock-engine/src/engine/saved/save.ts',
     find: '[...coming, ...registry.orphans]',

@@ -86,7 +86,7 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'sessions-not-told',
     file: 'apps/node/src/machine/node-machine.ts',
-    find: "    if (!may) this.#desk.closeAll('authority-lost', now) // N2\n",
+    find: "    if (!may) this.#desk.lifetimes.closeAll('authority-lost', now) // N2\n",
     replace: '',
     note: 'N2; the own deadline of clients may hide it: the swarm needs embedded sessions that rely on the node alone',
   },
@@ -94,7 +94,7 @@ export const recoveryPlants: readonly Bug[] = [
     name: 'packets-of-a-former-start',
     seed: 121,
     file: 'apps/node/src/machine/node-machine.ts',
-    find: ' || packet.to !== this.#self.incarnation) return',
+    find: ' || packet.to !== this.#parts.self.incarnation) return',
     replace: ') return',
     note: 'needs a node that restarts within the life of packets',
     schedule: 'restart-unnoticed',

@@ -1,7 +1,7 @@
 import type { Bug } from './plant.ts'
 
 const restart = 'apps/node/src/machine/restart/restoring.ts'
-const node = 'apps/node/src/machine/node-machine.ts'
+const node = 'apps/node/src/machine/node-parts.ts'
 const list = 'apps/node/src/machine/restart/session-list.ts'
 const schedule = 'restarts-alone'
 
@@ -19,8 +19,8 @@ export const restartPlants: readonly Bug[] = [
     name: 'grants-while-saving',
     seed: 25,
     file: node,
-    find: "this.#acting && this.#restart.saving.phase !== 'writing'",
-    replace: 'this.#acting',
+    find: "this.isActing && this.restart.saving.phase !== 'writing'",
+    replace: 'this.isActing',
     note: 'the locks change while the disk writes them',
     schedule,
   },
@@ -75,8 +75,8 @@ export const restartPlants: readonly Bug[] = [
   {
     name: 'start-awaits-nobody',
     file: node,
-    find: '!this.#restart.restoring.isOver',
-    replace: 'this.#restart.restoring.holdsCalls',
+    find: '!this.restart.restoring.isOver',
+    replace: 'this.restart.restoring.holdsCalls',
     note: 'the next start grants locks before the listed sessions are back',
     schedule,
   },

@@ -39,7 +39,7 @@ export const rollingRestarts: Schedule = inRounds({
 })
 
 /** So many promises pass between two failures in `one-node-fails`. */
-export const FAILURES_APART = 8
+const FAILURES_APART = 8
 
 /** One node dies, hangs or is cut off, long after the last one. Each lock must stay. */
 export const oneNodeFails: Schedule = inRounds({

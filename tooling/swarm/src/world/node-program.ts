@@ -81,7 +81,7 @@ function onStore(
 }
 
 /** A secret of the swarm names its client, and so does the id. */
-export function idOf(secret: string): string {
+function idOf(secret: string): string {
   return secret.slice(0, 32)
 }
 

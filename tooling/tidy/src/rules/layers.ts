@@ -14,7 +14,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['master', 'holder'],
     ['directory', 'remastering'],
     ['lone'],
-    ['deadlock', 'queries', 'spaces', 'takeover', 'continuation'],
+    ['deadlock', 'queries', 'spaces', 'takeover'],
     ['reclaim'],
     ['inspect'],
     ['engine', 'script'],

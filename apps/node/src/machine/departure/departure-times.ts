@@ -5,7 +5,7 @@
  * The node leaves when the new masters have opened its trees, and its sessions have no locks. The wait has two parts:
  *
  * 1. The *time to drain*, in which sessions finish or move. While locks are still moving, this time begins again, for up
- *    to a minute. A program that blocks its event loop counts as moving, because it cannot move its locks yet.
+ *    to a minute.
  * 2. At most `supportMs`, or the time to drain if that is longer. Meanwhile the programs' trust in the remaining locks expires.
  *
  * `supportMs` (`promiseMs` of the timing) is how long a voter's support for a member lasts. After a crash the other nodes wait that long, less the age of
@@ -14,7 +14,6 @@
  */
 
 import type { Epoch, Instant, Millis } from '@holdfast/primitives'
-import { MOVE_MS_MAX } from '../sessions/endings.ts'
 
 /** The default time to drain, as a part of `supportMs`. */
 const DRAIN_TIME_PART = 7 / 12
@@ -22,8 +21,9 @@ const DRAIN_TIME_PART = 7 / 12
 const DRAIN_MS_MAX: Millis = 3_500
 /** Promises reach to this multiple of the time to drain, so that a move may still begin at its very end. */
 const PROMISED_DRAIN_TIMES = 4 / 3
-/** While a program blocks its event loop, its connection's thread pings at least twice in this time. */
-const BLOCKED_PING_MS: Millis = 1_000
+/** How long the time to drain may begin again and again. */
+const MOVE_MS_MAX: Millis = 60_000
+
 /** A slow move of so many locks earns longer promises. A slow move of fewer only shows a busy computer. */
 const MANY_LOCKS = 1_000
 
@@ -35,8 +35,6 @@ export class DepartureTimes {
   #startedAt: Instant | undefined
   #prolongedMs: Millis = 0
   #movedAt: Instant = Number.NEGATIVE_INFINITY
-  /** A program that blocks its event loop counts as moving until then. */
-  #blockedUntil: Instant | undefined
   #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has said goodbye. */
@@ -82,22 +80,16 @@ export class DepartureTimes {
 
   /**
    * The longest promise that the node may make now, in ms. It never reaches beyond the time for which the node
-   * certainly stays, because no view waits for it after that. It is shorter for a session whose locks do not move,
-   * because that session ends with the time to drain.
+   * certainly stays, because no view waits for it after that. It is shorter while no long move is under way,
+   * because the sessions end with the time to drain.
    */
-  mayPromiseFor(now: Instant, isMoving: boolean): Millis {
+  mayPromiseFor(now: Instant, willSave: boolean): Millis {
     if (this.#startedAt === undefined) return Number.POSITIVE_INFINITY
     const isSlow = this.#hasManyLocks && this.#movedAt - this.#startedAt >= this.#drainMs / 8
-    const isLongMove =
-      isMoving || isSlow || this.#blockedUntil !== undefined || this.#prolongedMs > 0
+    const isLongMove = willSave || isSlow || this.#prolongedMs > 0
     const lengthMs =
       isLongMove || this.#isDrainTimeOver ? this.#stayMsMax : PROMISED_DRAIN_TIMES * this.#drainMs
     return Math.max(0, this.#startedAt + lengthMs - now)
-  }
-
-  /** Call this for each sign of life of a program that has locks and blocks its event loop. */
-  awaitProgram(now: Instant): void {
-    this.#blockedUntil = now + BLOCKED_PING_MS
   }
 
   /**
@@ -105,7 +97,7 @@ export class DepartureTimes {
    * bridges the pause between the move of the resources and that of the sessions.
    */
   prolong(isMoving: boolean, now: Instant): boolean {
-    if (isMoving || now < (this.#blockedUntil ?? now)) this.#movedAt = now
+    if (isMoving) this.#movedAt = now
     if (this.#isDrainTimeOver || this.isGone || this.leavesIn(now) !== 0) return false
     if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)

@@ -6,15 +6,16 @@
  * 3. The node waits until only orphans are left, and their masters know of them. This wait has a time limit.
  * 4. The node gives the membership the input `handed-over`, and the membership says goodbye.
  */
+
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import { type SessionCall, STAND_IN_CALL } from '@holdfast/session'
 import { isAlone, othersStay } from '../engine-view.ts'
-import type { NodeInput, SessionNumber } from '../inputs.ts'
+import type { NodeInput } from '../inputs.ts'
 import type { LockLayer } from '../lock-layer.ts'
 import type { OperatorDesk } from '../operators/operator-desk.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Saving } from '../restart/saving.ts'
+import type { Routes } from '../routes/routes.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'
 import { DepartureTimes } from './departure-times.ts'
 
@@ -24,6 +25,7 @@ export interface DepartureContext {
   readonly membership: Membership
   readonly locks: LockLayer
   readonly desk: SessionDesk
+  readonly routes: Routes
   readonly operators: OperatorDesk
   readonly saving: Saving
   readonly outbox: Outbox
@@ -59,13 +61,6 @@ export class Departure {
     membership.handle(input, now)
   }
 
-  /** Call this with each call of a session. The node waits for a program with locks that blocks its event loop. */
-  onCall(session: SessionNumber, call: SessionCall, now: Instant): void {
-    if (call.kind !== 'ping' || call.call !== STAND_IN_CALL || !this.times.underWay) return
-    const { held, waiting } = this.#node.locks.engine.countsOf(session)
-    if (held + waiting > 0) this.times.awaitProgram(now)
-  }
-
   /** True when sessions should move. Before the trees have new masters, a replay would keep these trees closed. */
   mayMove(now: Instant): boolean {
     const { self, membership } = this.#node
@@ -78,34 +73,39 @@ export class Departure {
   }
 
   /** The longest promise that the node may make to a session now, in ms. */
-  mayPromiseFor(now: Instant, isMoving: boolean): Millis {
+  mayPromiseFor(now: Instant): Millis {
     // A program must still trust its locks when it hears that they are saved.
-    return this.times.mayPromiseFor(now, isMoving || this.willSave)
+    return this.times.mayPromiseFor(now, this.willSave)
   }
 
   /** Takes the steps that are due. Call this after each input. */
   watch(now: Instant): void {
     const { times } = this
     if (!times.underWay) return
-    const { self, membership, locks, desk, outbox, isActing } = this.#node
+    const { self, membership, locks, desk, routes, outbox, isActing } = this.#node
     // A session must hear the answer to its last unlock before its end.
     locks.routeOutputs(now)
     const movesResources = !times.isHandedOver && othersStay(membership.view, self)
     // A node that is alone takes its own resources over, and can save them only after that.
     const awaitsSave = this.willSave && !locks.isRecovered
-    if (times.prolong(isActing() && (movesResources || awaitsSave || desk.hasMovingLocks), now)) {
+    if (
+      times.prolong(
+        isActing() && (movesResources || awaitsSave || routes.table.unfinished.size > 0),
+        now,
+      )
+    ) {
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     }
     if (times.endsDrainTime(now)) this.#endSessions(now)
     if (!times.mayGo(times.isHandedOver && this.#isQuiet, now)) return
-    desk.closeAll('node-stopped', now)
+    desk.lifetimes.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over' }, now)
   }
 
   #endSessions(now: Instant): void {
     const { desk, locks, saving } = this.#node
     if (this.willSave && locks.isRecovered) saving.begin(now)
-    else desk.closeAll('node-stopped', now)
+    else desk.lifetimes.closeAll('node-stopped', now)
   }
 
   /** A node that is alone stays the master of its orphans, also after it has saved them. */

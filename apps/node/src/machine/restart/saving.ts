@@ -46,7 +46,7 @@ export class Saving {
     )
     if (listed.length + orphans.length === 0) {
       this.#list.clear()
-      desk.closeAlone([], 0, now)
+      desk.lifetimes.closeAlone([], 0, now)
       return
     }
     this.#sessions = sessions
@@ -70,6 +70,6 @@ export class Saving {
     this.phase = 'over'
     const { desk, record } = this.#node
     if (isStored) record.observe('locks-saved', this.#locks)
-    desk.closeAlone(isStored ? this.#sessions : [], this.#keptMs, now)
+    desk.lifetimes.closeAlone(isStored ? this.#sessions : [], this.#keptMs, now)
   }
 }

@@ -96,14 +96,9 @@ export class Calm {
     this.#done.add(from)
   }
 
-  /** False while some member runs a release without routes. */
-  get speaks(): boolean {
-    return this.#view === undefined || (this.#view.protocol ?? 0) >= 2
-  }
-
   areAllDone(epoch: Epoch): boolean {
     const view = this.#view
-    return view?.epoch === epoch && (!this.speaks || this.#done.size === view.members.length)
+    return view?.epoch === epoch && this.#done.size === view.members.length
   }
 
   deadline(now: Instant): Instant | undefined {

@@ -171,7 +171,7 @@ export class Routes {
     for (let left = PORTION; left > 0 && this.hasWork; left -= 1) {
       const [to, message] = this.#outgoing.take() as readonly [NodeId, RouteMessage]
       if (to === view.self) this.receive(to, view.epoch, message, now)
-      else if (this.calm.speaks) this.#node.send(to, message, now)
+      else this.#node.send(to, message, now)
     }
   }
 

@@ -56,13 +56,13 @@ export class Revocations {
       lock === undefined &&
       this.#desk.routes.table.get(session) !== undefined
     ) {
-      this.#takeSession(session, detail, now)
+      this.#desk.end(session, detail, now)
       return undefined
     }
     if (!isOpen(session))
       return engine.holds(session) ? NOT_CONNECTED : 'there is no such session any more'
     if (lock === undefined) {
-      this.#takeSession(session, detail, now)
+      this.#desk.end(session, detail, now)
       return undefined
     }
     if ((this.#desk.routes.table.get(session)?.phase ?? 'serving') !== 'serving')
@@ -77,7 +77,7 @@ export class Revocations {
   }
 
   /** Frees the locks that a program gives up. If the session has got a further lock below them, the node asks again for all. */
-  onGivenUp(session: SessionNumber, { locks, lost = [] }: GiveUp, now: Instant): void {
+  onGivenUp(session: SessionNumber, { locks }: GiveUp, now: Instant): void {
     const { engine, outbox, isOpen } = this.#desk
     const all = new Set<number>()
     for (const lock of locks) {
@@ -85,16 +85,10 @@ export class Revocations {
     }
     // While the session leaves a lockspace, a request below these locks may still wait in the engine.
     const isWhole = [...all].every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
-    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks, lost }, now)
+    if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
     if (isWhole || !isOpen(session)) return
     const detail = 'taken with the lock above it'
-    if (all.size > REVOKED_MAX) this.#takeSession(session, detail, now)
+    if (all.size > REVOKED_MAX) this.#desk.end(session, detail, now)
     else outbox.tell(session, { kind: 'revoking', locks: [...all], detail })
-  }
-
-  /** Ends a session and drops its ticket, so that no other session can continue it. */
-  #takeSession(session: SessionNumber, detail: string, now: Instant): void {
-    this.#desk.engine.handle({ kind: 'session-ticket', session }, now)
-    this.#desk.end(session, detail, now)
   }
 }

@@ -34,7 +34,7 @@ export interface RouteCallsContext {
 }
 
 /** A slow replay keeps names closed for others, so the node stops promising after this time. */
-export const RECLAIM_MS: Millis = 60_000
+const RECLAIM_MS: Millis = 60_000
 
 export class RouteCalls {
   readonly #desk: RouteCallsContext
@@ -63,13 +63,13 @@ export class RouteCalls {
     open.outliveMs = outliveMs
     if (offer === undefined) {
       open.hasHeirs = ticket !== undefined
-      engine.handle({ kind: 'session-ticket', session, ticket }, now)
+
       return
     }
     open.version = 2
     if (idOf === undefined || open.id !== undefined || open.hasCalled) return
     open.id = idOf(offer.secret)
-    if (!offer.lasts || !routes.calm.speaks) return
+    if (!offer.lasts) return
     const route = routes.table.add({ session, id: open.id, number: 1, phase: 'serving' }, now)
     engine.handle(
       { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },

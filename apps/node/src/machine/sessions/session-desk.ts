@@ -1,76 +1,25 @@
 /**
- * The sessions of a node: opens and closes them, answers calls that need no lock, and keeps lock calls until
- * the lock engine can take them.
- *
- * Each pong promises a program that its locks stay for a stated time. So when the node ends a session, the locks stay
- * until the program has confirmed the end, or the last promise has expired. A program that has not heard of the end
- * stops trusting its locks before that, on any clock.
+ * The sessions of a node: opens them, answers calls that need no lock, and keeps lock calls until
+ * the lock engine can take them. `lifetimes.ts` promises and ends them.
  */
 
-import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
-import type { Membership } from '@holdfast/membership'
-import type { Instant, Millis, NodeName } from '@holdfast/primitives'
-import { earliestOf, Inbox } from '@holdfast/primitives'
+import type { EngineCall } from '@holdfast/lock-engine'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { Inbox } from '@holdfast/primitives'
 import type { Program, SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session'
 import { isAlone } from '../engine-view.ts'
 import type { NodeInput, SessionNumber } from '../inputs.ts'
-import type { NodeLimits } from '../options.ts'
-import type { Outbox } from '../outbox.ts'
-import type { Routes } from '../routes/routes.ts'
 import { countsAfterEnd, isForEngine, isNewWork, queryFault } from './call-rules.ts'
-import { shortenForDrift } from './client-clocks.ts'
-import { Endings } from './endings.ts'
+import type { SessionDeskContext, SessionQuery } from './desk-context.ts'
 import { LeavingNotices } from './leaving-notices.ts'
-import { Promises } from './promises.ts'
+import { Lifetimes } from './lifetimes.ts'
 import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
 import { RouteCalls, type RouteInput } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
-export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
-/** The calls with which an operator changes something. */
-export type SessionOrder = Extract<SessionCall, { readonly kind: 'order' | 'revoke' }>
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
-export type CloseReason = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
-
-/** The parts of the node that the desk uses. */
-export interface SessionDeskContext {
-  readonly self: NodeName
-  readonly limits: NodeLimits
-  readonly engine: LockEngine
-  readonly outbox: Outbox
-  /** True when the lock engine may get a call now. */
-  takesCalls(): boolean
-  /** How long the node may still act, in ms; 0 when it may not. `isMoving`: for a session whose locks move. */
-  authorityMs(now: Instant, isMoving?: boolean): number
-  /** The same for a session that can move. The grace and the list of a node that is alone add to it. */
-  promiseTo(id: string, now: Instant): Millis
-  readonly routes: Routes
-  readonly membership: Membership
-  readonly idOf: ((secret: string) => string) | undefined
-  /** False while a leaving node should first hand its trees over, so that no replay keeps them closed. */
-  mayMove(now: Instant): boolean
-  onServing(id: string): void
-  /** The program has let go of all its locks. */
-  onGivenUp(id: string): void
-  /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
-  rho(): number
-  /** How long a leaving node keeps the locks of its sessions, in ms. `undefined` while it stays. */
-  leavesIn(now: Instant): Millis | undefined
-
-  /** True for a node that may save locks for its next start. */
-  readonly saves: boolean
-  /** Puts the session on the list of a node that is alone. `onEnd` gets true when the disk has it. */
-  save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
-  /** True while the disk writes the locks of a leaving node. */
-  isSaving(): boolean
-  /** True after that write. The next start would undo each later change of a lock. */
-  hasSaved(): boolean
-  answer(session: SessionNumber, query: SessionQuery, now: Instant): void
-  /** Carries out an operator's order, and answers the session. */
-  order(session: SessionNumber, order: SessionOrder, now: Instant): void
-}
 
 /** A drained node keeps the locks of its sessions for as long as their programs want them. */
 const DRAINED_FOR_MS: Millis = 365 * 24 * 3_600_000
@@ -84,14 +33,13 @@ interface WaitingCall {
 type Opening = Extract<NodeInput, { readonly kind: 'session-opened' }>
 
 export class SessionDesk {
+  readonly lifetimes: Lifetimes
   readonly revocations: Revocations
   readonly routeCalls: RouteCalls
   readonly notices: LeavingNotices
   readonly #context: SessionDeskContext
   readonly #sessions: Sessions
-  readonly #endings = new Endings((session) =>
-    this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' }),
-  )
+
   /** The calls that wait for the lock engine. Sessions take turns, and each keeps its order. */
   readonly #backlog: Inbox<WaitingCall> = new Inbox<WaitingCall>({
     // The end of a session passes other sessions' calls, because its program may have told others that its locks are free.
@@ -99,16 +47,21 @@ export class SessionDesk {
       call === undefined && !this.#backlog.has(session) ? undefined : session,
     overtakes: () => false,
   })
-  readonly #promises = new Promises()
+
   #isDrained = false
 
   constructor(context: SessionDeskContext) {
     this.#context = context
     this.#sessions = new Sessions(context.limits.sessionLeaseMs, (one) => context.engine.knows(one))
+    this.lifetimes = new Lifetimes(context, this.#sessions, {
+      mayPromise: (route, now) => this.routeCalls.mayPromise(route, now),
+      onReplaced: (session) =>
+        this.#backlog.put({ session, call: { kind: 'session-replaced', session } }),
+    })
     this.revocations = new Revocations({
       ...context,
       isOpen: (session) => this.#sessions.has(session),
-      end: (session, detail, now) => this.revoke(session, detail, now),
+      end: (session, detail, now) => this.lifetimes.revoke(session, detail, now),
       enqueue: (call) => this.#backlog.put({ session: call.session, call }),
     })
     this.routeCalls = this.#createRouteCalls()
@@ -125,20 +78,8 @@ export class SessionDesk {
 
   /** A client of version 1 gives its locks up at `leaving`, because no node continues its session. */
   #wouldGiveUp(session: SessionNumber): boolean {
-    const { routes, engine } = this.#context
-    return (
-      routes.calm.speaks && this.#sessions.get(session)?.hasHeirs === true && engine.holds(session)
-    )
-  }
-
-  /** Call this with each view. Routes need version 2 of the protocol, and backups need version 1. */
-  endMisfits(now: Instant): void {
-    const { routes } = this.#context
-    for (const { session, hasBackups = false } of [...this.#sessions.values()]) {
-      if (routes.calm.speaks ? !hasBackups : routes.table.get(session) === undefined) continue
-      this.#onGivenUp(session)
-      this.#endByNode(session, 'refused', now, 'the cluster speaks another version: connect anew')
-    }
+    const { engine } = this.#context
+    return this.#sessions.get(session)?.hasHeirs === true && engine.holds(session)
   }
 
   #createRouteCalls(): RouteCalls {
@@ -153,14 +94,14 @@ export class SessionDesk {
       promiseMs: () => membership.timing.promiseMs,
       onServing: ({ id }) => onServing(id),
       tell: (session, event) => this.#sessions.has(session) && outbox.tell(session, event),
-      end: (session, reason, detail, now) => this.#endByNode(session, reason, now, detail),
+      end: (session, reason, detail, now) => this.lifetimes.endByNode(session, reason, now, detail),
       enqueue: (call) => this.#backlog.put({ session: call.session, call }),
     })
   }
 
   open({ session, label, from, login, isEmbedded = false }: Opening, now: Instant): void {
     const { self, limits, engine, outbox } = this.#context
-    const isFull = this.#sessions.size + this.#endings.size >= limits.sessionsMax
+    const isFull = this.#sessions.size + this.lifetimes.endingCount >= limits.sessionsMax
     const full = `node ${self} serves ${limits.sessionsMax} sessions already`
     const detail = isFull ? full : engine.memoryFault
     if (detail !== undefined) {
@@ -208,7 +149,7 @@ export class SessionDesk {
     for (const session of this.#sessions.numbers()) {
       const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
       const detail = 'the node takes new locks again: connect anew'
-      if (isIdle) this.#endByNode(session, 'node-stopped', now, detail)
+      if (isIdle) this.lifetimes.endByNode(session, 'node-stopped', now, detail)
     }
   }
 
@@ -218,17 +159,13 @@ export class SessionDesk {
 
   call(session: SessionNumber, call: SessionCall, now: Instant): void {
     const open = this.#sessions.heard(session, now)
-    if (call.kind === 'close') this.#onGivenUp(session)
-    if (call.kind === 'ping') this.#pong(session, call, now)
-    if (open === undefined) {
-      if (call.kind === 'close') this.#endings.closed(session)
-      return
-    }
+    if (call.kind === 'close') this.lifetimes.close(session, now)
+    if (open === undefined) return
     switch (call.kind) {
       case 'ping':
+        this.#pong(session, call, now)
         break
       case 'close':
-        this.#close(session, now)
         break
       case 'ticket':
       case 'spare':
@@ -254,12 +191,6 @@ export class SessionDesk {
       case 'give-up':
         if (this.routeCalls.takesCalls(session, now)) this.#backlog.put({ session, call })
         break
-      case 'continue':
-        open.hasBackups = call.locks !== undefined && !this.#context.routes.calm.speaks
-        if (this.#context.routes.calm.speaks)
-          this.tell(session, { kind: 'continued', call: call.call, isKnown: false }, now)
-        else this.#lockCall(session, call, now)
-        break
       default:
         open.hasCalled = true
         this.#lockCall(session, call, now)
@@ -267,44 +198,26 @@ export class SessionDesk {
   }
 
   #pong(session: SessionNumber, { call, sent }: Ping, now: Instant): void {
-    const isOpen = this.#sessions.has(session)
-    const trustedMs = this.#promise(session, now)
-    if (!isOpen && !this.#endings.prolong(session, trustedMs, now)) return
+    const trustedMs = this.lifetimes.promise(session, now)
+
     this.#context.outbox.tell(session, {
       kind: 'pong',
       call,
       sent,
-      authorityMs: this.forClients(trustedMs),
+      authorityMs: this.lifetimes.forClients(trustedMs),
     })
-  }
-
-  /** Promises the session as much as the node can. Returns the length. */
-  #promise(session: SessionNumber, now: Instant): Millis {
-    const { limits, routes, authorityMs, promiseTo } = this.#context
-    const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
-    if (route !== undefined && (open === undefined || !this.routeCalls.mayPromise(route, now)))
-      return 0
-    const mayActMs =
-      route === undefined ? authorityMs(now, open === undefined) : promiseTo(route.id, now)
-    const trustedMs = Math.min(
-      mayActMs,
-      open?.outliveMs || Number.POSITIVE_INFINITY,
-      limits.sessionLeaseMs,
-    )
-    if (open !== undefined && trustedMs > 0) this.#promises.make(session, now + trustedMs)
-    return trustedMs
   }
 
   /** After a crash the next start grants nothing for a promise. So a save is of use only when programs can wait twice as long. */
   #save(session: SessionNumber, call: number, now: Instant): void {
     const { self, routes, membership, save } = this.#context
     const onEnd = (isSaved: boolean, at: Instant): void => {
-      const keptMs = isSaved ? this.#promise(session, at) : 0
+      const keptMs = isSaved ? this.lifetimes.promise(session, at) : 0
       const isEnough = keptMs >= 2 * membership.timing.promiseMs
       const refusal = refusalOf({ call }, `node ${self} cannot save this session now`)
       this.tell(
         session,
-        isEnough ? { kind: 'saved', call, keptMs: this.forClients(keptMs) } : refusal,
+        isEnough ? { kind: 'saved', call, keptMs: this.lifetimes.forClients(keptMs) } : refusal,
         at,
       )
     }
@@ -313,67 +226,9 @@ export class SessionDesk {
     else save(id, onEnd, now)
   }
 
-  #onGivenUp(session: SessionNumber): void {
-    const route = this.#context.routes.table.get(session)
-    if (route?.phase !== 'serving') return
-    route.isGivenUp = true
-    this.#context.onGivenUp(route.id)
-  }
-
-  /** A higher route of the session has been confirmed. The engine forgets its locks, and frees none before the roll call. */
-  replace(session: SessionNumber): void {
-    if (this.#sessions.end(session))
-      this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' })
-    this.#promises.forget(session)
-    this.#endings.forget(session)
-    this.#backlog.put({ session, call: { kind: 'session-replaced', session } })
-  }
-
   /** Frees the locks of a session that has ended, behind its calls. */
   free(session: SessionNumber): void {
     this.#backlog.put({ session, call: undefined })
-  }
-
-  /** Ends a session for good. No other node takes it afterwards. */
-  revoke(session: SessionNumber, detail: string, now: Instant): void {
-    const { routes } = this.#context
-    const id = routes.table.get(session)?.id
-    if (id !== undefined && routes.banOf(id) === undefined) routes.ban(id, detail)
-    if (this.#sessions.has(session)) this.#endByNode(session, 'revoked', now, detail)
-  }
-
-  /**
-   * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
-   * Or the program may live on and continue the session. Then the locks stay for as long as it may trust
-   * them.
-   */
-  gone(session: SessionNumber, now: Instant): void {
-    const open = this.#sessions.get(session)
-    // The client may trust an unfinished route, and may not know that its connection has ended.
-    const isMoving = (this.#context.routes.table.get(session)?.phase ?? 'serving') !== 'serving'
-    const outlives = open === undefined || open.outliveMs > 0 || isMoving
-    if (!outlives) this.#onGivenUp(session)
-    const until = outlives ? this.#promises.until(session) : now
-    if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
-    this.#endings.gone(session)
-  }
-
-  /** Another session continues this one, and takes its locks one by one. Only pings get an answer meanwhile. */
-  continued(session: SessionNumber, now: Instant): void {
-    if (!this.#sessions.end(session)) return
-    this.#freeAt(session, this.#promises.until(session) ?? now, true)
-    this.#endings.beginMove(session, now)
-    this.#context.outbox.tell(session, { kind: 'moving' })
-  }
-
-  /** True while locks move to sessions that continue those of this node. */
-  get hasMovingLocks(): boolean {
-    return this.#endings.isAnyMoving || this.#context.routes.table.unfinished.size > 0
-  }
-
-  /** The other session has all locks of this one. */
-  taken(session: SessionNumber): void {
-    this.#endings.taken(session)
   }
 
   /** By rising number. */
@@ -406,74 +261,21 @@ export class SessionDesk {
     return this.#sessions.programOf(session)
   }
 
-  closeAll(reason: CloseReason, now: Instant): void {
-    for (const session of this.#sessions.numbers()) this.#endByNode(session, reason, now)
-    this.#endings.endMoves()
-  }
-
-  /**
-   * Ends the sessions of a node that is alone. The next start keeps the `saved` ones for `forMs`. The node waits only
-   * for the promises to other holders, so that it stops soon.
-   */
-  closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
-    const { engine, outbox } = this.#context
-    const end = (session: SessionNumber, until: Instant, more = {}): void => {
-      if (!this.#sessions.end(session)) return
-      outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
-      this.#freeAt(session, until, true)
-    }
-    const kept = { keptMs: this.forClients(forMs) }
-    for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
-    this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
-    for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
-    this.closeAll('node-stopped', now)
-  }
-
-  forClients(length: Millis): Millis {
-    return shortenForDrift(length, this.#context.rho())
-  }
-
   /** Notes the program of a session that was on an earlier start, or on a node that has left, for lists of locks. */
   remember(session: SessionNumber, program: Program): void {
     this.#sessions.remember(session, program)
   }
 
-  expire(now: Instant): void {
-    this.#endings.pass(now)
-    for (const session of this.#promises.pass(now)) this.#endIfHolding(session, now)
-    for (const session of this.#sessions.expired(now)) {
-      this.#endByNode(session, 'session-expired', now)
-    }
-  }
-
-  /** Ends a session with locks whose last promise has expired. Its program does not trust them any more. */
-  #endIfHolding(session: SessionNumber, now: Instant): void {
-    const { engine, routes } = this.#context
-    const isMoving = (routes.table.get(session)?.phase ?? 'serving') !== 'serving'
-    if (!(isMoving || engine.holds(session)) || !this.#sessions.has(session)) return
-    this.#endByNode(session, 'session-expired', now)
-  }
-
   tell(session: SessionNumber, event: SessionEvent, now: Instant): void {
     if (!this.#sessions.has(session)) return
     this.#context.outbox.tell(session, event)
-    const isGrant = event.kind === 'completion' && event.outcome === 'granted'
-    if (isGrant && this.#promises.isOver(session) && this.#isSilent(session, now)) {
-      this.#endIfHolding(session, now)
-    }
-  }
-
-  /** True after a quarter of the lease without a call. A living client pings more often. */
-  #isSilent(session: SessionNumber, now: Instant): boolean {
-    return (
-      now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
-    )
+    if (event.kind === 'completion' && event.outcome === 'granted')
+      this.lifetimes.onGrant(session, now)
   }
 
   /** True when no call and no end of a session waits for the lock engine. */
   isBacklogEmpty(now: Instant): boolean {
-    this.#endings.pass(now)
-    for (const session of this.#endings.takeDue()) {
+    for (const session of this.lifetimes.takeDue(now)) {
       if (this.#context.routes.onPromiseOver(session)) this.free(session)
     }
     return this.#backlog.size === 0
@@ -486,7 +288,7 @@ export class SessionDesk {
     const { session, call } = next
     const { engine, routes } = this.#context
     if (call === undefined) {
-      this.#countLost(session, routes.table.get(session)?.endedFor)
+      this.lifetimes.countLost(session, routes.table.get(session)?.endedFor)
       engine.handle({ kind: 'session-closed', session }, now)
       routes.onFreed(session)
     } else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
@@ -498,50 +300,11 @@ export class SessionDesk {
 
   /** True when no call waits, and no ended session still has locks. */
   get isQuiet(): boolean {
-    return this.#endings.size + this.#backlog.size === 0 && !this.#context.routes.isEnding
+    return this.lifetimes.endingCount + this.#backlog.size === 0 && !this.#context.routes.isEnding
   }
 
   get count(): number {
     return [...this.#sessions.values()].filter((open) => this.isListed(open)).length
-  }
-  deadline(): Instant | undefined {
-    return earliestOf(
-      this.#sessions.deadline(),
-      this.#promises.deadline(),
-      this.#endings.deadline(),
-    )
-  }
-
-  #close(session: SessionNumber, now: Instant): void {
-    if (!this.#sessions.end(session)) return
-    this.#context.outbox.tell(session, { kind: 'closed', reason: 'asked' })
-    this.#freeAt(session, now, false)
-  }
-
-  #endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
-    // The client of a route goes on elsewhere, so the end of this connection will not be that of its program.
-    const outlives =
-      (this.#sessions.get(session)?.outliveMs ?? 0) > 0 ||
-      this.#context.routes.table.get(session) !== undefined
-    const words = detail === undefined ? {} : { detail }
-    // The locks of a route are lost only if no other route has taken them by the time that they are freed.
-    const route = this.#context.routes.table.get(session)
-    if (route === undefined) this.#countLost(session, reason)
-    else route.endedFor = reason
-    this.#sessions.end(session)
-    this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
-    this.#freeAt(session, this.#promises.until(session) ?? now, outlives)
-  }
-
-  #countLost(session: SessionNumber, why: CloseReason | undefined): void {
-    const { held: count } = this.#context.engine.countsOf(session)
-    if (why !== undefined && count > 0)
-      this.#context.outbox.observe({ kind: 'locks-lost', why, count })
-  }
-
-  #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
-    this.#promises.forget(session)
-    this.#endings.add(session, at, outlives)
   }
 
   /** Adds a program's own description to what its connection has shown. */

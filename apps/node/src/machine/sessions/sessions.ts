@@ -29,8 +29,6 @@ export interface OpenSession {
   hasCalled: boolean
   /** True for a client of version 1 that would try to continue its session elsewhere. */
   hasHeirs: boolean
-  /** True for the second session of such a client. */
-  hasBackups?: boolean
   /** The version of the client. Version 1 checks events strictly, so it must get no new field, kind or word. */
   version: 1 | 2
 }

@@ -5,7 +5,6 @@
 import { defined } from '@holdfast/primitives'
 import type { HeldLock } from '../../holder/lock.ts'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
-import { isBackupInUse } from '../../master/backups.ts'
 import type { MasterCopy } from '../../master/resource.ts'
 import { flag, has } from '../../model/flags.ts'
 import { nameOf } from '../../model/resource-key.ts'
@@ -54,14 +53,12 @@ function orphansOf(
   return Map.groupBy(saved, ({ session }) => session)
 }
 
-/** Leaves out backups, and locks that live on in another one. Both locks of a pair would conflict when they come back. */
-function withCopies({ holders, masters, view }: Tables, all: readonly HeldLock[]): Locks {
+/** Leaves out adopted orphans, which would conflict with their adopters when they come back. */
+function withCopies({ masters, view }: Tables, all: readonly HeldLock[]): Locks {
   const locks = new Map<HeldLock, MasterCopy>()
   for (const held of [...all].sort((a, b) => a.key.length - b.key.length)) {
     const copy = masters.copies.get(view.self, held.number)
-    if (copy === undefined || has(held.traits, flag.backup)) continue
-    const isAdopted = holders.registry.adoptedEarly.has(held) || masters.adoptions.isAdopted(copy)
-    if (!isAdopted && !isBackupInUse(copy)) locks.set(held, copy)
+    if (copy !== undefined && !masters.adoptions.isAdopted(copy)) locks.set(held, copy)
   }
   return locks
 }

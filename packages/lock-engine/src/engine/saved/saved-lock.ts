@@ -1,4 +1,5 @@
 /** Locks as plain values, which a node writes to its disk for its next start. */
+import type { WriterName } from '../../protocol/transfer.ts'
 import {
   type Check,
   hasShape,
@@ -39,7 +40,7 @@ export interface SavedLock extends Pick<Request, Place | Traits> {
   readonly orphan?: boolean
 }
 
-/** A request that waited. It keeps the place in the queue for the request that its program makes again. */
+/** A request that waited, in format 1. */
 export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerms> {
   /** Rises along the queue of one resource. */
   readonly order: number
@@ -47,12 +48,19 @@ export interface SavedRequest extends Pick<Request, Place | Traits | WaitingTerm
 
 /** The locks of one session. */
 export interface SavedSession {
-  /** Lets another session continue this one. Absent: the session has ended, and its locks are orphans. */
+  /** In format 1: the session was open. Absent: the session has ended, and its locks are orphans. */
   readonly ticket?: string
   /** Parents come before their children. */
   readonly locks: readonly SavedLock[]
   readonly waiting?: readonly SavedRequest[]
   readonly spaces?: readonly SavedSpace[]
+}
+
+/** The value block of a resource. It stays valid when the clients reclaim all these writers. */
+export interface SavedValue {
+  readonly resource: ResourceName
+  readonly value: ValueBlock
+  readonly writers: readonly WriterName[]
 }
 
 /** The same lock, after its resource may have had other holders. It gets a new token, and its value is not valid. */

@@ -1,28 +1,20 @@
 /** Value blocks over the restart of a node that is alone. To the next start they look like the handover of an old master. */
 import { type Check, hasShape, isListOf } from '@holdfast/primitives'
 import { isOrphan } from '../../master/survival.ts'
-import type { ResourceName } from '../../model/calls.ts'
-import type { ValueBlock } from '../../model/events.ts'
 import { internalSession } from '../../model/lock-id.ts'
 import { canWriteValue } from '../../model/lock-mode.ts'
 import { keyOfPath, nameOf } from '../../model/resource-key.ts'
 import { invalidated } from '../../model/value-block.ts'
-import { isWriterName, type WriterName } from '../../protocol/transfer.ts'
+import { isWriterName } from '../../protocol/transfer.ts'
 import type { Tables } from '../tables.ts'
 import {
   isSavedName,
   isSavedValueBlock,
+  type SavedValue,
   savedBytesMax,
   savedFieldBytes,
   savedLocksMax,
 } from './saved-lock.ts'
-
-/** The value block of a resource. It stays valid when the clients reclaim all these writers. */
-export interface SavedValue {
-  readonly resource: ResourceName
-  readonly value: ValueBlock
-  readonly writers: readonly WriterName[]
-}
 
 /** Checks a saved value that comes from a disk. */
 export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(

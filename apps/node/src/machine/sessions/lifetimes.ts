@@ -1,0 +1,200 @@
+/**
+ * Promises and ends sessions. Each pong promises a program that its locks stay for a stated time. So when the node ends a
+ * session, the locks stay until the program has confirmed the end, or the last promise has expired. A program that has not
+ * heard of the end stops trusting its locks before that, on any clock.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import { earliestOf } from '@holdfast/primitives'
+import type { SessionNumber } from '../inputs.ts'
+import { shortenForDrift } from './client-clocks.ts'
+import type { CloseReason, SessionDeskContext } from './desk-context.ts'
+import { Endings } from './endings.ts'
+import { Promises } from './promises.ts'
+import type { RouteCalls } from './route-calls.ts'
+import type { Sessions } from './sessions.ts'
+
+export class Lifetimes {
+  readonly #context: SessionDeskContext
+  readonly #sessions: Sessions
+  readonly #mayPromise: RouteCalls['mayPromise']
+  readonly #onReplaced: (session: SessionNumber) => void
+  readonly #promises = new Promises()
+  readonly #endings = new Endings()
+
+  constructor(
+    context: SessionDeskContext,
+    sessions: Sessions,
+    desk: Pick<RouteCalls, 'mayPromise'> & { onReplaced(session: SessionNumber): void },
+  ) {
+    this.#context = context
+    this.#sessions = sessions
+    this.#mayPromise = desk.mayPromise
+    this.#onReplaced = desk.onReplaced
+  }
+
+  /** How many sessions have ended while their programs may still trust their locks. */
+  get endingCount(): number {
+    return this.#endings.size
+  }
+
+  /** The ended sessions whose programs trust no lock any more. */
+  takeDue(now: Instant): readonly SessionNumber[] {
+    this.#endings.pass(now)
+    return this.#endings.takeDue()
+  }
+
+  deadline(): Instant | undefined {
+    return earliestOf(
+      this.#sessions.deadline(),
+      this.#promises.deadline(),
+      this.#endings.deadline(),
+    )
+  }
+
+  /** A program that is gone must not keep a lock that it gets after its last promise. */
+  onGrant(session: SessionNumber, now: Instant): void {
+    if (this.#promises.isOver(session) && this.#isSilent(session, now))
+      this.#endIfHolding(session, now)
+  }
+
+  /** Promises the session as much as the node can. Returns the length. */
+  promise(session: SessionNumber, now: Instant): Millis {
+    const { limits, routes, authorityMs, promiseTo } = this.#context
+    const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
+    if (route !== undefined && (open === undefined || !this.#mayPromise(route, now))) return 0
+    const mayActMs = route === undefined ? authorityMs(now) : promiseTo(route.id, now)
+    const trustedMs = Math.min(
+      mayActMs,
+      open?.outliveMs || Number.POSITIVE_INFINITY,
+      limits.sessionLeaseMs,
+    )
+    if (open !== undefined && trustedMs > 0) this.#promises.make(session, now + trustedMs)
+    return trustedMs
+  }
+
+  forClients(length: Millis): Millis {
+    return shortenForDrift(length, this.#context.rho())
+  }
+
+  #onGivenUp(session: SessionNumber): void {
+    const route = this.#context.routes.table.get(session)
+    if (route?.phase !== 'serving') return
+    route.isGivenUp = true
+    this.#context.onGivenUp(route.id)
+  }
+
+  /** The program has sent `close`, perhaps after the end of its session. */
+  close(session: SessionNumber, now: Instant): void {
+    this.#onGivenUp(session)
+    if (!this.#sessions.end(session)) {
+      this.#endings.confirm(session)
+      return
+    }
+    this.#context.outbox.tell(session, { kind: 'closed', reason: 'asked' })
+    this.#freeAt(session, now, false)
+  }
+
+  /**
+   * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
+   * Or the program may live on and move the session. Then the locks stay for as long as it may trust
+   * them.
+   */
+  gone(session: SessionNumber, now: Instant): void {
+    const open = this.#sessions.get(session)
+    // The client may trust an unfinished route, and may not know that its connection has ended.
+    const isMoving = (this.#context.routes.table.get(session)?.phase ?? 'serving') !== 'serving'
+    const outlives = open === undefined || open.outliveMs > 0 || isMoving
+    if (!outlives) this.#onGivenUp(session)
+    const until = outlives ? this.#promises.until(session) : now
+    if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
+    this.#endings.gone(session)
+  }
+
+  /** A higher route of the session has been confirmed. The engine forgets its locks, and frees none before the roll call. */
+  replace(session: SessionNumber): void {
+    if (this.#sessions.end(session))
+      this.#context.outbox.tell(session, { kind: 'closed', reason: 'continued' })
+    this.#promises.forget(session)
+    this.#endings.forget(session)
+    this.#onReplaced(session)
+  }
+
+  /** Ends a session for good. No other node takes it afterwards. */
+  revoke(session: SessionNumber, detail: string, now: Instant): void {
+    const { routes } = this.#context
+    const id = routes.table.get(session)?.id
+    if (id !== undefined && routes.banOf(id) === undefined) routes.ban(id, detail)
+    if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)
+  }
+
+  closeAll(reason: CloseReason, now: Instant): void {
+    for (const session of this.#sessions.numbers()) this.endByNode(session, reason, now)
+  }
+
+  /**
+   * Ends the sessions of a node that is alone. The next start keeps the `saved` ones for `forMs`. The node waits only
+   * for the promises to other holders, so that it stops soon.
+   */
+  closeAlone(saved: readonly SessionNumber[], forMs: Millis, now: Instant): void {
+    const { engine, outbox } = this.#context
+    const end = (session: SessionNumber, until: Instant, more = {}): void => {
+      if (!this.#sessions.end(session)) return
+      outbox.tell(session, { kind: 'closed', reason: 'node-stopped', ...more })
+      this.#freeAt(session, until, true)
+    }
+    const kept = { keptMs: this.forClients(forMs) }
+    for (const one of saved) end(one, this.#promises.until(one) ?? now, kept)
+    this.#endings.shorten(saved, forMs) // The next start covers only `forMs` of each last promise.
+    for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
+    this.closeAll('node-stopped', now)
+  }
+
+  expire(now: Instant): void {
+    this.#endings.pass(now)
+    for (const session of this.#promises.pass(now)) this.#endIfHolding(session, now)
+    for (const session of this.#sessions.expired(now)) {
+      this.endByNode(session, 'session-expired', now)
+    }
+  }
+
+  /** Ends a session with locks whose last promise has expired. Its program does not trust them any more. */
+  #endIfHolding(session: SessionNumber, now: Instant): void {
+    const { engine, routes } = this.#context
+    const isMoving = (routes.table.get(session)?.phase ?? 'serving') !== 'serving'
+    if (!(isMoving || engine.holds(session)) || !this.#sessions.has(session)) return
+    this.endByNode(session, 'session-expired', now)
+  }
+
+  /** True after a quarter of the lease without a call. A living client pings more often. */
+  #isSilent(session: SessionNumber, now: Instant): boolean {
+    return (
+      now - (this.#sessions.get(session)?.heardAt ?? now) > this.#context.limits.sessionLeaseMs / 4
+    )
+  }
+
+  endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
+    // The client of a route goes on elsewhere, so the end of this connection will not be that of its program.
+    const outlives =
+      (this.#sessions.get(session)?.outliveMs ?? 0) > 0 ||
+      this.#context.routes.table.get(session) !== undefined
+    const words = detail === undefined ? {} : { detail }
+    // The locks of a route are lost only if no other route has taken them by the time that they are freed.
+    const route = this.#context.routes.table.get(session)
+    if (route === undefined) this.countLost(session, reason)
+    else route.endedFor = reason
+    this.#sessions.end(session)
+    this.#context.outbox.tell(session, { kind: 'closed', reason, ...words })
+    this.#freeAt(session, this.#promises.until(session) ?? now, outlives)
+  }
+
+  countLost(session: SessionNumber, why: CloseReason | undefined): void {
+    const { held: count } = this.#context.engine.countsOf(session)
+    if (why !== undefined && count > 0)
+      this.#context.outbox.observe({ kind: 'locks-lost', why, count })
+  }
+
+  #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
+    this.#promises.forget(session)
+    this.#endings.add(session, at, outlives)
+  }
+}

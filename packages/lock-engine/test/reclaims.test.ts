@@ -1,0 +1,126 @@
+/** A session goes on at another node. The swarm plays the races; these tests show each rule alone. */
+import { expect, test } from 'vitest'
+import { entryOf, replace, replay, routed } from './harness/routes.ts'
+import { bytesOf, outcomes, textOf, World } from './harness/world.ts'
+
+/** Node 3 masters the name `a`. The program's first route is at node 1. */
+function start() {
+  const steps: string[] = []
+  const world = new World({ nodes: 4, onRoute: ({ step }) => steps.push(step) })
+  world.hold(world.session(3), 'a', 'NL')
+  return { world, steps, first: routed(world, 1) }
+}
+
+function rival(world: World, terms = {}) {
+  const lock = world.request(world.session(4), 'a', 'EX', terms)
+  world.settle()
+  return lock
+}
+
+test('the sweep of the old route spares a lock that was reclaimed, and frees the others', () => {
+  const { world, steps, first } = start()
+  const [kept] = [world.hold(first, 'a', 'EX'), world.hold(first, 'b', 'EX')]
+  const [onA, onB] = [rival(world), world.request(world.session(4), 'b', 'EX')]
+  replace(world, first)
+  const [lock] = replay(world, routed(world, 2, 2), [entryOf(kept)])
+  world.settle()
+  expect([steps, outcomes(onB)]).toEqual([['forgotten', 'reclaimed'], []])
+  world.close(first)
+  world.settle()
+  expect([outcomes(onA), outcomes(onB)]).toEqual([[], ['granted EX']])
+  world.unlock(lock)
+  world.settle()
+  expect(outcomes(onA)).toEqual(['granted EX'])
+})
+
+test.each([
+  ['the node of the route', [1]],
+  ['that node and the master', [1, 3]],
+])('a lock, its token and its value survive %s', (_, dead) => {
+  const { world, steps, first } = start()
+  const held = world.hold(first, 'a', 'EX', { useValue: true })
+  const value = { bytes: bytesOf('kept'), sequence: 1, valid: true }
+  world.convert(held, 'PW', { useValue: true, value: value.bytes })
+  world.settle()
+  for (const node of dead) world.halt(node, { mute: true })
+  const view = world.propose()
+  world.installAll(view)
+  const next = routed(world, 2, 2)
+  next.calls = 2
+  const [lock] = replay(world, next, [entryOf(held, { mode: 'PW', call: 2, value })])
+  world.settle()
+  world.activateAll(view)
+  const waiter = rival(world, { useValue: true })
+  expect([steps, outcomes(waiter)]).toEqual([['reclaimed'], []])
+  expect(world.ask(next).find(({ granted }) => granted === 'PW')?.token).toBe(
+    held.completions[0]?.token,
+  )
+  world.unlock(lock)
+  world.settle()
+  const { value: read, token = 0n } = waiter.completions[0]
+  expect([textOf(read?.bytes), read?.valid]).toEqual(['kept', true])
+  expect(token).toBeGreaterThan(held.completions[0].token)
+})
+
+test('a request keeps its place over the death of its node', () => {
+  const { world, first } = start()
+  const holder = rival(world)
+  world.request(first, 'a', 'EX')
+  world.settle()
+  const later = rival(world)
+  world.halt(1, { mute: true })
+  const view = world.propose()
+  world.installAll(view)
+  world.unlock(holder)
+  const next = routed(world, 2, 2)
+  replay(world, next, [], () => void world.request(next, 'a', 'EX'))
+  world.settle()
+  world.activateAll(view)
+  world.settle()
+  expect([outcomes(next.locks.get(1)), outcomes(later)]).toEqual([['granted EX'], []])
+})
+
+test('a conversion whose answer was lost is answered again, and its notice comes behind that', () => {
+  const { world, first } = start()
+  const held = world.hold(first, 'a', 'NL', { notify: true })
+  world.convert(held, 'EX')
+  world.settle()
+  rival(world)
+  replace(world, first)
+  const next = routed(world, 2, 2)
+  next.calls = 1
+  replay(world, next, [entryOf(held, { notify: true })], ([lock]) => void world.convert(lock, 'EX'))
+  world.settle()
+  expect(next.events).toMatchObject([
+    { outcome: 'granted', token: held.completions[1].token },
+    { kind: 'blocking', mode: 'EX' },
+  ])
+})
+
+test.each([
+  ['a lock that it never had', { lock: 7 }],
+  ['a stronger mode', { mode: 'EX' }],
+  ['another name', { resource: { space: 'test', name: 'b' } }],
+])('a client that claims %s takes nothing', (_, lie) => {
+  const { world, steps, first } = start()
+  const held = world.hold(first, 'a', 'NL')
+  replace(world, first)
+  replay(world, routed(world, 2, 2), [entryOf(held, { mode: 'PR', ...lie })])
+  world.settle()
+  expect([steps, outcomes(rival(world))]).toEqual([['forgotten', 'failed'], ['granted EX']])
+})
+
+test('a client of version 1 hears that its session cannot be continued', () => {
+  const session = new World().session(1)
+  session.process.engine.handle(
+    {
+      kind: 'call',
+      session: session.number,
+      call: { kind: 'continue', call: 1, session: 'n1/1', ticket: 'any' },
+    },
+    0,
+  )
+  expect(session.process.engine.drain()).toMatchObject([
+    { event: { kind: 'continued', isKnown: false } },
+  ])
+})

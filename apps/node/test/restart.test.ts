@@ -274,5 +274,7 @@ if (isSweep)
     await node.start()
     const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
     await expect.poll(restored).toMatchObject({ programs: 2 })
-    expect(await listed(holder)).toHaveLength(6_200 + 6_201)
+    // The answer comes when both programs are back.
+    await late.lockspace('more').request('last', () => undefined)
+    expect((await listed(holder)).length).toBe(6_200 + 6_201)
   })

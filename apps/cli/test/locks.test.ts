@@ -130,7 +130,10 @@ test('locks tells programs, page by page', async () => {
 const wrongCalls: readonly (readonly [readonly string[], string])[] = [
   [['--node', 'n9'], '--node n9: no node is called n9; there are n1, n2'],
   [['--session', 'n9/1'], '--session n9/1: no node is called n9; there are n1, n2'],
-  [['--session', 'n1'], 'n1 is no session: write it as the table shows it, such as 3f9a61c2 or n1/3'],
+  [
+    ['--session', 'n1'],
+    'n1 is no session: write it as the table shows it, such as 3f9a61c2 or n1/3',
+  ],
   [['--session', 'n1/1', '--lock', 'x'], '--lock x must be a whole number'],
   [['--lock', '2'], '--lock 2 needs the session that gave it this number: add --session'],
   [['--space', ''], '--space "" is no name: a name has 1 to 255 bytes, this one 0'],

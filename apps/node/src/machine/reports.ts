@@ -77,7 +77,11 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
   const timing = view && nameTiming(view.timing)
   return {
     node: self,
-    ...defined<Pick<NodeStatus, 'release' | 'timing' | 'leader'>>({ release, timing, leader: status.leader }),
+    ...defined<Pick<NodeStatus, 'release' | 'timing' | 'leader'>>({
+      release,
+      timing,
+      leader: status.leader,
+    }),
     state,
     epoch: view?.epoch ?? 0,
     // A witness takes nothing over, and only knows what the leader has announced.

@@ -3,7 +3,7 @@ import type { LockReport, ResourceName } from '@holdfast/client'
 import { visible } from '@holdfast/session'
 import type { Arrow, Box, Chain } from '../model/answers.ts'
 import { type Step, WaitGraph } from '../waits/circles.ts'
-import { keyOf, sessionOf, type Wait } from '../waits/waits.ts'
+import { keyOf, nameOfSession, sessionOf, type Wait } from '../waits/waits.ts'
 import { linkOf, shortProgramOf } from './rows.ts'
 import type { Look } from './use.ts'
 
@@ -90,7 +90,8 @@ class Drawing {
   #addProgram(lock: LockReport): string {
     const id = sessionOf(lock)
     const { host, pid } = lock.program ?? {}
-    const detail = [id, pid && `pid ${pid}`, host && visible(host)].filter(Boolean).join(' · ')
+    const facts = [nameOfSession(lock), pid && `pid ${pid}`, host && visible(host)]
+    const detail = facts.filter(Boolean).join(' · ')
     this.#boxes.set(id, { id, title: shortProgramOf(lock), detail })
     return id
   }

@@ -113,5 +113,5 @@ test('as on Windows, without user numbers, a command talks to a node', async () 
   const flags = [`--import=data:text/javascript,${encodeURIComponent(windows)}`]
   expect(
     await holdfast(['sessions'], { HOLDFAST_ADDRESS: node.address, TEMP: tmpdir() }, flags),
-  ).toContain('n1/')
+  ).toMatch(/^\w{8} +n1 +\(this command\)/m)
 })

@@ -1,6 +1,6 @@
 /** What this package keeps for programs that were written against an earlier release. */
 
-import type { AdmissionLimits } from '@holdfast/transport/sockets'
+import type { AdmissionLimits } from '@holdfast/transport/socket-options'
 
 /**
  * The default limits of an earlier release.

@@ -10,7 +10,7 @@ export {
   type RenewableTransport,
   type TlsSettings,
   type Tokens,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/socket-options'
 export { ADMISSION_LIMITS } from './deprecated.ts'
 export {
   loopbackMarkAgeMs,
@@ -23,6 +23,5 @@ export {
 } from './loopback-token.ts'
 export {
   type WebSocketTransportOptions,
-  webSocketProtocol,
   webSocketTransport,
 } from './ws-transport.ts'

@@ -1,23 +1,9 @@
-import {
-  type RenewableTransport,
-  type SocketProtocol,
-  type SocketTransportOptions,
-  socketTransport,
-} from '@holdfast/transport/sockets'
-import { dialWebSocket } from './ws-dialer.ts'
-import { serveWebSockets } from './ws-listener.ts'
+import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
+import { socketTransport } from '@holdfast/transport/sockets'
+import { webSocketProtocol } from './ws-protocol.ts'
 
 /** Who this process is, and whom it lets in. */
 export interface WebSocketTransportOptions extends Omit<SocketTransportOptions, 'socketPath'> {}
-
-/** WebSockets, for a `socketTransport` that has further protocols on its port. */
-export const webSocketProtocol: SocketProtocol = {
-  schemes: { readable: 'ws', encrypted: 'wss' },
-  forms: 'ws://host:port or wss://host:port/path',
-  isAddress: ({ hash, username }) => hash === '' && username === '',
-  dial: dialWebSocket,
-  serve: serveWebSockets,
-}
 
 /**
  * A transport over WebSockets. Peers and clients use one port, and the subprotocol and the token tell them

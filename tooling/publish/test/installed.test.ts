@@ -35,7 +35,9 @@ test.each([
 })
 
 test('npx finds the command', async () => {
-  expect(await consumer.run('npx', ['@holdfast/cli', '--version'])).toMatch(/^\d+\.\d+\.\d+\n$/)
+  expect(await consumer.run('npx', ['--loglevel=error', '@holdfast/cli', '--version'])).toMatch(
+    /^\d+\.\d+\.\d+\n$/,
+  )
 })
 
 test.each([

@@ -8,7 +8,7 @@ import {
   reachableHost,
 } from '@holdfast/store/register'
 import type { Channel, PeerIdentity } from '@holdfast/transport'
-import { isLoopback, type RenewableTransport } from '@holdfast/transport/sockets'
+import { isLoopback, type RenewableTransport } from '@holdfast/transport/socket-options'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import { bothProtocols, type StartOptions, transportOptions } from './way-in.ts'

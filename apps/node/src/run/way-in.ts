@@ -4,10 +4,11 @@ import { type PeerIdentity, type Transport, TransportError } from '@holdfast/tra
 import {
   type RenewableTransport,
   type SocketTransportOptions,
-  socketTransport,
-} from '@holdfast/transport/sockets'
+} from '@holdfast/transport/socket-options'
+import { socketTransport } from '@holdfast/transport/sockets'
 import { tcpProtocol } from '@holdfast/transport-tcp'
-import { loopbackPort, publishLoopbackToken, webSocketProtocol } from '@holdfast/transport-ws'
+import { loopbackPort, publishLoopbackToken } from '@holdfast/transport-ws'
+import { webSocketProtocol } from '@holdfast/transport-ws/protocol'
 import { randomToken } from '../host/client-token.ts'
 import type { Tally } from '../http/tally.ts'
 import { messageOf, NodeError } from '../options/errors.ts'

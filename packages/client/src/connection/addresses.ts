@@ -46,7 +46,7 @@ export function isAddress(address: string): boolean {
 }
 
 /** True for an address on this machine. */
-export function isHere(address: string | URL): boolean {
-  const { protocol, hostname } = new URL(address)
+export function isHere(address: string | { readonly href: string }): boolean {
+  const { protocol, hostname } = new URL(typeof address === 'string' ? address : address.href)
   return protocol === 'unix:' || isLoopback(hostname)
 }

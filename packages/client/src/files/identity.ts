@@ -12,8 +12,12 @@ export interface FileWithStatus {
  * The name leaves the device out, because each machine gives a shared file system its own number. So use one lockspace for
  * each file system. Otherwise two files with the same number share their locks.
  */
-export async function fileIdentity(file: string | URL | FileWithStatus): Promise<string> {
+export async function fileIdentity(
+  file: string | { readonly href: string } | FileWithStatus,
+): Promise<string> {
   const isOpen = typeof file === 'object' && file !== null && 'stat' in file
-  const { ino } = await (isOpen ? file.stat({ bigint: true }) : stat(file, { bigint: true }))
+  const { ino } = await (isOpen
+    ? file.stat({ bigint: true })
+    : stat(file as string | URL, { bigint: true }))
   return `inode-${ino}`
 }

@@ -10,10 +10,16 @@ export type { Admitted, Door, Verdict } from './door.ts'
 export { failureOfConnection, failureOfStatus, SHOWN_MAX } from './failure.ts'
 export { lookupInTurn } from './lookup-in-turn.ts'
 export { isLoopback } from './loopback.ts'
-export type { Refusal, SocketTransportOptions, TlsSettings, Tokens } from './options.ts'
+export type {
+  Refusal,
+  RenewableTransport,
+  SocketTransportOptions,
+  TlsSettings,
+  Tokens,
+} from './options.ts'
 export { roleOf, SUBPROTOCOLS } from './options.ts'
 export { type Answer, answerChallenge, SCHEME } from './proof.ts'
 export type { Dial, Side, SocketProtocol } from './protocol.ts'
 export { socketPathOf } from './socket-path.ts'
-export { type RenewableTransport, socketTransport } from './socket-transport.ts'
+export { socketTransport } from './socket-transport.ts'
 export { dialerTls } from './tls.ts'

@@ -1,5 +1,5 @@
 import { invariant } from '@holdfast/primitives'
-import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
+import type { PeerIdentity, PeerRole, Transport, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
 
 /** The secrets that let a process open a channel: one for peers, another one for clients. */
@@ -98,4 +98,13 @@ export function checkTokens(tokens: Tokens): void {
     !ofPeers.some((token) => ofClients.includes(token)),
     'the token of clients differs from the token of peers, or a client could speak as a peer',
   )
+}
+
+/** A transport whose certificates can be replaced while it runs. */
+export interface RenewableTransport extends Transport {
+  /**
+   * Uses these certificates for new connections. Open ones stay. Throws, and changes nothing, when the key does not
+   * fit, or when other parts are given than at the start.
+   */
+  renewTls(tls: TlsSettings): void
 }

@@ -3,23 +3,15 @@ import { createSecureContext } from 'node:tls'
 import { createOpening, type Opening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'
 import { transportLimits } from '../limits.ts'
-import type { Channel, DialTarget, PeerIdentity, Transport, TransportLimits } from '../transport.ts'
+import type { Channel, DialTarget, PeerIdentity, TransportLimits } from '../transport.ts'
 import { Listener } from './listener.ts'
 import { isLoopback } from './loopback.ts'
+import type { RenewableTransport } from './options.ts'
 import { checkTokens, type SocketTransportOptions, type TlsSettings } from './options.ts'
 import { pemOf } from './pem.ts'
 import type { Side, SocketProtocol } from './protocol.ts'
 
 type Protocols = readonly [SocketProtocol, ...SocketProtocol[]]
-
-/** A transport whose certificates can be replaced while it runs. */
-export interface RenewableTransport extends Transport {
-  /**
-   * Uses these certificates for new connections. Open ones stay. Throws, and changes nothing, when the key does not
-   * fit, or when other parts are given than at the start.
-   */
-  renewTls(tls: TlsSettings): void
-}
 
 /**
  * A transport that dials and serves each of these protocols. Peers and clients use one port, and the token proves the

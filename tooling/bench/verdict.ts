@@ -1,4 +1,5 @@
 import { type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
+import { busyShare } from './measure/system.ts'
 
 /** A row of the table with its result, for programs too. */
 export interface Verdict {
@@ -10,11 +11,13 @@ export interface Verdict {
   /** `undefined`: the row has no target, or was not measured. */
   readonly reached?: boolean
   readonly detail: string
+  /** The share of the processors that other work used just before the row. */
+  readonly busy: number
 }
 
 export async function measureRow(row: Row, options: MeasureOptions): Promise<Verdict> {
   const { name, what, against } = row
-  const told = { name, what, against, target: targetOf(row) }
+  const told = { name, what, against, target: targetOf(row), busy: await busyShare() }
   try {
     const { ratio, detail } = await row.measure(options)
     const reached = ratio >= (row.atLeast ?? 0) && ratio <= (row.atMost ?? Number.POSITIVE_INFINITY)
@@ -36,7 +39,11 @@ function targetOf({ atLeast, atMost }: Row): string {
 /** Two lines for people. */
 export function lineOf(verdict: Verdict): string {
   const { name, what, against, detail } = verdict
-  return `${markOf(verdict)} ${name}: ${what}\n    ${summaryOf(verdict)}against ${against} (${detail})\n`
+  return `${markOf(verdict)} ${name}: ${what}\n    ${summaryOf(verdict)}against ${against} (${detail}); ${busyOf(verdict)} busy\n`
+}
+
+function busyOf({ busy }: Verdict): string {
+  return `${Math.round(100 * busy)} %`
 }
 
 function summaryOf({ ratio, target }: Verdict): string {
@@ -48,10 +55,10 @@ export function verdictMarkdown(verdicts: readonly Verdict[]): string {
   const lines = verdicts.map((verdict) => {
     const ratio = verdict.ratio?.toFixed(2) ?? ''
     const { what, against, target, detail } = verdict
-    return `| ${[what, against, target, ratio, markOf(verdict), detail].join(' | ')} |\n`
+    return `| ${[what, against, target, ratio, markOf(verdict), detail, busyOf(verdict)].join(' | ')} |\n`
   })
-  const head = '| what | against | must reach | times | | Holdfast, the other |\n'
-  return `${head}| --- | --- | --- | ---: | --- | --- |\n${lines.join('')}`
+  const head = '| what | against | must reach | times | | Holdfast, the other | busy |\n'
+  return `${head}| --- | --- | --- | ---: | --- | --- | ---: |\n${lines.join('')}`
 }
 
 function markOf({ reached, ratio }: Verdict): string {

@@ -15,7 +15,13 @@ export interface MeasureOptions {
   readonly forMs: number
   /** How many locks a row holds when their number matters: a million, or fewer in a quick run. */
   readonly many: number
+  /** What the rows of a cluster use. */
+  readonly transport: TransportName
+  /** Multiplies the size of those rows: their locks, clients or calls in flight. */
+  readonly scale: number
 }
+
+export type TransportName = 'tcp' | 'unix' | 'ws'
 
 export interface Finding {
   /** Holdfast's figure as a multiple of the other one: the median over the rounds. */

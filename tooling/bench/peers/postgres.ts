@@ -5,7 +5,7 @@ import { asUser, findProgram, type Server, startServer } from './server.ts'
 
 const USER = 'postgres'
 
-export function startPostgres(): Promise<Server> {
+export function startPostgres(connectionsMax = 200): Promise<Server> {
   const program = findProgram('postgres', '/usr/lib/postgresql/*/bin/postgres')
   const initdb = findProgram('initdb', join(dirname(program), 'initdb'))
   // PostgreSQL refuses to run as root.
@@ -20,7 +20,7 @@ export function startPostgres(): Promise<Server> {
     },
     args: (port, folder) => [
       ...['-D', join(folder, 'data'), '-p', String(port), '-k', folder],
-      ...['-c', 'listen_addresses=127.0.0.1', '-c', 'max_connections=200'],
+      ...['-c', 'listen_addresses=127.0.0.1', '-c', `max_connections=${connectionsMax}`],
     ],
   })
 }

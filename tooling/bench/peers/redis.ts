@@ -16,8 +16,21 @@ export function startRedis(): Promise<Server> {
 }
 
 /** 20 bytes, as in the documentation of Redis. */
-export function redisToken(number: number): string {
+function redisToken(number: number): string {
   return `token-${String(number).padStart(14, '0')}`
+}
+
+const KEYS_AT_ONCE = 10_000
+
+/** Sets keys that do the work of locks: each has a token and a time to live. */
+export async function setKeys(client: Redis, many: number): Promise<void> {
+  for (let set = 0; set < many; set += KEYS_AT_ONCE) {
+    const pipeline = client.pipeline()
+    for (let key = set; key < set + KEYS_AT_ONCE; key += 1) {
+      pipeline.set(`order/${key}`, redisToken(key), 'PX', 600_000, 'NX')
+    }
+    await pipeline.exec()
+  }
 }
 
 export interface RedisLocks extends PeerLocks {

@@ -9,6 +9,7 @@ import { makeFolder, removeFolder } from './folder.ts'
 
 export interface Server extends AsyncDisposable {
   readonly port: number
+  readonly pid: number
 }
 
 export interface PeerLocks extends Disposable {
@@ -59,6 +60,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   await untilListening(port, () => child.exitCode !== null)
   return {
     port,
+    pid: child.pid ?? 0,
     async [Symbol.asyncDispose]() {
       running.delete(kill)
       const gone = new Promise((resolve) => child.once('exit', resolve))

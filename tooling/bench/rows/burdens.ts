@@ -163,6 +163,6 @@ function atOnce<Result>(
   return Promise.all(Array.from({ length: count }, (_, at) => call(`order/${from + at}`)))
 }
 
-async function inTurn(count: number, call: (name: string) => unknown): Promise<void> {
+export async function inTurn(count: number, call: (name: string) => unknown): Promise<void> {
   for (let from = 0; from < count; from += 1_000) await atOnce(1_000, call, from)
 }

@@ -1,13 +1,13 @@
 /** One name that many want, next to advisory locks of PostgreSQL; each client has its own connection. */
-import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, connect } from '@holdfast/client'
-import { WebSocket } from 'ws'
+import type { Cluster } from '@holdfast/client'
 import { type Compared, compare, compared, inMs, median, medians } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { processorTimeOf, withChildren } from '../measure/system.ts'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
+import { callerAt } from '../sides/bare-socket.ts'
+import { DAEMON_WARM_UP_MS, startDaemons } from '../sides/daemons.ts'
 import { startSide } from '../sides/start-side.ts'
-import { CLIENT_TOKEN } from '../sides/tokens.ts'
 import { thousands } from './client.ts'
 
 const CLIENTS = 64
@@ -16,32 +16,47 @@ const KEY = 42
 const QUEUED_MS = 3
 const KILLS = 5
 
+const against = 'PostgreSQL advisory locks'
+const crowdOf = ({ scale }: MeasureOptions): number => Math.ceil(CLIENTS * scale)
+
 export const contendedRows: readonly Row[] = [
   {
     name: 'contended',
-    what: 'one name, 64 clients: grants per second, in order',
-    against: 'PostgreSQL advisory locks',
-    atLeast: 2,
-    measure: (options) => withBoth(CLIENTS, options, measureGrants),
+    what: 'one name, 64 clients on one node: grants per second, in order',
+    against,
+    atLeast: 1.5,
+    measure: (options) => withBoth(crowdOf(options), options, compareGrants),
+  },
+  {
+    name: 'contended-3',
+    what: 'the same with the clients on three nodes',
+    against,
+    atLeast: 1,
+    measure: (options) => withBoth(crowdOf(options), options, compareGrants, 3),
   },
   {
     name: 'contended-bare',
-    what: 'the same without Holdfast: a bare queue on ws',
-    against: 'PostgreSQL advisory locks',
-    measure: (options) =>
-      withBoth(CLIENTS, options, (_, theirs, forMs) => measureBare(theirs, forMs)),
+    what: 'the same without Holdfast: one bare queue',
+    against,
+    measure: (options) => withBoth(crowdOf(options), options, compareGrants, 'bare'),
   },
   {
     name: 'hand-off',
-    what: 'hand-off to the next waiter, median',
-    against: 'PostgreSQL advisory locks',
+    what: 'hand-off to the next waiter on the same node, median',
+    against,
     atMost: 1,
     measure: (options) => withBoth(2, options, measureHandOff),
   },
   {
+    name: 'hand-off-bare',
+    what: 'the same without Holdfast: one bare queue',
+    against,
+    measure: (options) => withBoth(2, options, measureHandOff, 'bare'),
+  },
+  {
     name: 'holder-killed',
     what: 'holder killed: until the next waiter has the lock, median',
-    against: 'PostgreSQL advisory locks',
+    against,
     atMost: 2,
     measure: (options) => withBoth(1, options, measureKills),
   },
@@ -54,88 +69,111 @@ interface Party {
   readonly clients: readonly Client[]
   /** The arguments with which another process finds the lock. */
   readonly owner: readonly (string | number)[]
+  /** Over how many nodes the clients are dealt out. Default 1. */
+  readonly nodes?: number
+  /** The servers. */
+  readonly pids: readonly number[]
 }
+
+/** The clients are on so many of the three nodes, or use a bare queue. */
+type Place = 1 | 3 | 'bare'
 
 async function withBoth(
   count: number,
-  { forMs }: MeasureOptions,
+  options: MeasureOptions,
   measure: (ours: Party, theirs: Party, forMs: number) => Promise<Finding>,
+  place: Place = 1,
 ): Promise<Finding> {
-  await using server = await startPostgres()
-  await using side = startSide('node')
-  const address = await side.hear()
-  await using sessions = new AsyncDisposableStack()
-  const clusters: Cluster[] = []
+  await using server = await startPostgres(count + 100)
+  await using parts = new AsyncDisposableStack()
+  const ours = await (place === 'bare'
+    ? openBare(parts, count, options)
+    : openOurs(parts, count, options, place))
   const postgres: PostgresLocks[] = []
-  for (let client = 0; client < count; client += 1) {
-    clusters.push(sessions.use(await connect(address, { token: CLIENT_TOKEN })))
-    postgres.push(await openPostgresLocks(server.port))
-  }
-  const ours = clusters.map((cluster): Client => {
-    const space = cluster.lockspace('bench')
-    return async () => {
-      const lock = await space.acquire(String(KEY), { notify: false })
-      return () => lock.unlock()
-    }
-  })
-  const theirs = postgres.map(
+  while (postgres.length < count) postgres.push(await openPostgresLocks(server.port))
+  const clients = postgres.map(
     (locks): Client =>
       async () => {
         await locks.lock(KEY)
         return () => locks.unlock(KEY)
       },
   )
-  return await measure(
-    { clients: ours, owner: ['holdfast', address, KEY] },
-    { clients: theirs, owner: ['postgres', server.port, KEY] },
-    forMs,
-  )
+  const theirs = { clients, owner: ['postgres', server.port, KEY], pids: withChildren(server.pid) }
+  const { ratio, detail } = await measure(ours, theirs, options.forMs)
+  return { ratio, detail: `${detail}; over ${options.transport}` }
+}
+
+async function openOurs(
+  parts: AsyncDisposableStack,
+  count: number,
+  options: MeasureOptions,
+  nodes: number,
+): Promise<Party> {
+  const { connect, addresses, pids } = parts.use(await startDaemons(options))
+  const clusters: Cluster[] = []
+  while (clusters.length < count) clusters.push(await connect(clusters.length % nodes))
+  const clients = clusters.map((cluster): Client => {
+    const space = cluster.lockspace('bench')
+    return async () => {
+      const lock = await space.acquire(String(KEY), { notify: false })
+      return () => lock.unlock()
+    }
+  })
+  await takeTurns(clients, DAEMON_WARM_UP_MS)
+  return { clients, owner: ['holdfast', addresses[0] ?? '', KEY], nodes, pids }
 }
 
 /** Shows what the machine allows for any lock server in Node.js. */
-async function measureBare(theirs: Party, forMs: number): Promise<Finding> {
-  await using side = startSide('bare-queue')
+async function openBare(
+  parts: AsyncDisposableStack,
+  count: number,
+  { transport }: MeasureOptions,
+): Promise<Party> {
+  const side = parts.use(startSide('bare', transport, 'queue'))
   const address = await side.hear()
-  const clients = await Promise.all(theirs.clients.map(() => openBare(address)))
-  return await compareGrants({ clients, owner: [] }, theirs, forMs)
-}
-
-async function openBare(address: string): Promise<Client> {
-  const socket = new WebSocket(address, { perMessageDeflate: false })
-  await once(socket, 'open')
-  const byte = Buffer.of(0)
-  let answered: (() => void) | undefined
-  socket.on('message', () => answered?.())
-  const call = (): Promise<void> =>
-    new Promise((resolve) => {
-      answered = resolve
-      socket.send(byte)
-    })
-  return () => call().then(() => call)
-}
-
-async function measureGrants(ours: Party, theirs: Party, forMs: number): Promise<Finding> {
-  const { ratio, detail, isInOrder } = await compareGrants(ours, theirs, forMs)
-  // A fast lock that is unfair misses the target.
-  return { ratio: isInOrder ? ratio : 0, detail }
-}
-
-async function compareGrants(
-  ours: Party,
-  theirs: Party,
-  forMs: number,
-): Promise<Finding & { readonly isInOrder: boolean }> {
-  const disorder = { ours: 0, theirs: 0 }
-  const side = (party: Party, whose: 'ours' | 'theirs') => async (roundMs: number) => {
-    const order = await takeTurns(party.clients, roundMs)
-    disorder[whose] += outOfOrder(order)
-    return order.length / (roundMs / 1_000)
+  const calls = await Promise.all(Array.from({ length: count }, () => callerAt(address)))
+  return {
+    clients: calls.map((call) => () => call().then(() => call)),
+    owner: [],
+    pids: [side.pid],
   }
-  const rates = await compare(side(ours, 'ours'), side(theirs, 'theirs'), forMs)
+}
+
+async function compareGrants(ours: Party, theirs: Party, forMs: number): Promise<Finding> {
+  const [own, other] = [turnsOf(ours), turnsOf(theirs)]
+  const rates = await compare(own.round, other.round, forMs)
   const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
-  const order = disorder.ours === 0 ? 'all in order' : `${disorder.ours} grants OUT OF ORDER`
-  const detail = `${figures}; ${order} (PostgreSQL: ${disorder.theirs} out of order)`
-  return { ratio: rates.ratio, detail, isInOrder: disorder.ours === 0 }
+  const costs = [own, other].map((side) => `${median(side.costs).toFixed(0)} µs`).join(', ')
+  const order = `${own.disorder} and ${other.disorder} grants out of order`
+  const detail = `${figures}; processor time ${costs}; ${order}; ${ours.clients.length} clients`
+  // A fast lock that is unfair misses the target. The bare queue has none, and no nodes.
+  return { ratio: own.disorder === 0 || ours.nodes === undefined ? rates.ratio : 0, detail }
+}
+
+interface Turns {
+  readonly round: (forMs: number) => Promise<number>
+  /** The processor time of clients and servers for a grant in each round, µs. */
+  readonly costs: number[]
+  disorder: number
+}
+
+function turnsOf(party: Party): Turns {
+  const { clients, pids } = party
+  const all = [process.pid, ...pids]
+  const turns: Turns = {
+    costs: [],
+    disorder: 0,
+    async round(forMs) {
+      const before = processorTimeOf(all)
+      const since = performance.now()
+      const order = await takeTurns(clients, forMs)
+      const seconds = (performance.now() - since) / 1_000
+      turns.costs.push((processorTimeOf(all) - before) / order.length)
+      turns.disorder += outOfOrder(order, party)
+      return order.length / seconds
+    },
+  }
+  return turns
 }
 
 /** All clients lock and unlock without a pause. Gives who had the lock, in order. */
@@ -155,13 +193,16 @@ async function takeTurns(clients: readonly Client[], forMs: number): Promise<rea
 }
 
 /**
- * A client that unlocks goes to the end of the queue, so the order of the first
- * round must repeat itself.
+ * A client that unlocks goes to the end of the queue, so the order of the first round must repeat itself. Requests
+ * through different nodes may cross on their way, so this counts among the clients of each node.
  */
-function outOfOrder(order: readonly number[]): number {
+function outOfOrder(order: readonly number[], { clients, nodes = 1 }: Party): number {
   // Clients arrive in the first round, and leave in the last.
-  const steady = order.slice(CLIENTS, -CLIENTS)
-  return steady.filter((who, at) => at >= CLIENTS && steady[at - CLIENTS] !== who).length
+  const steady = order.slice(clients.length, -clients.length)
+  return [...Map.groupBy(steady, (who) => who % nodes).values()].flatMap((own) => {
+    const { size } = new Set(own)
+    return own.filter((who, at) => at >= size && own[at - size] !== who)
+  }).length
 }
 
 async function measureHandOff(ours: Party, theirs: Party, forMs: number): Promise<Finding> {

@@ -1,6 +1,4 @@
-import { reclaimRows } from './reclaim.ts'
 import type { Row } from '../measure/row.ts'
-
 import { burdenRows } from './burdens.ts'
 import { clientRows } from './client.ts'
 import { coldRows } from './cold.ts'
@@ -8,12 +6,24 @@ import { consoleRows } from './console.ts'
 import { contendedRows } from './contended.ts'
 import { embeddedRows } from './embedded.ts'
 import { fileRows } from './files.ts'
+import { footprintRows } from './footprint.ts'
+import { hopRows } from './hops.ts'
 import { memoryRows } from './memory.ts'
+import { reclaimRows } from './reclaim.ts'
+import { recoveryRows } from './recovery.ts'
 import { remoteRows } from './remote.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
 import { storeRows } from './store.ts'
 import { turnRows } from './turns.ts'
+
+/** The rows of `pnpm bench cluster`. Their nodes are daemons. */
+export const clusterRows: readonly Row[] = [
+  ...hopRows,
+  ...contendedRows,
+  ...footprintRows,
+  ...recoveryRows,
+]
 
 /** What Holdfast must reach, in the order of the table. */
 export const rows: readonly Row[] = [
@@ -21,15 +31,15 @@ export const rows: readonly Row[] = [
   ...clientRows,
   ...rightsRows,
   ...consoleRows,
-  
+
   ...coldRows,
   ...remoteRows,
   ...storeRows,
-  ...contendedRows,
+  ...clusterRows,
   ...memoryRows,
   ...scaleRows,
   ...fileRows,
   ...turnRows,
   ...burdenRows,
-...reclaimRows,
+  ...reclaimRows,
 ]

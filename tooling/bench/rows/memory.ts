@@ -3,10 +3,8 @@
 import { heapBytes } from '../measure/heap-bytes.ts'
 import { LoneNode } from '../measure/lone-node.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { openRedisLocks, redisToken, startRedis } from '../peers/redis.ts'
+import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
 import { startSide } from '../sides/start-side.ts'
-
-const KEYS_AT_ONCE = 10_000
 
 export const memoryRows: readonly Row[] = [
   {
@@ -44,7 +42,6 @@ async function againstKey(
 
 const keysMeasured = new Map<number, number>()
 
-/** A Redis key that does the work of a lock: with a token and a time to live. */
 async function keyBytes(many: number): Promise<number> {
   const known = keysMeasured.get(many)
   if (known !== undefined) return known
@@ -54,13 +51,7 @@ async function keyBytes(many: number): Promise<number> {
   const used = async (): Promise<number> =>
     Number(/used_memory:(\d+)/.exec(await client.info('memory'))?.[1])
   const before = await used()
-  for (let set = 0; set < many; set += KEYS_AT_ONCE) {
-    const pipeline = client.pipeline()
-    for (let key = set; key < set + KEYS_AT_ONCE; key += 1) {
-      pipeline.set(`order/${key}`, redisToken(key), 'PX', 600_000, 'NX')
-    }
-    await pipeline.exec()
-  }
+  await setKeys(client, many)
   const bytes = ((await used()) - before) / many
   keysMeasured.set(many, bytes)
   return bytes

@@ -5,7 +5,8 @@ import type { Stages } from '../measure/profile.ts'
 
 export type SideName =
   | 'echo'
-  | 'bare-queue'
+  | 'bare'
+  | 'bystander'
   | 'member'
   | 'modest'
   | 'node'
@@ -66,7 +67,8 @@ export function startSide(name: SideName, ...args: readonly (string | number)[])
   }
   return {
     pid: child.pid ?? 0,
-    say: (message) => void child.send(message),
+    // `hear` reports a process that has ended.
+    say: (message) => void child.send(message, () => undefined),
     hear,
     cpuMs: async () => Number(await ask('cpu')),
     heapBytes: async () => Number(await ask('heap')),

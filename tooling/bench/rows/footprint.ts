@@ -1,0 +1,108 @@
+/** The memory of daemons as the system counts it, which is what a container must allow. */
+import { spawn } from 'node:child_process'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { memoryOf } from '../measure/system.ts'
+import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
+import { startDaemons } from '../sides/daemons.ts'
+import { holdMany, openSessions } from '../sides/hold-many.ts'
+import { thousands } from './client.ts'
+
+/** How long a node has been idle when it is measured, ms. */
+const IDLE_MS = 12_000
+/** How long the memory may take to go back, ms. */
+const BACK_MS = 40_000
+
+export const footprintRows: readonly Row[] = [
+  {
+    name: 'pss-idle',
+    what: 'an idle node of three, PSS',
+    against: 'an idle Node.js with a ws server',
+    atMost: 1.4,
+    measure: async (options) => (await measured(options)).idle,
+  },
+  {
+    name: 'pss-lock',
+    what: 'bytes per held lock at a million: growth of the PSS of three nodes',
+    against: 'a Redis key, measured alike',
+    atMost: 2,
+    measure: async (options) => (await measured(options)).held,
+  },
+  {
+    name: 'pss-back',
+    what: 'the PSS of the largest node after those locks have gone',
+    against: 'its PSS when idle',
+    atMost: 2,
+    measure: async (options) => (await measured(options)).back,
+  },
+]
+
+type Findings = Readonly<Record<'idle' | 'held' | 'back', Finding>>
+let findings: Promise<Findings> | undefined
+
+/** One run gives all three figures. */
+function measured(options: MeasureOptions): Promise<Findings> {
+  findings ??= measure(options)
+  return findings
+}
+
+async function measure({ transport, many, scale }: MeasureOptions): Promise<Findings> {
+  await using parts = new AsyncDisposableStack()
+  const bare = parts.use(spawn(process.execPath, ['-e', WS_SERVER], { cwd: import.meta.dirname }))
+  const { pids, connect } = parts.use(await startDaemons({ transport }))
+  const count = many * scale
+  let opened = 0
+  const clusters = await openSessions(count, () => {
+    opened += 1
+    return connect(opened % pids.length)
+  })
+  const [key] = await Promise.all([keyBytes(count), delay(IDLE_MS)])
+  const idle = compareIdle(pids, bare.pid ?? 0)
+  const before = pids.map((pid) => memoryOf([pid]))
+  const allBefore = memoryOf(pids)
+  const locks = await holdMany(count, clusters)
+  const bytes = (memoryOf(pids) - allBefore) / count
+  if (!locks.every((lock) => lock.held)) throw new Error('locks were lost')
+  const detail = `${bytes.toFixed(0)} B, ${key.toFixed(0)} B, at ${thousands(count)}`
+  await Promise.all(clusters.map((cluster) => cluster.close()))
+  return { idle, held: { ratio: bytes / key, detail }, back: await untilBack(pids, before) }
+}
+
+const WS_SERVER = `new (require('ws').WebSocketServer)({ host: '127.0.0.1', port: 0 })
+process.stdin.on('end', process.exit).resume()`
+
+/** All Node.js of a machine share the pages of their program. Alone in a container, the PSS of a process is its RSS. */
+function compareIdle(pids: readonly number[], bare: number): Finding {
+  const both = (field: string): readonly [number, number] => [
+    Math.max(...pids.map((pid) => memoryOf([pid], field))),
+    memoryOf([bare], field),
+  ]
+  const [ours, theirs] = both('Pss')
+  const detail = `${inMiB(ours)}, ${inMiB(theirs)}; RSS ${both('Rss').map(inMiB).join(', ')}`
+  return { ratio: ours / theirs, detail }
+}
+
+/** Ends early when the memory is nearly that of an idle node. */
+async function untilBack(pids: readonly number[], idle: readonly number[]): Promise<Finding> {
+  const since = performance.now()
+  for (;;) {
+    await delay(1_000)
+    const now = pids.map((pid) => memoryOf([pid]))
+    const ratio = Math.max(...now.map((bytes, at) => bytes / (idle[at] ?? 0)))
+    const ms = performance.now() - since
+    if (ratio > 1.3 && ms < BACK_MS) continue
+    return { ratio, detail: `${inMiB(Math.max(...now))} after ${(ms / 1_000).toFixed(0)} s` }
+  }
+}
+
+async function keyBytes(count: number): Promise<number> {
+  await using server = await startRedis()
+  using redis = await openRedisLocks(server.port, 1)
+  const before = memoryOf([server.pid])
+  await setKeys(redis.client, count)
+  return (memoryOf([server.pid]) - before) / count
+}
+
+function inMiB(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(0)} MiB`
+}

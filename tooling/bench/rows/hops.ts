@@ -1,0 +1,153 @@
+/** Pairs through a cluster of three daemons, next to Redis. The master decides how many hops a call takes. */
+import type { Lockspace } from '@holdfast/client'
+import { compare, median } from '../measure/compare.ts'
+import { type Pair, runLanes } from '../measure/lanes.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { processorTimeOf } from '../measure/system.ts'
+import { openRedisLocks, startRedis } from '../peers/redis.ts'
+import { callerAt } from '../sides/bare-socket.ts'
+import { DAEMON_WARM_UP_MS, type Daemons, startDaemons } from '../sides/daemons.ts'
+import { startSide } from '../sides/start-side.ts'
+import { thousands, unlocking } from './client.ts'
+
+const MANY = 128
+const PAIRS_TO_MOVE_MAX = 1_000
+
+export const hopRows: readonly Row[] = [
+  {
+    name: 'spread',
+    what: 'names spread over three nodes, 128 in flight, pairs per second',
+    against: 'Redis with pipelining',
+    atLeast: 2,
+    measure: measureSpread,
+  },
+  {
+    name: 'remote-1',
+    what: 'remote master, 1 in flight, pairs per second',
+    against: 'Redis',
+    atLeast: 0.45,
+    // A node of weight 0 masters nothing, so the name never moves there.
+    measure: (options) => measureOne(options, [0, 1, 1]),
+  },
+  {
+    name: 'remote-1-bare',
+    what: 'the same without Holdfast: an echo behind a relay',
+    against: 'Redis',
+    measure: (options) => measureBare(options, true),
+  },
+  {
+    name: 'local-1',
+    what: 'local master, 1 in flight, pairs per second',
+    against: 'Redis',
+    atLeast: 1,
+    measure: (options) => measureOne(options, [1, 1, 1]),
+  },
+  {
+    name: 'local-1-bare',
+    what: 'the same without Holdfast: an echo',
+    against: 'Redis',
+    measure: (options) => measureBare(options, false),
+  },
+  {
+    name: 'moved-1',
+    what: 'the same when the master was remote at first',
+    against: 'Redis',
+    atLeast: 1,
+    measure: measureMoved,
+  },
+]
+
+interface Party {
+  readonly pair: Pair
+  readonly isBare?: true
+  /** The servers. */
+  readonly pids: readonly number[]
+}
+
+/** All three nodes use each name alike, so no master moves, and two pairs of three have a remote one. */
+async function measureSpread(options: MeasureOptions): Promise<Finding> {
+  await using daemons = await startDaemons(options)
+  const pairs = (await Promise.all([0, 1, 2].map((index) => spaceAt(daemons, index)))).map(
+    unlocking,
+  )
+  const turns = Array.from({ length: Math.ceil(MANY * options.scale) }, (_, lane) => lane)
+  const pair: Pair = (lane) => {
+    turns[lane] = ((turns[lane] ?? 0) + 1) % pairs.length
+    return (pairs[turns[lane]] as Pair)(lane)
+  }
+  return await againstRedis({ pair, pids: daemons.pids }, turns.length, options)
+}
+
+async function measureOne(options: MeasureOptions, weights: readonly number[]): Promise<Finding> {
+  await using daemons = await startDaemons({ ...options, weights })
+  const pair = unlocking(await spaceAt(daemons, 0))
+  return await againstRedis({ pair, pids: daemons.pids }, 1, options)
+}
+
+async function measureMoved(options: MeasureOptions): Promise<Finding> {
+  await using daemons = await startDaemons(options)
+  const cluster = await daemons.connect(0)
+  const pair = unlocking(cluster.lockspace('bench'))
+  await unlocking(await spaceAt(daemons, 1))(0)
+  let pairs = 0
+  for (let isHere = false; !isHere; pairs += 1) {
+    if (pairs > PAIRS_TO_MOVE_MAX) throw new Error('the master has not moved')
+    await using _ = await cluster.lockspace('bench').acquire('lane/0')
+    // Without a filter, a node lists the locks that it masters.
+    isHere = (await cluster.locks()).length > 0
+  }
+  const { ratio, detail } = await againstRedis({ pair, pids: daemons.pids }, 1, options)
+  return { ratio, detail: `${detail}; moved after ${pairs} pairs` }
+}
+
+async function measureBare(options: MeasureOptions, hasRelay: boolean): Promise<Finding> {
+  const { transport } = options
+  await using echo = startSide('bare', hasRelay && transport === 'unix' ? 'tcp' : transport, 'echo')
+  await using relay = hasRelay
+    ? startSide('bare', transport, 'relay', await echo.hear())
+    : undefined
+  const call = await callerAt(await (relay ?? echo).hear())
+  const pids = [echo, relay].flatMap((side) => side?.pid ?? [])
+  return await againstRedis({ pair: () => call().then(call), pids, isBare: true }, 1, options)
+}
+
+async function spaceAt(daemons: Daemons, index: number): Promise<Lockspace> {
+  return (await daemons.connect(index)).lockspace('bench')
+}
+
+async function againstRedis(
+  ours: Party,
+  inFlight: number,
+  { forMs, transport }: MeasureOptions,
+): Promise<Finding> {
+  await using server = await startRedis()
+  using redis = await openRedisLocks(server.port, inFlight)
+  const [own, other] = [ours, { pair: redis.pair, pids: [server.pid] }].map((party) =>
+    rateOf(party, inFlight),
+  ) as [Rate, Rate]
+  if (ours.isBare !== true) await runLanes(ours.pair, inFlight, DAEMON_WARM_UP_MS)
+  const rates = await compare(own.round, other.round, forMs)
+  const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
+  const detail = `${figures}; processor time ${own.cost()}, ${other.cost()}; ${inFlight} in flight over ${transport}`
+  return { ratio: rates.ratio, detail }
+}
+
+interface Rate {
+  round(forMs: number): Promise<number>
+  /** The median processor time of client and servers for a pair. A busy machine changes it far less than the rate. */
+  cost(): string
+}
+
+function rateOf({ pair, pids }: Party, inFlight: number): Rate {
+  const all = [process.pid, ...pids]
+  const costs: number[] = []
+  return {
+    async round(forMs) {
+      const before = processorTimeOf(all)
+      const { pairs, pairsPerSecond } = await runLanes(pair, inFlight, forMs)
+      costs.push((processorTimeOf(all) - before) / pairs)
+      return pairsPerSecond
+    },
+    cost: () => `${median(costs).toFixed(0)} µs`,
+  }
+}

@@ -1,0 +1,104 @@
+/** A cluster as operators run it: each node is the built command `holdfast node`. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { type Cluster, connect } from '@holdfast/client'
+import getPort from 'get-port'
+import type { TransportName } from '../measure/row.ts'
+import { makeFolder, removeFolder } from '../peers/folder.ts'
+import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
+
+export interface Daemons extends AsyncDisposable {
+  readonly pids: readonly number[]
+  /** The address of each node, for clients. */
+  readonly addresses: readonly string[]
+  /** Opens a session at the node with this index. The session ends with the nodes. */
+  connect(index: number): Promise<Cluster>
+}
+
+interface DaemonOptions {
+  readonly transport: TransportName
+  /** One for each node. Default: three nodes of weight 1. */
+  readonly weights?: readonly number[]
+}
+
+/** How long new daemons work before a row measures them, ms. They rehearse first, and V8 compiles in four processes. */
+export const DAEMON_WARM_UP_MS = 6_000
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+let isBuilt = false
+
+/** Resolves when every node has its share of the names. With `unix` the nodes reach each other over TCP. */
+export async function startDaemons({
+  transport,
+  weights = [1, 1, 1],
+}: DaemonOptions): Promise<Daemons> {
+  build()
+  await using parts = new AsyncDisposableStack()
+  const folder = parts.adopt(makeFolder(), removeFolder)
+  const ports = await Promise.all(weights.map(() => getPort()))
+  const urls = ports.map((port) => `${transport === 'ws' ? 'ws' : 'tcp'}://127.0.0.1:${port}`)
+  const socketOf = (index: number): string => join(folder, `${index}.sock`)
+  const pids = ports.map((port, index) => {
+    const flags = {
+      name: `n${index}`,
+      port,
+      weight: weights[index],
+      peers: urls.map((url, at) => `n${at}=${url}`),
+      'data-dir': join(folder, `n${index}`),
+      'http-port': 0,
+      ...(transport === 'unix' && { 'socket-path': socketOf(index) }),
+    }
+    return startDaemon(parts, flags)
+  })
+  const addresses = urls.map((url, index) =>
+    transport === 'unix' ? `unix:${socketOf(index)}` : url,
+  )
+  const open = (index: number): Promise<Cluster> =>
+    connect(addresses[index], { token: CLIENT_TOKEN, patienceMs: 60_000 })
+  await Promise.all(
+    addresses.map(async (_, index) => untilComplete(await open(index), ports.length)),
+  )
+  const all = parts.move()
+  return {
+    pids,
+    addresses,
+    connect: async (index) => all.use(await open(index)),
+    [Symbol.asyncDispose]: () => all.disposeAsync(),
+  }
+}
+
+/** From its sources a node would also load a compiler. */
+function build(): void {
+  const words = ['node_modules/typescript/bin/tsc', '-b', 'apps/cli']
+  if (!isBuilt) execFileSync(process.execPath, words, { cwd: ROOT, stdio: ['ignore', 2, 2] })
+  isBuilt = true
+}
+
+function startDaemon(parts: AsyncDisposableStack, flags: object): number {
+  const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+  const command = [join(ROOT, 'apps/cli/dist/main.js'), 'node', '--quick-start', '--end-with-stdin']
+  const child = spawn(process.execPath, [...command, ...words], {
+    stdio: ['pipe', 'ignore', 'inherit'],
+    env: { ...process.env, HOLDFAST_CLIENT_TOKEN: CLIENT_TOKEN, HOLDFAST_PEER_TOKEN: PEER_TOKEN },
+  })
+  const gone = once(child, 'exit')
+  parts.defer(async () => {
+    child.kill('SIGKILL')
+    await gone
+  })
+  return child.pid ?? 0
+}
+
+/** A new member gets its names in the view after its first one, so the view has to stay for a moment. */
+async function untilComplete(given: Cluster, count: number): Promise<void> {
+  await using cluster = given
+  await cluster.ready()
+  for (let before = 0; ; await delay(700)) {
+    const { members, active, epoch } = await cluster.status()
+    if (members.length === count && active && epoch === before) return
+    before = epoch
+  }
+}

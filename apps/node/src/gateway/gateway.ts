@@ -2,9 +2,10 @@
 import { type OwnCall, refusalOf, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
-import { queueMicrotask, setTimeout } from '@holdfast/transport/timers'
+import { setTimeout } from '@holdfast/transport/timers'
 import { forFirstVersion } from './first-version.ts'
 import type { ClientDesk } from './front-desk.ts'
+import { NextWrite } from './next-write.ts'
 import { type Pausable, pausable } from './pausable.ts'
 import { type SessionNews, SessionWatch } from './session-news.ts'
 import { type Reader, UnreadAnswers, type UnreadLimits } from './unread.ts'
@@ -82,6 +83,7 @@ class ClientChannel implements Reader {
   readonly #reader: ReturnType<typeof createCallReader>
   readonly #gateway: GatewayCallbacks
   readonly #watch: SessionWatch
+  readonly #nextWrite = new NextWrite(() => this.#flush())
   #events: SessionEvent[] = []
   #unansweredCalls = 0
   #ended = false
@@ -170,7 +172,8 @@ class ClientChannel implements Reader {
     if (endsCall(event)) this.#unansweredCalls -= 1
 
     const known = this.#peer.isNew ? event : forFirstVersion(event)
-    if (this.#events.push(known) === 1) queueMicrotask(() => this.#flush())
+    this.#events.push(known)
+    this.#nextWrite.plan(known)
   }
 
   #flush(): void {

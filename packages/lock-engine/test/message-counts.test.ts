@@ -254,3 +254,34 @@ test('a directory entry that is out of date costs only a few messages', () => {
   expect(holdersIn(world.running)).toBe('n3 EX')
   expect(kinds.length).toBeLessThan(20)
 })
+
+describe('a name without locks that is used again and again', () => {
+  /** Node 1 is the first master. Returns how many messages each pair of the users has cost. */
+  function use(users: readonly number[], more = {}): readonly number[] {
+    const world = new Watched(3)
+    const name = nameIndexedBy(3, 3)
+    let token = 0n
+    const pair = (node: number): void => {
+      const lock = world.request(world.session(node), name, 'EX', more)
+      world.settle()
+      expect(lock.completions[0]?.token).toBeGreaterThan(token)
+      token = lock.completions[0]?.token
+      world.unlock(lock)
+      world.settle()
+      world.cluster.pass(1)
+    }
+    pair(1)
+    return users.map((node) => kindsOf(world, () => pair(node)).length)
+  }
+
+  test('moves to its only user after 16 pairs, and its tokens rise', () => {
+    const costs = use(Array(20).fill(2))
+    expect(costs.slice(1, 15)).toEqual(Array(14).fill(4))
+    expect(costs.slice(17)).toEqual([0, 0, 0])
+  })
+
+  test('stays while its master uses it, too', () => {
+    const round = [...Array(10).fill(2), 1]
+    expect(use([...round, ...round, ...round]).slice(-2)).toEqual([4, 0])
+  })
+})

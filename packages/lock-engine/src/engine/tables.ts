@@ -199,6 +199,10 @@ export class Tables implements MasterServices, LockTables {
     this.activity.count(key, by, this.now)
   }
 
+  isUsedOnlyElsewhere(key: ResourceKey): boolean {
+    return this.activity.isUsedOnlyElsewhere(key) && this.attributesOf(key).mastering !== 'hash'
+  }
+
   drewToken(counter: number): void {
     if (counter >= this.limits.tokensPerView) this.proposals.renewTokens()
   }

@@ -17,6 +17,8 @@ export interface MasterServices extends Services, ClusterView {
   awaitHeard(copy: MasterCopy): void
   /** To `remastering/`: a node used a tree that this node masters. */
   noteUse(root: ResourceKey, by: NodeId): void
+  /** To `remastering/`: another node should master this tree, which has no locks. */
+  isUsedOnlyElsewhere(root: ResourceKey): boolean
   /** To the proposals: the newest token of a tree has this counter. See `model/fencing-tokens.ts`. */
   drewToken(counter: number): void
 }

@@ -12,6 +12,10 @@
  * So a node of twice the weight needs little more than half the activity. The added constants keep trees from
  * moving by chance. If two nodes use a tree alike, one of them would have to be ahead by six standard deviations.
  *
+ * These moves need a new view, so they are slow and few. A tree without locks has a quicker way. After 32 operations in
+ * a row by one other node, the master retires the tree at once (`isUsedOnlyElsewhere`). That node then becomes the master
+ * as the first user. The few more messages are small beside those 32, also when two nodes take turns.
+ *
  * Counting costs O(1), and allocates nothing once a node is known to use a tree. A tree that only this node uses
  * has no counts at all, and an unused tree loses its counts.
  */
@@ -59,6 +63,7 @@ const soleMargin = 2
 const soleLead = 16
 const busierMargin = 1.13
 const busierLead = 80
+const streakMin = 32
 
 /** An object, so that raising the count allocates nothing. */
 interface Use {
@@ -74,6 +79,9 @@ interface Tree {
   period: number
   /** The last period in which another node used it. */
   touched: number
+  /** The node of the newest operation, and how many it has made in a row. */
+  lastUser: NodeId
+  streak: number
 }
 
 export class Activity {
@@ -119,6 +127,8 @@ export class Activity {
     const use = tree.uses.get(node)
     if (use === undefined) tree.uses.set(node, { node, count: 1 })
     else use.count += 1
+    tree.streak = node === tree.lastUser ? tree.streak + 1 : 1
+    tree.lastUser = node
     if (node === this.#self || tree.touched === this.#period) return
     tree.touched = this.#period
     this.#touched.add(tree)
@@ -127,6 +137,14 @@ export class Activity {
   /** True when other nodes use the tree, or did so a while ago. */
   isUsed(root: ResourceKey): boolean {
     return this.#trees.has(root)
+  }
+
+  /** True when one other node, which may be a master, has made all recent operations. A lighter node needs more of them. */
+  isUsedOnlyElsewhere(root: ResourceKey): boolean {
+    const tree = this.#trees.get(root)
+    if (tree === undefined || tree.streak < streakMin || tree.lastUser === this.#self) return false
+    const [own, other] = [this.#self, tree.lastUser].map((node) => this.#weights.get(node))
+    return other !== undefined && tree.streak * other >= streakMin * (own ?? 0)
   }
 
   /** Call this when the node has given a tree up. Otherwise names that are used once would fill the memory. */
@@ -138,7 +156,15 @@ export class Activity {
 
   #begin(key: ResourceKey, now: Instant): Tree {
     const period = this.#period
-    const tree: Tree = { key, uses: new Map(), since: period, period, touched: 0 }
+    const tree: Tree = {
+      key,
+      uses: new Map(),
+      since: period,
+      period,
+      touched: 0,
+      lastUser: 0,
+      streak: 0,
+    }
     this.#trees.set(key, tree)
     this.#periodEnds ??= now + this.#tuning.periodMs
     return tree

@@ -9,6 +9,7 @@
  *
  * Rules, besides N1 and N3 of the node:
  * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
+ * - Calls on lone locks do not wait: see `sessions/overtaking.ts`.
  * - The layer does one portion of the waiting work for each input of the node.
  * - While a link is crowded, calls and long work wait. They could fill the link, and the peer would be evicted.
  */
@@ -88,6 +89,11 @@ export class LockLayer {
 
   get #takesMessages(): boolean {
     return this.#node.isActing() && !this.#isInStep // N1, R6
+  }
+
+  /** True when the engine may get a call on a lone lock, which needs neither the other tables nor a link. */
+  get mayGrant(): boolean {
+    return this.#node.isActing() // N1
   }
 
   /** True when the engine may get a call now. */

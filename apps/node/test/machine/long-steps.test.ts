@@ -133,6 +133,63 @@ describe('during a long step of recovery', () => {
   })
 })
 
+describe('a lone lock during a long step of recovery', () => {
+  /** The holder has lock 1 on the name. */
+  function withLone() {
+    const cluster = new SlowCluster()
+    cluster.hold('n1', { persistent: true })
+    const [holder, other] = [cluster.session('n1'), cluster.session('n1')]
+    const first = cluster.request('n1', holder, 1, 'lone')
+    cluster.run(50)
+    beginStep(cluster)
+    const endOf = (session: number, call: number) => cluster.completion('n1', session, call)
+    const unlock = (session: number, lock: number) =>
+      cluster.call('n1', session, { kind: 'unlock', lock })
+    return { cluster, holder, other, endOf, unlock, token: endOf(holder, first)?.token }
+  }
+
+  test('is freed and granted at once, with tokens that rise', () => {
+    const { cluster, holder, other, endOf, unlock, token } = withLone()
+    expect(endOf(holder, unlock(holder, 1))?.outcome).toBe('unlocked')
+    const second = endOf(other, cluster.request('n1', other, 1, 'lone'))?.token
+    expect(second).toBeGreaterThan(token)
+    expect(cluster.machine('n1').recovery.isBusy()).toBe(true)
+    const far = cluster.session('n2')
+    const third = cluster.request('n2', far, 1, 'lone')
+    unlock(other, 1)
+    finishStep(cluster)
+    cluster.runUntil(() => cluster.completion('n2', far, third) !== undefined)
+    expect(cluster.completion('n2', far, third)?.token).toBeGreaterThan(second)
+  })
+
+  test('does not overtake a request for its name', () => {
+    const { cluster, holder, other, endOf, unlock } = withLone()
+    const waiter = cluster.request('n1', other, 1, 'lone')
+    unlock(holder, 1)
+    const again = cluster.request('n1', holder, 2, 'lone')
+    finishStep(cluster)
+    expect([endOf(other, waiter)?.outcome, endOf(holder, again)]).toEqual(['granted', undefined])
+  })
+
+  test('does not overtake a call of its session', () => {
+    const { cluster, holder, endOf, unlock } = withLone()
+    cluster.request('n1', holder, 2, 'new')
+    const call = unlock(holder, 1)
+    expect(endOf(holder, call)).toBeUndefined()
+    finishStep(cluster)
+    expect(endOf(holder, call)?.outcome).toBe('unlocked')
+  })
+
+  test('is not granted without a lease', () => {
+    const { cluster, holder, unlock } = withLone()
+    unlock(holder, 1)
+    cluster.cut('n1')
+    cluster.runUntil(() => !cluster.machine('n1').membership.mayContinue(cluster.now))
+    const late = cluster.session('n1')
+    expect(cluster.completion('n1', late, cluster.request('n1', late, 1, 'lone'))).toBeUndefined()
+  })
+})
+
 describe('a session that leaves a lockspace in portions', () => {
   function opened(mode = 'EX') {
     const cluster = new SlowCluster()

@@ -70,7 +70,7 @@ import {
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
-import type { ResourceName } from '../model/messages.ts'
+import type { EngineCall, ResourceName } from '../model/messages.ts'
 import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
@@ -85,9 +85,8 @@ import { dispatch } from './dispatch.ts'
 import type { EngineInput, EngineOutput, LockEngine, Portion, Rest } from './lock-engine.ts'
 import { restoreLock } from './saved/restore.ts'
 import { saveOrphans } from './saved/save.ts'
-import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
+import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/saved-lock.ts'
 import { restoreValue, saveValues } from './saved/values.ts'
-import type { SavedValue } from './saved/saved-lock.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
 import { WholeSteps } from './whole-steps.ts'
@@ -229,6 +228,14 @@ class Engine implements LockEngine {
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 
+  takeLoneCall(session: number, call: EngineCall, now: Instant): boolean {
+    const isLone = 'lock' in call && this.#tables.lone.isSelfContained(session, call)
+    if (!isLone || this.#sessions.isLeaving(session)) return false
+    this.#tables.now = now
+    this.#sessions.take({ kind: 'call', session, call })
+    return true
+  }
+
   freeNow(session: number, lock: number, now: Instant): boolean {
     this.#tables.now = now
     return !this.#sessions.isLeaving(session) && this.#tables.lone.free(session, lock)
@@ -298,6 +305,12 @@ class Engine implements LockEngine {
 
   get lockCount(): number {
     return this.#tables.holders.lockCount
+  }
+
+  get rowCount(): number {
+    const { holders, masters, lone, directory } = this.#tables
+    const names = masters.trees.size + lone.names.size + directory.entries.size
+    return holders.registry.locks.size + masters.copies.size + names
   }
 
   get idle(): boolean {

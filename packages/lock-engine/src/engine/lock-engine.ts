@@ -14,8 +14,7 @@ import type { RouteStep } from '../reclaim/tables.ts'
 import type { LockTimes } from '../services/lock-times.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
 import type { OrphansTaken } from '../takeover/left-orphans.ts'
-import type { SavedLock, SavedRequest, SavedSession } from './saved/saved-lock.ts'
-import type { SavedValue } from './saved/saved-lock.ts'
+import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/saved-lock.ts'
 
 /** What the caller tells the engine. */
 export type EngineInput =
@@ -126,6 +125,11 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     request: Pick<Request, 'lock' | 'resource' | 'mode' | 'notify'>,
     now: Instant,
   ): bigint | 'no-token' | undefined
+  /**
+   * Carries out a call that only takes or frees the single lock on a name which this node masters. Returns false, and
+   * does nothing, for any other call. This sends no message, and is allowed during a `Rest`.
+   */
+  takeLoneCall(session: number, call: EngineCall, now: Instant): boolean
   /** Returns false when the caller has to make an ordinary unlock. */
   freeNow(session: number, lock: number, now: Instant): boolean
   /**
@@ -177,6 +181,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   readonly times: LockTimes
   /** How many locks the sessions of this node have, in any state. */
   readonly lockCount: number
+  /** How many locks, names and entries of the directory the tables have. Their memory grows with this number. */
+  readonly rowCount: number
   /** True when this node holds no lock and masters none. */
   readonly idle: boolean
   /** The sessions, open or ended, that have locks which could stay as orphans. */

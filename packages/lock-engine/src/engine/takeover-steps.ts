@@ -5,6 +5,7 @@
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
  * portion, and returns a generator for the remaining portions (`Rest`). Invariant:
  *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
+ *       Only a lone lock may be taken or freed. A step unfolds such a lock in one piece, or does not depend on its holder.
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'

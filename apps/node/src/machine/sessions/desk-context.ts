@@ -20,6 +20,8 @@ export interface SessionDeskContext {
   readonly outbox: Outbox
   /** True when the lock engine may get a call now. */
   takesCalls(): boolean
+  /** True when the node may grant, whether or not the engine is busy. */
+  mayGrant(): boolean
   /** How long the node may still act, in ms; 0 when it may not.  */
   authorityMs(now: Instant): number
   /** The same for a session that can move. The grace and the list of a node that is alone add to it. */

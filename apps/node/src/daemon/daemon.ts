@@ -5,7 +5,7 @@ import { defined } from '@holdfast/primitives'
 import { clientTokenPath } from '../host/client-token.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
-import { createNode, type Node } from '../run/create-node.ts'
+import { createDaemonNode, type DaemonNode } from '../run/create-node.ts'
 import { storeAt } from './adapters.ts'
 import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { type GivenSettings, withDefaults } from './deprecated.ts'
@@ -13,6 +13,7 @@ import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { rehearse } from './rehearsal.ts'
 import { readSettingFile } from './setting-file.ts'
+import { keepHeapSmall } from './small-heap.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
 /** How `runDaemon` runs a node. */
@@ -60,6 +61,7 @@ export async function runDaemon({ settings: given, endWithStdin }: DaemonOptions
   // A rehearsal that fails only leaves the first locks slower.
   if (!settings.skipRehearsal) rehearse().catch(() => undefined)
   const endWatch = watchTrouble(node, log)
+  void node.stopped.then(keepHeapSmall(() => node.rowCount()))
   const first = await Promise.race([stop.first, node.stopped.then(() => 'stopped' as const)])
   endWatch()
   unwatch()
@@ -94,9 +96,9 @@ async function startNode(
   settings: NodeSettings,
   log: Log,
   onMoreTime: () => void,
-): Promise<Node | undefined> {
+): Promise<DaemonNode | undefined> {
   try {
-    return await createNode({
+    return await createDaemonNode({
       ...(await optionsOf(settings)),
       onEvent(event) {
         log.event(event)

@@ -29,8 +29,13 @@ function ownFacts(): HeapFacts {
   return {
     limit: getHeapStatistics().heap_size_limit,
     memory: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
-    flags: [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
+    flags: runtimeFlags(),
   }
+}
+
+/** The options of Node.js for this process. */
+export function runtimeFlags(): string {
+  return [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
 }
 
 /** The bytes that `--max-old-space-size` or `--max-semi-space-size` gives. */

@@ -66,7 +66,17 @@ export interface LocalConnectOptions
  * Starts a node. Resolves when it listens. The node may have to wait for others before it can grant. Rejects
  * with `NodeError`: `bad-options`, `store-unusable`, `listen-failed`.
  */
-export async function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node> {
+export function createNode(given: NodeOptions | StoreNodeOptions): Promise<Node> {
+  return createDaemonNode(given)
+}
+
+/** A node with what only a daemon needs of it. */
+export interface DaemonNode extends Node {
+  /** The size of the lock engine's tables. */
+  rowCount(): number
+}
+
+export async function createDaemonNode(given: NodeOptions | StoreNodeOptions): Promise<DaemonNode> {
   checkNodeVersion(process.versions.node)
   const options = withName(given)
   checkOptions(options)
@@ -123,7 +133,7 @@ function withTally(options: NodeOptions): NodeOptions & { readonly tally?: Tally
   }
 }
 
-class RunningNode implements Node {
+class RunningNode implements DaemonNode {
   readonly name: NodeName
   #options: StartOptions
   readonly #store: RecordStore
@@ -153,6 +163,10 @@ class RunningNode implements Node {
 
   get stopped(): Promise<StartEnd> {
     return this.#over.promise
+  }
+
+  rowCount(): number {
+    return this.#start?.running?.machine.engine.rowCount ?? 0
   }
 
   async openHttp(): Promise<void> {

@@ -91,6 +91,8 @@ export class LoneIndex {
 
   /** Replaces the lock that `foldableOn` has returned. */
   fold(held: HeldLock, lone: LoneLock): void {
+    // The lone lock shows who the master is, so the registry need not remember that.
+    held.tree.mastery = undefined
     this.#registry.remove(held)
     this.add(this.#registry.sessions.get(held.session) as SessionLocks, lone)
   }

@@ -71,7 +71,7 @@ export class DirectoryTakeover {
       this.#table.forget(key)
       return undefined
     }
-    this.#table.entries.set(key, { ...mastery, toldIn: epoch })
+    this.#table.put(key, { ...mastery, toldIn: epoch })
     return mastery.master === self ? undefined : entryFor(mastery.master, key, mastery)
   }
 
@@ -88,7 +88,7 @@ export class DirectoryTakeover {
     if (known !== undefined && known.toldIn >= toldIn) return
     const entry = { master, takenOver, toldIn }
     const stands = takenOver === view.epoch || this.#change?.apply(key, entry) === entry
-    if (stands) this.#table.entries.set(key, entry)
+    if (stands) this.#table.put(key, entry)
   }
 
   *open(): Job {

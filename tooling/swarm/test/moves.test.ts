@@ -11,8 +11,11 @@ test.each(['all-crash-in-grace', 'all-crash-on-store'])(
   },
 )
 
-test('a new cluster on an empty store waits for the grace of the last one', async () => {
-  const { failure, counts } = await runSeed(2, { schedule: 'record-lost-in-grace' })
+test.each([
+  ['on an empty store', 'record-lost-in-grace'],
+  ['after a view without members', 'view-in-grace'],
+])('new nodes wait for the grace of the last ones %s', async (_, schedule) => {
+  const { failure, counts } = await runSeed(2, { schedule })
   expect(failure).toBeUndefined()
   expect(counts.rounds).toBeGreaterThan(0)
 })

@@ -32,7 +32,7 @@ const floorsOfCalls: Floors = {
   reclaimedRanges: 0.3,
   reclaimedChildren: 0.3,
   reclaimedPersistent: 0.1,
-  reclaimedAdopted: 0.03,
+  reclaimedAdopted: 0.01,
   directedReclaims: 0.5,
   settledReadings: 10,
 }

@@ -148,7 +148,7 @@ export interface Client {
   retire(): void
   /** Closes the session with a call. */
   close(): void
-  /** Breaks the connection of the present route. Call this only in a world with `allOutlive`. */
+  /** Breaks the connection of the present route. Call this only for a session that outlives its connection. */
   cut(): void
   /** The process dies. The node hears of it after this time, or never. */
   crash(tellAfterMs: number | undefined): void

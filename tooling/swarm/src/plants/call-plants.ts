@@ -73,6 +73,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'demoted-keeps-its-mode',
+    seed: 4,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: "  placeGranted(master, copy, 'NL', range)\n",
     replace: '  placeGranted(master, copy, copy.granted as LockMode, range)\n',

@@ -15,6 +15,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'trust-without-drift',
+    seed: 3,
     file: trust,
     find: ' * (1 - RHO)) / (1 + RHO)',
     replace: ')',
@@ -40,7 +41,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'clock-jump-ignored',
-    seed: 26,
+    seed: 92,
     file: machine,
     find: "input.kind === 'clock-jumped') this.#onClockJumped(now)",
     replace: "input.kind === 'clock-jumped') this.#ping(now)",
@@ -49,8 +50,15 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'pong-from-before-the-jump',
     file: trust,
-    find: '    this.#pings.clear()\n',
-    replace: '',
+    find: 'news.at > this.#jumpedAt',
+    replace: 'true',
+    also: [
+      {
+        file: 'packages/session/src/route/lasting-session.ts',
+        find: 'line?.forget()',
+        replace: 'void line',
+      },
+    ],
     note: 'a client trusts an answer to a ping from before its machine was suspended',
     schedule: 'sleepy-clients',
   },
@@ -68,9 +76,11 @@ export const clientPlants: readonly Bug[] = [
     find: 'isGranted(event) && now >= this.#trust.until',
     replace: 'false',
     note: 'a grant that waited in the socket of a process that hung is passed on',
+    schedule: 'sleepy-clients',
   },
   {
     name: 'deadline-not-watched',
+    seed: 2,
     file: machine,
     find: 'return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next',
     replace: 'return next',
@@ -96,6 +106,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'kept-lock-used-while-it-goes-back',
+    seed: 4,
     file: 'packages/session/src/machine/kept-uses.ts',
     find: 'return this.isIdle && this.#usesLeft > 0',
     replace: 'return !this.#isInUse && this.#usesLeft > 0',

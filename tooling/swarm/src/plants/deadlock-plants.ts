@@ -13,6 +13,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'two-victims',
+    seed: 4,
     file: 'packages/lock-engine/src/deadlock/batch.ts',
     find: 'const { wait, master } = cycle[0].read\n',
     replace:
@@ -22,6 +23,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'cross-node-cycle-missed',
+    seed: 3,
     file: 'packages/lock-engine/src/deadlock/tables-graph.ts',
     find: 'const isAsked = pending !== undefined && sentTo !== undefined && unlock === undefined',
     replace:
@@ -40,6 +42,7 @@ export const deadlockPlants: readonly Bug[] = [
   },
   {
     name: 'waiters-lose-for-others',
+    seed: 2,
     file: 'packages/lock-engine/src/deadlock/cycles.ts',
     find: 'this.#firstToLose(holding.size > 0 ? holding.keys() : knot, knot)',
     replace: 'this.#firstToLose(knot, knot)',

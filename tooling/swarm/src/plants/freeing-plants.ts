@@ -10,6 +10,7 @@ const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasCalledR
 export const freeingPlants: readonly Bug[] = [
   {
     name: 'session-expires-early',
+    seed: 3,
     file: desk,
     find: 'this.#promises.pass(now)',
     replace: 'this.#promises.pass(now + 100)',
@@ -18,6 +19,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'freed-without-roll-call',
+    seed: 4,
     file: routes,
     find: letGo,
     replace: "route.phase === 'serving'",
@@ -50,6 +52,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'round-survives-a-view',
+    seed: 2,
     file: 'apps/node/src/machine/routes/rounds.ts',
     find: 'for (const [ask, round] of this.#byAsk) this.#ask(ask, round)',
     replace: `for (const [ask, round] of [...this.#byAsk]) {
@@ -110,6 +113,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'reclaims-done-ignores-routes',
+    seed: 4,
     file: calm,
     find: 'new Set(unfinished)',
     replace: 'new Set()',
@@ -118,6 +122,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'reclaims-done-counts-for-next-view',
+    seed: 4,
     file: calm,
     find: '    this.#done.clear()\n',
     replace: '',
@@ -127,6 +132,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'open-without-reclaims-done',
+    seed: 4,
     file: layer,
     find: ' || !routes.calm.areAllDone(epoch)',
     replace: '',
@@ -135,6 +141,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'stranded-freed-without-reclaims-done',
+    seed: 4,
     file: layer,
     find: '    const epoch = membership.view?.epoch ?? 0\n',
     replace: `    const epoch = membership.view?.epoch ?? 0
@@ -172,6 +179,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'ban-forgotten',
+    seed: 4,
     file: 'apps/node/src/machine/sessions/route-calls.ts',
     find: 'routes.banOf(id)',
     replace: 'undefined',
@@ -189,6 +197,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'node-leaves-with-routes',
+    seed: 2,
     file: 'apps/node/src/machine/departure/departure.ts',
     find: 'times.isHandedOver && this.#isQuiet',
     replace: 'times.isHandedOver',
@@ -198,13 +207,23 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'no-wait-for-the-grace',
     file: calm,
-    find: 'if (ghosts.length > 0)',
+    find: 'if (owesGrace(view))',
     replace: 'if (false)',
     note: 'the members are calm while clients trust a lost node for its grace',
     schedule: 'all-crash-in-grace',
   },
   {
+    name: 'empty-view-ends-the-grace',
+    seed: 2,
+    file: calm,
+    find: 'lastActive > 0 && ',
+    replace: 'false && ',
+    note: 'a view without members evicts all nodes, and the next one waits for no grace',
+    schedule: 'view-in-grace',
+  },
+  {
     name: 'next-view-ends-the-grace',
+    seed: 3,
     file: calm,
     find: '    this.#view = view\n',
     replace: '    this.#view = view\n    this.#graceUntil = undefined\n',

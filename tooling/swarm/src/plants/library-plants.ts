@@ -26,6 +26,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-freed-before-its-tree',
+    seed: 2,
     file: 'packages/session/src/machine/completions.ts',
     find: "completion.outcome === 'refused' ?",
     replace: 'false ?',
@@ -33,6 +34,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-hears-late',
+    seed: 2,
     file: 'packages/client/src/lock/lock-record.ts',
     find: "call.kind === 'unlock' && call.subtree !== undefined",
     replace: 'false',
@@ -40,10 +42,12 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'discarded-lock-hears-late',
+    seed: 190,
     file: 'packages/session/src/machine/completions.ts',
     find: 'listener?.resource?.space === space',
     replace: 'false',
     note: 'a lock counts as held after its program has discarded the lockspace, and another program has it by then',
+    schedule: 'operator-revokes',
   },
   {
     name: 'question-meets-a-view',
@@ -54,6 +58,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'silent-signal',
+    seed: 2,
     file: 'packages/client/src/lock/lock-record.ts',
     find: '    this.abortSignal()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
@@ -69,12 +74,12 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    seed: 29,
+    seed: 8,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - news.at)',
     replace: 'now',
     note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',
-    schedule: 'one-node-fails',
+    schedule: 'operator-revokes',
   },
   {
     name: 'orphans-not-saved',
@@ -94,6 +99,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'shortcut-lock-unknown',
+    seed: 6,
     file: 'packages/client/src/session/session-driver.ts',
     find: 'this.#machine.hold(request.lock, listener)',
     replace: '',

@@ -4,6 +4,7 @@ import type { Bug } from './plant.ts'
 export const lockPlants: readonly Bug[] = [
   {
     name: 'tokens-restart-with-the-master',
+    seed: 2,
     file: 'packages/lock-engine/src/model/fencing-tokens.ts',
     find: 'return (BigInt(era) << counterBits) | BigInt(counter)',
     replace: 'return (1n << counterBits) | BigInt(counter)',
@@ -11,6 +12,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'counter-forgotten-with-the-name',
+    seed: 2,
     file: 'packages/lock-engine/src/directory/directory.ts',
     find: 'this.#counter = Math.max(this.#counter, counter)',
     replace: 'this.#counter = 0',
@@ -19,6 +21,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'two-protected-writers',
+    seed: 3,
     file: 'packages/lock-engine/src/model/lock-mode.ts',
     find: "PW: ['NL', 'CR'],",
     replace: "PW: ['NL', 'CR', 'PW'],",
@@ -40,6 +43,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'one-grant-per-pass',
+    seed: 2,
     file: 'packages/lock-engine/src/master/granting.ts',
     find: '  if (!isOver) master.passAgain(resource, freed)\n',
     replace: '',
@@ -54,6 +58,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'no-pass-after-down-conversion',
+    seed: 4,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: '  placeGranted(master, copy, wanted.mode, wanted.range)\n  pass(master, resource, [range])\n',
     replace: '  placeGranted(master, copy, wanted.mode, wanted.range)\n',
@@ -85,11 +90,11 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'value-outlives-its-dead-writer',
-    seed: 45,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: 'resource.value = invalidated(resource.value)',
     replace: 'void resource',
     note: 'the value stays valid although a node with a writer died',
+    schedule: 'entries-come-late',
   },
   {
     name: 'value-outlives-its-session',
@@ -108,6 +113,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'closed-resource-grants',
+    seed: 4,
     file: 'packages/lock-engine/src/master/master-table.ts',
     find: "      this.early.add(tree, { from, message: { ...fields, kind: 'request' } }) // G2\n      return true\n",
     replace: '',
@@ -115,6 +121,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'ghosts-block-nobody',
+    seed: 3,
     file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
     find: "  copy.queue = 'granted'\n  copy.resource.insert(copy)\n  return true",
     replace: '  return true',
@@ -146,6 +153,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'new-requests-overtake',
+    seed: 2,
     file: 'packages/lock-engine/src/master/grant-test.ts',
     find: "if (occasion === 'new') return resource.waiting.size === 0",
     replace: "if (occasion === 'new') return true",

@@ -11,6 +11,7 @@ const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 export const movePlants: readonly Bug[] = [
   {
     name: 'reclaim-after-a-gap',
+    seed: 3,
     file: lasting,
     find: 'now < this.#line.until || this.#ledger.size === 0',
     replace: 'true',
@@ -27,6 +28,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'old-trust-kept',
+    seed: 3,
     file: 'packages/session/src/machine/trust.ts',
     find: "if (news.kind === 'moved') this.#onMoved()",
     replace: '',
@@ -186,6 +188,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'reclaim-writes-without-right',
+    seed: 2,
     file: openTree,
     find: 'canWriteValue(copy.granted) && ',
     replace: '',
@@ -209,6 +212,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'newcomer-creates-the-lockspace',
+    seed: 2,
     file: 'packages/lock-engine/src/spaces/space.ts',
     find: '!this.#host.isRecovering() || ',
     replace: 'true || ',

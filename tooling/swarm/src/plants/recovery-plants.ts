@@ -8,9 +8,11 @@ export const recoveryPlants: readonly Bug[] = [
     find: '  if (!hasAllTransfers(round)) return // R1\n',
     replace: '',
     note: 'recovery ends before all survivors report',
+    schedule: 'entries-come-late',
   },
   {
     name: 'open-before-active',
+    seed: 2,
     file: 'packages/recovery/src/coordinator.ts',
     find: '  if (!round.active) return // R2\n',
     replace: '',
@@ -21,11 +23,19 @@ export const recoveryPlants: readonly Bug[] = [
     file: 'packages/recovery/src/coordinator.ts',
     find: '  if (message.epoch !== round.view.epoch) return // R3\n',
     replace: '',
+    also: [
+      {
+        file: 'apps/node/src/machine/routes/routes.ts',
+        find: 'else if (epoch !== this.#view?.epoch) return',
+        replace: "else if (epoch !== this.#view?.epoch && message.kind !== 'reclaims-done') return",
+      },
+    ],
     note: 'second failure during recovery keeps the first answers; needs view changes in quick succession',
     schedule: 'link-lags',
   },
   {
     name: 'transfers-forgotten',
+    seed: 4,
     file: 'packages/recovery/src/coordinator.ts',
     find: "context.emit({ kind: 'send', to, message: { kind: 'transfer', epoch: view.epoch, records } })",
     replace: 'void [to, records]',
@@ -42,6 +52,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'pending-calls-not-sent-again',
+    seed: 4,
     file: 'packages/recovery/src/coordinator.ts',
     find: '  yield* context.tables.resume() ?? []\n',
     replace: '',
@@ -49,6 +60,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'dead-locks-never-freed',
+    seed: 5,
     file: 'packages/recovery/src/coordinator.ts',
     find: '  yield* context.tables.activate(context.now) ?? []\n',
     replace: '',
@@ -56,6 +68,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'takeover-without-activation',
+    seed: 2,
     file: 'apps/node/src/machine/lock-layer.ts',
     find: ' || !routes.calm.areAllDone(epoch) || !membership.mayTakeOver(now)',
     replace: '',
@@ -71,6 +84,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'view-skipped-during-a-step',
+    seed: 189,
     file: 'apps/node/src/machine/lock-layer.ts',
     find: 'this.#views.push(view)',
     replace: 'if (!this.recovery.isBusy()) this.#views.push(view)',
@@ -78,6 +92,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'calls-during-a-step',
+    seed: 4,
     file: 'apps/node/src/machine/lock-layer.ts',
     find: 'return this.#takesMessages && !this.links.isCrowded',
     replace: 'return this.#node.isActing()',
@@ -85,6 +100,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'sessions-not-told',
+    seed: 2,
     file: 'apps/node/src/machine/node-machine.ts',
     find: "    if (!may) this.#desk.lifetimes.closeAll('authority-lost', now) // N2\n",
     replace: '',
@@ -101,6 +117,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'newer-epoch-not-held',
+    seed: 2,
     file: 'apps/node/src/machine/peer-links.ts',
     find: 'first !== undefined && first.epoch <= this.#installed',
     replace: 'first !== undefined',

@@ -73,6 +73,30 @@ export const recordsComeLate: Schedule = inRounds({
   },
 })
 
+/**
+ * A node dies with its clients. The entries of a living master are late at their new directory node, while other clients
+ * reclaim locks on these names.
+ */
+export const entriesComeLate: Schedule = inRounds({
+  name: 'entries-come-late',
+  prepare(options) {
+    const world = withWorkers(options, { hotNames: 20, locksMax: 4, convertShare: 0 })
+    return staged(world, voters(5))
+  },
+  promises: 4,
+  round(stage) {
+    const { promiseMs, random } = stage
+    stage.after(promiseMs, () => {
+      const from = busiestMaster(stage)
+      const dying = random.pick(stage.others(from))
+      delay(stage, { from, to: random.pick(stage.others(from, dying)) }, 1.5)
+      for (const client of clientsOf(stage, [dying])) client.crash(undefined)
+      dying.crash()
+    })
+    stage.after(1.8 * promiseMs, () => cutClientsOf(stage, stage.others()))
+  },
+})
+
 /** Writers convert down while the link to one master is slow. Then they move, so their reclaims pass these conversions. */
 export const downConversionsOvertaken: Schedule = inRounds({
   name: 'down-conversions-overtaken',
@@ -224,6 +248,6 @@ function withRestlessClients(options: SwarmOptions): SwarmOptions {
     clients: [...world.clients, ...more],
     workload: { ...world.workload, hotNames: 3, hotShare: 60 },
     connectionMs: options.timing.promiseMs,
-    allOutlive: true,
+    sessions: 'outlive',
   }
 }

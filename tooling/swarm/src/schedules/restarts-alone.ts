@@ -10,6 +10,8 @@ import { inRounds, type Stage } from './stage.ts'
 
 /** How many promises the next start waits for the listed sessions. */
 const KEPT = 3
+/** The longest `restartMs`. */
+const LONG_MS: Millis = 10_000
 /** Two starts take this long until they lead, whatever the timing. */
 const STARTS_MS: Millis = 1_200
 
@@ -17,7 +19,7 @@ const STARTS_MS: Millis = 1_200
 export const upgradedAlone: Schedule = inRounds({
   name: 'upgraded-alone',
   prepare: (options) => ({
-    ...alone(options, [], 10_000),
+    ...alone(options, [], LONG_MS),
     mayLose: 'nothing',
     connectionMs: NO_CUTS_MS,
   }),
@@ -67,7 +69,8 @@ export const restoredAlone: Schedule = inRounds({
   prepare(options) {
     const world = alone(options)
     // The time of day stays ahead of the views only while there are fewer than eight a second.
-    return { ...world, tokensPerView: 2_000, faultMs: 5 * world.nodeLimits.restartMs }
+    const workload = ofWriters(world)
+    return { ...world, workload, tokensPerView: 2_000, faultMs: 5 * world.nodeLimits.restartMs }
   },
   promises: 100,
   round(stage, node) {
@@ -92,7 +95,7 @@ export const restoredAlone: Schedule = inRounds({
 export const killedAlone: Schedule = inRounds({
   name: 'killed-alone',
   prepare: (options) => ({
-    ...alone(options, [], 10_000),
+    ...alone(options, [], LONG_MS),
     mayLose: 'unsaved locks',
     crashesAlone: whereClientsRun(options),
     connectionMs: NO_CUTS_MS,
@@ -147,6 +150,64 @@ export const crashesAlone: Schedule = inRounds({
     })
   },
 })
+
+/** One client hangs, and trusts its long promise. Meanwhile the node crashes twice. */
+export const crashesTwiceAlone: Schedule = inRounds({
+  name: 'crashes-twice-alone',
+  prepare: (options) => withLongPromises(options),
+  promises: 20,
+  round(stage, node) {
+    const { promiseMs, random, world } = stage
+    stage.after(3 * promiseMs, () => {
+      const holders = world.workingClients.filter(({ client }) => client.locks.size > 0)
+      if (holders.length > 0) random.pick(holders).client.hang(LONG_MS)
+      for (const part of [0.15, 0.3]) stage.after(part * LONG_MS, () => stage.restart(node))
+    })
+  },
+})
+
+/** Two nodes join, and the first one dies as soon as they can go on without it. The clients hang then. */
+export const outvotedAlone: Schedule = inRounds({
+  name: 'outvoted-alone',
+  prepare(options) {
+    const late = ['n2', 'n3'].map((name) => ({ name, votes: 1, late: true }))
+    return { ...withLongPromises(options, late), joinsLater: true }
+  },
+  promises: 40,
+  round(stage, first) {
+    const { promiseMs, world } = stage
+    if (world.counts.rounds > 1) return
+    stage.after(3 * promiseMs, () => {
+      for (const node of world.nodes) node.start()
+    })
+    stage.when(
+      () => world.nodes.every(({ machine }) => machine?.view?.voters.length === 3),
+      () => {
+        for (const { client } of world.workingClients) client.hang(3 * promiseMs)
+        first.crash()
+      },
+    )
+  },
+})
+
+/** The node stops in order, and its disk is slow. Meanwhile the clients try to write values. */
+export const writesWhileSaving: Schedule = inRounds({
+  name: 'writes-while-saving',
+  prepare(options) {
+    const world = upgradedAlone.prepare(options)
+    const { promiseMs } = options.timing
+    const pace = { thinkMs: promiseMs / 10, holdMs: promiseMs / 20, writeShare: 90 }
+    const disk = { ...world.disk, latency: { kind: 'constant', ms: promiseMs / 5 } } as const
+    return { ...world, disk, workload: { ...ofWriters(world), ...pace }, sessions: 'outlive' }
+  },
+  promises: KEPT + 2,
+  round: (stage, node) => stage.after(stage.promiseMs, () => node.give({ kind: 'leave' })),
+})
+
+function withLongPromises(options: SwarmOptions, late: readonly StagedNode[] = []): SwarmOptions {
+  const world = alone(options, late, LONG_MS)
+  return { ...world, sessions: 'outlive', connectionMs: NO_CUTS_MS, faultMs: 2 * LONG_MS }
+}
 
 const whereClientsRun = ({ seed }: SwarmOptions): 'near' | 'afar' =>
   createRandom(`${seed}/afar`).chance(1, 3) ? 'afar' : 'near'
@@ -210,7 +271,7 @@ function hasSaved({ disk }: WorldNode): boolean {
 function alone(
   options: SwarmOptions,
   late: readonly StagedNode[] = [],
-  restartMs: Millis = Math.min(10_000, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),
+  restartMs: Millis = Math.min(LONG_MS, Math.round(KEPT * options.timing.promiseMs) + STARTS_MS),
 ): SwarmOptions {
   const { promiseMs } = options.timing
   return {

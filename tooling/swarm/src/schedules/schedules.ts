@@ -24,6 +24,7 @@ import {
   answersDieWithNode,
   clientsDieInMoves,
   downConversionsOvertaken,
+  entriesComeLate,
   movesInRecovery,
   newcomerUnknown,
   nextNodeLost,
@@ -52,11 +53,14 @@ import { rangesLoseMasters } from './ranges-lose-masters.ts'
 import { restartUnnoticed } from './restart-unnoticed.ts'
 import {
   crashesAlone,
+  crashesTwiceAlone,
   joinedWhileAlone,
   killedAlone,
+  outvotedAlone,
   restartsAlone,
   restoredAlone,
   upgradedAlone,
+  writesWhileSaving,
 } from './restarts-alone.ts'
 import { retimedByRestarts } from './retimed-by-restarts.ts'
 import type { Schedule } from './schedule.ts'
@@ -137,6 +141,7 @@ export const schedules: readonly Schedule[] = [
   nextNodeLost,
   movesInRecovery,
   recordsComeLate,
+  entriesComeLate,
   downConversionsOvertaken,
   answersDieWithNode,
   newcomerUnknown,
@@ -146,6 +151,9 @@ export const schedules: readonly Schedule[] = [
   recordLostInGrace,
   viewInGrace,
   lyingClient,
+  crashesTwiceAlone,
+  outvotedAlone,
+  writesWhileSaving,
   storeFaultsDrawn,
   storeAway,
   recordGoesBack,

@@ -283,7 +283,8 @@ export class World {
 
   /** Uses its own random stream, so that the rest of a world does not depend on it. */
   #drawOutliveMs(client: string): Millis | undefined {
-    if (this.options.allOutlive) return 10_000
+    const { sessions } = this.options
+    if (sessions !== undefined) return sessions === 'outlive' ? 10_000 : undefined
     // The connections of such a client are cut at random, and in a calm world nothing fails.
     const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])

@@ -15,9 +15,9 @@ export type {
   SavedLock,
   SavedRequest,
   SavedSession,
+  SavedValue,
 } from './engine/saved/saved-lock.ts'
 export { asStale, isSavedSession, savedLocksMax } from './engine/saved/saved-lock.ts'
-export type { SavedValue } from './engine/saved/saved-lock.ts'
 export { isSavedValue } from './engine/saved/values.ts'
 export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'

@@ -39,7 +39,10 @@ export const reclaimRows: readonly Row[] = [
     atMost: 12,
     async measure() {
       const [few, many] = [await reclaim(LOCKS), await reclaim(10 * LOCKS)]
-      return { ratio: many.ms / few.ms, detail: `${many.ms.toFixed(0)} ms, ${few.ms.toFixed(0)} ms` }
+      return {
+        ratio: many.ms / few.ms,
+        detail: `${many.ms.toFixed(0)} ms, ${few.ms.toFixed(0)} ms`,
+      }
     },
   },
 ]
@@ -73,10 +76,16 @@ async function percentileOf(member: Side): Promise<number> {
 }
 
 /** Leads the first connection to the first node, and each later one to the second. */
-async function startBalancer([first = 0, second = 0]: readonly number[]): Promise<Disposable & { readonly address: string; cutFirst(): void }> {
+async function startBalancer([first = 0, second = 0]: readonly number[]): Promise<
+  Disposable & { readonly address: string; cutFirst(): void }
+> {
   const sockets: Socket[] = []
   const server = createServer({ noDelay: true }, (near) => {
-    const far = createConnection({ port: sockets.length === 0 ? first : second, host: '127.0.0.1', noDelay: true })
+    const far = createConnection({
+      port: sockets.length === 0 ? first : second,
+      host: '127.0.0.1',
+      noDelay: true,
+    })
     sockets.push(near, far)
     for (const socket of [near, far]) socket.on('error', () => undefined)
     near.pipe(far).pipe(near)

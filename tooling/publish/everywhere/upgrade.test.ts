@@ -12,7 +12,8 @@ import { type Consumer, createConsumer, createRelease } from '../consumer.ts'
 const last = await createRelease('57f3d7ca')
 const bridge = await createRelease('a04cd672')
 const next = await createConsumer(['@holdfast/cli', '@holdfast/client'])
-const clientOf = ({ folder }: Consumer): typeof Client => createRequire(`${folder}/`)('@holdfast/client')
+const clientOf = ({ folder }: Consumer): typeof Client =>
+  createRequire(`${folder}/`)('@holdfast/client')
 const { connect } = clientOf(next)
 
 /** Below the ports that the system gives to outgoing connections. */

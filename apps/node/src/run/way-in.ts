@@ -1,10 +1,7 @@
 /** Lets peers and clients reach one start of a node. */
 import type { Register } from '@holdfast/store/register'
 import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
-import {
-  type RenewableTransport,
-  type SocketTransportOptions,
-} from '@holdfast/transport/socket-options'
+import type { RenewableTransport, SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { socketTransport } from '@holdfast/transport/sockets'
 import { tcpProtocol } from '@holdfast/transport-tcp'
 import { loopbackPort, publishLoopbackToken } from '@holdfast/transport-ws'

@@ -9,8 +9,7 @@ import type { MasterTakeover } from '../takeover/master-takeover.ts'
 export type RouteStep = {
   readonly kind: 'route'
   readonly session: number
-} & /** A master has each lock of the ledger, and each unanswered call is on its way again. */
-(
+} /** A master has each lock of the ledger, and each unanswered call is on its way again. */ & (
   | { readonly step: 'reclaimed' }
   /** This node has no record of the session's locks any more. */
   | { readonly step: 'forgotten' }

@@ -1,5 +1,5 @@
 /** Locks as plain values, which a node writes to its disk for its next start. */
-import type { WriterName } from '../../protocol/transfer.ts'
+
 import {
   type Check,
   hasShape,
@@ -15,6 +15,7 @@ import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../
 import { isRange } from '../../model/range.ts'
 import { emptyValue, invalidated } from '../../model/value-block.ts'
 import { isMode, isOwner, isPriority, isValue } from '../../protocol/lock-messages.ts'
+import type { WriterName } from '../../protocol/transfer.ts'
 import type { SavedSpace } from '../../spaces/spaces.ts'
 
 /** The saved locks of a node fill at most so many bytes of its record. */

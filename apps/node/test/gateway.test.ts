@@ -133,7 +133,7 @@ test('a queued conversion counts towards that limit', async () => {
   const client = await rawClient()
   const reader = (call: number) => ({ ...request(call), mode: 'PR' }) as SessionCall
   const plain = { noQueue: false, queueFair: false, useValue: false }
-  client.say({ kind: 'ticket', call: 0, ticket: 'f'.repeat(32), outliveMs: 0 })
+  client.say({ kind: 'ticket', call: 0, ticket: `v2-lasting-${'f'.repeat(32)}`, outliveMs: 0 })
   client.say(reader(1), reader(2), { kind: 'convert', call: 3, lock: 1, mode: 'EX', ...plain })
   await client.until('queued')
   client.say(request(4), request(5), request(6), { kind: 'ping', call: 7, sent: 0 })

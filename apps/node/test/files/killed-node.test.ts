@@ -41,7 +41,7 @@ async function startWorker(addresses, path, number) {
   return (word = 'tell') => child.send(word) && hear()
 }
 
-test.runIf(isSweep)('no update is lost, no token falls, and held ranges survive', async () => {
+test.runIf(isSweep)('no update is lost, no token falls, and no lock is lost', async () => {
   const folder = await folderOfTest()
   const paths = ['file', 'hard', 'soft'].map((name) => join(folder, name))
   await writeFile(paths[0], new Uint8Array(8 * 16))
@@ -66,5 +66,5 @@ test.runIf(isSweep)('no update is lost, no token falls, and held ranges survive'
   const counts = Array.from({ length: 8 }, (_, at) => Number(bytes.readBigUint64LE(16 * at)))
   const sum = (numbers) => numbers.reduce((a, b) => a + b)
   expect(sum(counts)).toBe(sum(after.map(({ updates }) => updates)))
-  expect(after).toMatchObject(workers.map(() => ({ fallenTokens: 0, standing: 2 })))
+  expect(after).toMatchObject(workers.map(() => ({ losses: 0, fallenTokens: 0, standing: 2 })))
 })

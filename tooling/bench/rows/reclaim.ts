@@ -94,6 +94,7 @@ async function startBalancer([first = 0, second = 0]: readonly number[]): Promis
   return {
     address: `ws://127.0.0.1:${(server.address() as AddressInfo).port}`,
     cutFirst() {
+      if (sockets[0]?.readable !== true) throw new Error('the session has moved too early')
       for (const socket of sockets.slice(0, 2)) socket.destroy()
     },
     [Symbol.dispose]: () => void server.close(),

@@ -57,6 +57,7 @@ const converts: Draws<Kind<'convert'>> = {
   takenOver: uint,
   ask: uint,
   ...terms,
+  call: rarely(uint),
 }
 const unlocks: Draws<Kind<'unlock'>> = {
   kind: only('unlock'),
@@ -96,6 +97,53 @@ const ends: Draws<Kind<'unlocked'>> = { kind: only('unlocked'), lock: uint, ask:
 describe('lock messages between nodes', () =>
   describeFixedForms({
     forms: hotMessages,
-    isItem: isLockMessage,
+    isItem: (item) => isLockMessage(item) || Object(item).kind?.startsWith('reclaim') === true,
     draws: [lookups, requests, converts, unlocks, masters, appointments, grants, ends],
   }))
+
+/** The engine checks these messages again, so the forms only have to keep each field. */
+describe('reclaims between nodes', () => {
+  const number = mostly([0, 1, 300, 2 ** 40], [0.5])
+  const some =
+    (draws: Record<string, Draw>): Draw =>
+    (random) =>
+      Object.fromEntries(
+        Object.entries(draws)
+          .map(([name, draw]) => [name, draw(random)])
+          .filter(([, field]) => field !== undefined),
+      )
+  const half =
+    (draw: Draw): Draw =>
+    (random) =>
+      random.chance(1, 2) ? draw(random) : undefined
+  const named = { lock: number, takenOver: number }
+  const grant = { token: half(only(5n << 40n)), range: rarely(range) }
+  const record = some({
+    kind: only('lock'),
+    key: only('\u0001s\u0001n'),
+    ...named,
+    ask: number,
+    session: number,
+    sessionLock: number,
+    flags: only(12),
+    granted: only('PR'),
+    heldMs: number,
+    known: number,
+    ...grant,
+    route: some({ id: only('3f9a61c2'), number }),
+  })
+  describeFixedForms({
+    forms: hotMessages,
+    isItem: () => true,
+    draws: [
+      { kind: only('reclaim'), record, takenOver: half(number), isRefuted: rarely(flag) },
+      { kind: only('reclaim-at'), ...named, master: number },
+      {
+        kind: only('reclaimed'),
+        ...named,
+        order: rarely(number),
+        held: some({ mode: only('EX'), valid: flag, sequence: number, ...grant }),
+      },
+    ],
+  })
+})

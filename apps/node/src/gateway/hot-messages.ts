@@ -13,7 +13,10 @@
  *                valid and whether a token follows (flags), token (uint63)
  *   9 unlocked   lock ask (uint)
  *  10 convert    as 4, and then call (uint)
+ *
+ * `hot-reclaims.ts` has further forms.
  */
+
 import {
   counterMax,
   flagsMax,
@@ -23,6 +26,7 @@ import {
   lockModes,
 } from '@holdfast/lock-engine'
 import type { ByteReader, ByteWriter, FixedForms } from '@holdfast/transport'
+import { type ReclaimMessage, readOfReclaim, writeOfReclaim } from './hot-reclaims.ts'
 
 const HEAD = {
   lookup: 2,
@@ -83,10 +87,10 @@ export const hotMessages: FixedForms<unknown> = {
         to.uint(message.ask)
         return 3
       default:
-        return 0
+        return writeOfReclaim(to, unchecked as ReclaimMessage)
     }
   },
-  read(from, head): LockMessage | undefined {
+  read(from, head): LockMessage | ReclaimMessage | undefined {
     const lock = from.uint()
     switch (head) {
       case HEAD.lookup:
@@ -122,7 +126,7 @@ export const hotMessages: FixedForms<unknown> = {
       case HEAD.unlocked:
         return { kind: 'unlocked', lock, ask: from.uint() }
       default:
-        return undefined
+        return readOfReclaim(from, head, lock)
     }
   },
 }

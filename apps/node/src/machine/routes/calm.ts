@@ -39,10 +39,10 @@ export class Calm {
   }
 
   install(view: View): void {
-    const { timing, former, ghosts } = view
+    const { timing, former } = view
     const rho = Math.max(timing.rho, former?.rho ?? 0)
     const graceMs = Math.max(timing.graceMs ?? 0, former?.graceMs ?? 0)
-    if (ghosts.length > 0) this.#owedMs = Math.max(this.#owedMs, (graceMs * (1 + rho)) / (1 - rho))
+    if (owesGrace(view)) this.#owedMs = Math.max(this.#owedMs, (graceMs * (1 + rho)) / (1 - rho))
     this.#view = view
     this.isCalm = false
     this.#awaited = undefined
@@ -109,4 +109,13 @@ export class Calm {
   deadline(now: Instant): Instant | undefined {
     return this.#graceUntil !== undefined && this.#graceUntil > now ? this.#graceUntil : undefined
   }
+}
+
+/**
+ * The members of a view with ghosts wait for their grace. But that view may have had no member, as after the crash of all
+ * nodes. So a view that has nobody from the last active one waits, too.
+ */
+function owesGrace({ ghosts, members, lastActive }: View): boolean {
+  if (ghosts.length > 0) return true
+  return lastActive > 0 && members.every(({ joined }) => joined > lastActive)
 }

@@ -10,7 +10,7 @@ import { afterAll, expect, test } from 'vitest'
 import { type Consumer, createConsumer, createRelease } from '../consumer.ts'
 
 const last = await createRelease('57f3d7ca')
-const bridge = await createRelease('a04cd672')
+const bridge = await createRelease('530baf7b')
 const next = await createConsumer(['@holdfast/cli', '@holdfast/client'])
 const clientOf = ({ folder }: Consumer): typeof Client =>
   createRequire(`${folder}/`)('@holdfast/client')

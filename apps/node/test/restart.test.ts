@@ -75,6 +75,7 @@ test.concurrent.for([0, 60_000])(
     await using waiter = await node.connect({ patienceMs: 60_000 })
     const space = holder.lockspace('restart')
     const plain = await space.acquire('plain')
+    await space.acquire('nobody waits for this')
     const parent = await space.acquire('top', { mode: 'CR', owner: 'job' })
     const child = await space.acquire('part', {
       parent,
@@ -94,7 +95,7 @@ test.concurrent.for([0, 60_000])(
     // An ordinary promise of the node ends after 3 s.
     await delay(3_500)
     await node.start()
-    await expect.poll(() => grantedIn(waiter)).toHaveLength(3)
+    await expect.poll(() => grantedIn(waiter)).toHaveLength(4)
     expect(await grantedIn(holder)).toEqual(expect.arrayContaining([...before]))
     expect([plain.held, parent.held, child.held, isWaiting]).toEqual([true, true, true, true])
     await plain.unlock()
@@ -188,9 +189,9 @@ test.concurrent('orphans and persistent locks survive, also those of a program t
   await expect.poll(() => next.lockspace('restart').acquireOrphan('own')).toBeDefined()
 })
 
-test.concurrent('the node waits for a program that blocks its event loop', async () => {
-  await using node = await machine({ drainMs: 1_750 })
-  // The saved locks would not last for so long.
+test.concurrent('a program that blocks its event loop keeps its lock over the restart', async () => {
+  await using node = await machine()
+  // The promise of the first start does not last for so long, so the thread must reclaim the lock.
   const order: BlockingOrder = {
     address: node.address,
     token,
@@ -204,10 +205,14 @@ test.concurrent('the node waits for a program that blocks its event loop', async
   const lines = createInterface(stdout)[Symbol.asyncIterator]()
   await lines.next()
   await node.stop()
-  expect(JSON.parse((await lines.next()).value ?? '')).toMatchObject({
-    held: true,
-    heldLater: true,
-  })
+  // An ordinary promise of the node ends after 3 s.
+  await delay(3_500)
+  await node.start()
+  await using rival = await node.connect({ patienceMs: 60_000 })
+  const takenAt = await rival.lockspace('s').request('a', () => Date.now())
+  const report = JSON.parse((await lines.next()).value ?? '')
+  expect(report).toMatchObject({ held: true, heldLater: true })
+  expect(takenAt).toBeGreaterThan(report.at)
 })
 
 test.concurrent('a persistent request goes on waiting, and is not in doubt', async ({ expect }) => {

@@ -285,8 +285,12 @@ class Engine implements LockEngine {
     return restoreLock(this.#tables, session, lock)
   }
 
-  saveValues(sessions: Iterable<number>): readonly SavedValue[] {
+  saveValues(sessions: Iterable<number>): ReturnType<LockEngine['saveValues']> {
     return saveValues(this.#tables, new Set(sessions))
+  }
+
+  expectAllValues(): void {
+    this.#tables.takeover.master.expectAllValues()
   }
 
   restoreValue(value: SavedValue): void {

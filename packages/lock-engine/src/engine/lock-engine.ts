@@ -169,8 +169,16 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    * before any call of a program.
    */
   restore(session: number, lock: SavedLock | SavedRequest, now: Instant): boolean
-  /** The written value blocks of a node that is the only member. A writer outside these sessions makes its value not valid. */
-  saveValues(sessions: Iterable<number>): readonly SavedValue[]
+  /**
+   * The value blocks of a node that is the only member. A writer outside these sessions makes its value not valid. Lone locks
+   * have none. `hasAllValues` is false when some did not fit.
+   */
+  saveValues(sessions: Iterable<number>): {
+    readonly values: readonly SavedValue[]
+    readonly hasAllValues: boolean
+  }
+  /** Each resource for which no `restoreValue` follows in this view has the empty, valid value. Call this before the first one. */
+  expectAllValues(): void
   /** Call this before `restore`, and before `open`. */
   restoreValue(value: SavedValue): void
   /** True when the node may take so many more locks. */

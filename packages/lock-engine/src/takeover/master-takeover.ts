@@ -4,7 +4,7 @@
  * README of this folder has the order of the steps.
  */
 
-import type { NodeId } from '@holdfast/primitives'
+import type { Epoch, NodeId } from '@holdfast/primitives'
 import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterServices } from '../master/master-services.ts'
@@ -17,7 +17,7 @@ import { entryFor, type Transfer, type TransferRecord } from '../protocol/transf
 import type { Job } from '../services/long-work.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
-import { newRebuilt, type RebuiltResource } from './rebuild-state.ts'
+import { emptyHandover, newRebuilt, type RebuiltResource } from './rebuild-state.ts'
 import type { ViewChange } from './rule.ts'
 import { freeStranded, strand } from './stranded-locks.ts'
 
@@ -29,6 +29,8 @@ export class MasterTakeover {
   readonly #rebuilt = new Map<Resource, RebuiltResource>()
   /** Writes of unlocks in flight, for resources that are not open yet. */
   #finalWrites: FinalWrite[] = []
+  /** The view in which this node gets all value blocks of its last start. A later view may have dropped some. */
+  #allValuesIn: Epoch | undefined
 
   constructor(master: MasterServices, table: MasterTable) {
     this.#master = master
@@ -163,6 +165,11 @@ export class MasterTakeover {
     return known === undefined ? tree.key : undefined
   }
 
+  /** See `LockEngine.expectAllValues`. */
+  expectAllValues(): void {
+    this.#allValuesIn = this.#master.view.epoch
+  }
+
   /** What the transfers and reclaims have said of a resource in a closed tree. */
   rebuiltOf(resource: Resource): RebuiltResource {
     const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
@@ -202,6 +209,8 @@ export class MasterTakeover {
     for (const resource of resources) {
       const rebuilt = this.#rebuilt.get(resource) ?? newRebuilt(resource)
       this.#rebuilt.delete(resource)
+      if (this.#allValuesIn === this.#master.view.epoch)
+        rebuilt.handedOver ??= emptyHandover(resource)
       const own = writes.get(resource.key)?.filter(({ takenOver }) => takenOver === tree.takenOver)
       finishRebuild(this.#master, this.#table, rebuilt, own ?? [])
       yield

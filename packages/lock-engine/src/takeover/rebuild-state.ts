@@ -6,7 +6,9 @@
 import type { DueWrite } from '../master/copy-fields.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import type { LockId } from '../model/lock-id.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
 import type { ValueBlock } from '../model/messages.ts'
+import { emptyValue } from '../model/value-block.ts'
 import type { ConversionInFlight, UnlockInFlight, WriterRecord } from '../protocol/transfer.ts'
 
 export interface RebuiltResource {
@@ -40,6 +42,14 @@ export interface RebuiltLock {
   unlock: UnlockInFlight | undefined
   /** As in `LockRecord`. */
   readonly partner: LockId | undefined
+}
+
+/** The handover of a resource that had no value block at its old master. Each write in flight is still due. */
+export function emptyHandover(resource: Resource): Handover {
+  const writers = [...resource.allCopies()]
+    .filter(({ granted }) => canWriteValue(granted))
+    .map(({ holder, lock }) => ({ holder, lock, done: 0 }))
+  return { value: emptyValue, writers, adopted: [] }
 }
 
 export function newRebuilt(resource: Resource): RebuiltResource {

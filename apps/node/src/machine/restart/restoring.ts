@@ -1,5 +1,5 @@
 /** The next start restores orphans and value blocks, and waits for the listed sessions. `saved-record.ts` has the whole picture. */
-import { asStale, type LockEngine, type SavedLock, type SavedValue } from '@holdfast/lock-engine'
+import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../inputs.ts'
 import type { NodeMachineOptions } from '../options.ts'
@@ -50,12 +50,12 @@ export class Restoring {
     this.waitsWhole = saved !== undefined && saved.ids === undefined
     if (saved === undefined) return
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
-    const { orphans = [], values = [] } = saved
+    const { orphans = [] } = saved
     const isStale = Math.abs(ageMs) > saved.keptMs // K5
     const kept = isStale
       ? orphans.map((one) => ({ ...one, locks: one.locks.map(asStale) }))
       : orphans
-    this.#steps = this.#restore(kept, isStale ? [] : values)
+    this.#steps = this.#restore(kept, isStale ? {} : saved)
     node.record.carryOn(saved)
   }
 
@@ -74,9 +74,13 @@ export class Restoring {
     if (this.#steps?.next(now).done === true) this.#steps = undefined
   }
 
-  *#restore(orphans: readonly SavedProgram[], values: readonly SavedValue[]): Steps {
+  *#restore(
+    orphans: readonly SavedProgram[],
+    { values = [], hasAllValues }: Pick<Saved, 'values' | 'hasAllValues'>,
+  ): Steps {
     const { engine, desk, record } = this.#node
     let count = 0
+    if (hasAllValues === true) engine.expectAllValues()
     for (const value of values) {
       engine.restoreValue(value)
       yield

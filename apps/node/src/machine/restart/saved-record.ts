@@ -59,6 +59,8 @@ export interface Saved {
   readonly ids?: readonly string[]
   readonly orphans?: readonly SavedProgram[]
   readonly values?: readonly SavedValue[]
+  /** True when each resource that is not in `values` had the empty value. So a million plain locks need no room. */
+  readonly hasAllValues?: boolean
   /** The time of day of the save, in ms since 1970. */
   readonly at?: number
   /** In format 1: the locks may have changed since the save. */
@@ -75,6 +77,7 @@ const isSaved = hasShape<Saved>(
     ids: isListOf(isText(64), savedLocksMax),
     orphans: isListOf(isSavedProgram, savedLocksMax),
     values: isListOf(isSavedValue, savedLocksMax),
+    hasAllValues: isFlag,
     at: isUint(),
     isStale: isFlag,
   },
@@ -129,7 +132,7 @@ export class SavedRecord {
   }
 
   save(
-    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'values'>,
+    saved: Pick<Saved, 'keptMs' | 'ids' | 'orphans' | 'values' | 'hasAllValues'>,
     write: number,
     now: Instant,
   ): void {

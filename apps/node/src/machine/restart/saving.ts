@@ -58,7 +58,7 @@ export class Saving {
     this.#list.freeze()
     const ids = [...new Set([...listed.map(({ id }) => id), ...this.#restoring.awaited])]
     record.save(
-      { keptMs: this.#keptMs, ids, orphans, values: engine.saveValues(sessions) },
+      { keptMs: this.#keptMs, ids, orphans, ...engine.saveValues(sessions) },
       WRITE_TO_SAVE,
       now,
     )

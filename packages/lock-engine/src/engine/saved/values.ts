@@ -30,7 +30,7 @@ export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(
 export function saveValues(
   { masters, holders }: Tables,
   sessions: ReadonlySet<number>,
-): readonly SavedValue[] {
+): { readonly values: readonly SavedValue[]; readonly hasAllValues: boolean } {
   const saved: SavedValue[] = []
   let room = savedBytesMax
   for (const { session, key, survival, value } of holders.registry.locks.each()) {
@@ -50,14 +50,14 @@ export function saveValues(
       route !== undefined && sessions.has(session) ? { id: route.id, lock, call } : [],
     )
     room -= (1 + writers.length) * savedFieldBytes + 2 * key.length + value.bytes.length
-    if (room < 0 || saved.length === savedLocksMax) break
+    if (room < 0 || saved.length === savedLocksMax) return { values: saved, hasAllValues: false }
     saved.push({
       resource: nameOf(key),
       value: writers.length < all.length ? invalidated(value) : value,
       writers,
     })
   }
-  return saved
+  return { values: saved, hasAllValues: true }
 }
 
 /** See `LockEngine.restoreValue`. Of two values for one resource the first one counts. */

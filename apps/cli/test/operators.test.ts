@@ -212,7 +212,8 @@ test('a drained node is shown, until it grants locks again', async () => {
   const waited = await holdfast('run', ...alone)
   expect([waited.code, waited.stderr]).toEqual([69, expect.stringContaining('n3 is drained')])
   await holdfast('resume', 'n3')
-  expect((await holdfast('status')).stdout).toContain('All is well')
+  // The order has changed the view, and the nodes may still hand resources back to n3.
+  await expect.poll(async () => (await holdfast('status')).stdout).toContain('All is well')
 })
 
 test('a node is not called drained by a node that has lost its majority meanwhile', async () => {

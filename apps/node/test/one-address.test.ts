@@ -64,7 +64,7 @@ test.each([0, 60_000])(
   },
 )
 
-test('a program that blocks from its first lock on moves to a node whose address it was not given', async ({
+test('a program that blocks from its first lock on moves to a node whose address it was not given, and on when that node stops', async ({
   onTestFinished,
 }) => {
   const [, second, third] = nodes as [Node, Node, Node]
@@ -78,8 +78,12 @@ test('a program that blocks from its first lock on moves to a node whose address
   onTestFinished(() => void program.kill())
   await once(createInterface(program.stdout), 'line')
   await order('drain n2')
-  await using cluster = await third.connect()
-  await expect
-    .poll(() => Array.fromAsync(cluster.locks({ filter: { resource: { space: 's', name: 'b' } } })))
-    .toMatchObject([{ node: 'n3', granted: 'EX' }])
+  const locksAt = async (node: Node) => {
+    await using cluster = await node.connect()
+    return await Array.fromAsync(cluster.locks({ filter: { resource: { space: 's', name: 'b' } } }))
+  }
+  await expect.poll(() => locksAt(third)).toMatchObject([{ node: 'n3', granted: 'EX' }])
+  await order('resume n2')
+  await third.leave()
+  await expect.poll(() => locksAt(second)).toMatchObject([{ node: 'n2', granted: 'EX' }])
 })

@@ -1,5 +1,5 @@
 import { type MeasureOptions, NotMeasured, type Row } from './measure/row.ts'
-import { busyShare } from './measure/system.ts'
+import { watchOtherWork } from './measure/system.ts'
 
 /** A row of the table with its result, for programs too. */
 export interface Verdict {
@@ -11,13 +11,24 @@ export interface Verdict {
   /** `undefined`: the row has no target, or was not measured. */
   readonly reached?: boolean
   readonly detail: string
-  /** The share of the processors that other work used just before the row. */
+  /** The share of the processors that other work used during the row. */
   readonly busy: number
 }
 
+/** A row that ends sooner has its figure from the run of the row before, ms. */
+const RUN_MS_MIN = 200
+let busy = 0
+
 export async function measureRow(row: Row, options: MeasureOptions): Promise<Verdict> {
+  const [since, otherWork] = [performance.now(), watchOtherWork()]
+  const verdict = await judge(row, options)
+  if (performance.now() - since > RUN_MS_MIN) busy = otherWork()
+  return { ...verdict, busy }
+}
+
+async function judge(row: Row, options: MeasureOptions): Promise<Omit<Verdict, 'busy'>> {
   const { name, what, against } = row
-  const told = { name, what, against, target: targetOf(row), busy: await busyShare() }
+  const told = { name, what, against, target: targetOf(row) }
   try {
     const { ratio, detail } = await row.measure(options)
     const reached = ratio >= (row.atLeast ?? 0) && ratio <= (row.atMost ?? Number.POSITIVE_INFINITY)
@@ -42,8 +53,8 @@ export function lineOf(verdict: Verdict): string {
   return `${markOf(verdict)} ${name}: ${what}\n    ${summaryOf(verdict)}against ${against} (${detail}); ${busyOf(verdict)} busy\n`
 }
 
-function busyOf({ busy }: Verdict): string {
-  return `${Math.round(100 * busy)} %`
+function busyOf(verdict: Verdict): string {
+  return `${Math.round(100 * verdict.busy)} %`
 }
 
 function summaryOf({ ratio, target }: Verdict): string {

@@ -1,7 +1,5 @@
 /** What Linux counts of a process and of the machine. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { cpus } from 'node:os'
-import { setTimeout as delay } from 'node:timers/promises'
 
 /** The memory of the processes in bytes: their proportional set size (PSS), or another field of `smaps_rollup`. */
 export function memoryOf(pids: readonly number[], field = 'Pss'): number {
@@ -23,16 +21,20 @@ export function withChildren(pid: number): readonly number[] {
   return [pid, ...read(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number)]
 }
 
-/** How much of the machine's processor time is in use, 0 to 1. */
-export async function busyShare(): Promise<number> {
-  const ticks = (): readonly [idle: number, all: number] => {
-    const times = cpus().map((cpu) => cpu.times)
-    return [sum(times.map(({ idle }) => idle)), sum(times.flatMap(Object.values))]
+/** Begins a measurement. The returned function gives the share of all processors that other work has used since, 0 to 1. */
+export function watchOtherWork(): () => number {
+  const ticks = (): readonly [other: number, all: number] => {
+    const [, ...machine] = readFileSync('/proc/stat', 'latin1').split(/ +/, 9).map(Number)
+    const [idle = 0, waiting = 0] = machine.slice(3)
+    // The time of this process, and of its children that have ended.
+    const own = read(process.pid, 'stat').replace(/^.*\) /, '').split(' ').slice(11, 15)
+    return [sum(machine) - idle - waiting - sum(own.map(Number)), sum(machine)]
   }
-  const [idleBefore, allBefore] = ticks()
-  await delay(500)
-  const [idle, all] = ticks()
-  return 1 - (idle - idleBefore) / (all - allBefore)
+  const [otherBefore, allBefore] = ticks()
+  return () => {
+    const [other, all] = ticks()
+    return Math.max(0, (other - otherBefore) / (all - allBefore))
+  }
 }
 
 function read(pid: number, file: string): string {

@@ -1,5 +1,6 @@
 /** How long names wait while one of three daemons dies or leaves. */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Lock } from '@holdfast/client'
 import { median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startDaemons } from '../sides/daemons.ts'
@@ -47,7 +48,7 @@ async function measureUnaffected(
   const first = (await daemons.connect(0)).lockspace('bench')
   const last = (await daemons.connect(2)).lockspace('bench')
   const count = LOCKS * options.scale
-  const locks: { readonly held: boolean }[] = []
+  const locks: Lock[] = []
   await inTurn(count, async (name) => {
     await using _ = await first.acquire(name, shared)
     locks.push(await last.acquire(name, shared))
@@ -66,7 +67,7 @@ async function measureUnaffected(
   await delay(AFTER_MS)
   bystander.say('tell')
   const [local, remote] = JSON.parse(await bystander.hear()) as [number, number]
-  if (!locks.every((lock) => lock.held)) throw new Error('locks were lost')
+  locks.find((lock) => !lock.held)?.signal.throwIfAborted()
   const waits = `${local.toFixed(0)} ms with a local master, ${remote.toFixed(0)} ms with a remote one`
   const detail = `${waits}; ${thousands(count)} locks were back after ${seconds} s; over ${options.transport}`
   return { ratio: Math.max(local, remote) / WAIT_MS, detail }

@@ -3,6 +3,9 @@ import { Fifo } from '@holdfast/primitives'
 import { RESEND_FACTOR_MAX } from './limits.ts'
 import type { LinkLimits, Sequenced } from './link.ts'
 
+/** How many messages a further repeat has. */
+const PROBE_MAX = 16
+
 /** Messages to send. `messages[0]` has the sequence number `first`. */
 export interface Batch {
   readonly first: number
@@ -16,6 +19,8 @@ export interface Batch {
  *
  * The outbox has the messages from `acked + 1` on. One timer serves all of them. A repeat sends the whole
  * window again, oldest first: the receiver keeps messages that come out of order, and drops those that it has.
+ * When that brings no acknowledgement, further repeats have only the oldest messages. The receiver is then mostly
+ * busy, and would have to decode a full window each time.
  */
 export class Sender {
   readonly #limits: LinkLimits
@@ -55,7 +60,9 @@ export class Sender {
   take(now: Instant): Batch {
     const { resendMs, windowMax } = this.#limits
     if (this.#repeatAt !== undefined && now >= this.#repeatAt) {
+      const isFurther = this.#pauseMs > resendMs && !this.#repeatNow
       this.#pauseMs = Math.min(this.#pauseMs * 2, resendMs * RESEND_FACTOR_MAX)
+      if (isFurther && this.#sent - this.#acked > PROBE_MAX) return this.#probe(now)
       this.#repeatNow = true
     }
     const first = this.#repeatNow ? this.#acked + 1 : this.#sent + 1
@@ -65,6 +72,11 @@ export class Sender {
     if (first <= this.#sent || this.#repeatAt === undefined) this.#repeatAt = now + this.#pauseMs
     this.#sent = last
     return { first, messages: this.#outbox.slice(first - this.#acked - 1, last - this.#acked) }
+  }
+
+  #probe(now: Instant): Batch {
+    this.#repeatAt = now + this.#pauseMs
+    return { first: this.#acked + 1, messages: this.#outbox.slice(0, PROBE_MAX) }
   }
 
   repeatAll(): void {

@@ -27,7 +27,10 @@ export function watchOtherWork(): () => number {
     const [, ...machine] = readFileSync('/proc/stat', 'latin1').split(/ +/, 9).map(Number)
     const [idle = 0, waiting = 0] = machine.slice(3)
     // The time of this process, and of its children that have ended.
-    const own = read(process.pid, 'stat').replace(/^.*\) /, '').split(' ').slice(11, 15)
+    const own = read(process.pid, 'stat')
+      .replace(/^.*\) /, '')
+      .split(' ')
+      .slice(11, 15)
     return [sum(machine) - idle - waiting - sum(own.map(Number)), sum(machine)]
   }
   const [otherBefore, allBefore] = ticks()

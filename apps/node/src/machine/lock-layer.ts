@@ -9,7 +9,7 @@
  *
  * Rules, besides N1 and N3 of the node:
  * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
- * - Calls on lone locks do not wait: see `sessions/overtaking.ts`.
+ * - Calls and messages on untouched trees overtake those: see `sessions/overtaking.ts` and `arrivals.ts`.
  * - The layer does one portion of the waiting work for each input of the node.
  * - While a link is crowded, calls and long work wait. They could fill the link, and the peer would be evicted.
  */
@@ -37,11 +37,15 @@ import {
   type RecoveryOutput,
   transferRecordsMax,
 } from '@holdfast/recovery'
+import { Arrivals } from './arrivals.ts'
 import { nameOf, toRecoveryView } from './engine-view.ts'
 import type { Outbox } from './outbox.ts'
 import { PeerLinks } from './peer-links.ts'
 import { isRouteMessage } from './routes/route-messages.ts'
 import type { Routes } from './routes/routes.ts'
+
+/** A record costs about as much as four calls. */
+const PIECES_OF_TRANSFER = 4 * transferRecordsMax
 
 /** The outputs of the engine for one session. */
 export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
@@ -67,14 +71,20 @@ export class LockLayer {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly links: PeerLinks = new PeerLinks()
+  readonly #arrivals = new Arrivals(this.links)
   readonly #node: LockLayerContext
   readonly #portion: number
   /** Views that the membership has installed, and this layer has not. */
   readonly #views: View[] = []
   /** The newest epoch that recovery knows to be active. */
   #activated: Epoch = 0
-  /** What is left of the portion. Each call, message, entry of a transfer and output of the engine is a piece. */
+  /** What is left of the portion. Each call, message and output of the engine is a piece. */
   #piecesLeft = 0
+
+  /** True when the links may have more messages that could overtake. */
+  #hasUnsorted = false
+  /** True when the last portion of recovery has sent something. */
+  #hasTransferred = false
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
@@ -91,9 +101,9 @@ export class LockLayer {
     return this.#node.isActing() && !this.#isInStep // N1, R6
   }
 
-  /** True when the engine may get a call on a lone lock, which needs neither the other tables nor a link. */
+  /** True when the engine may get a call that overtakes. */
   get mayGrant(): boolean {
-    return this.#node.isActing() // N1
+    return this.#node.isActing() && !this.links.isCrowded // N1
   }
 
   /** True when the engine may get a call now. */
@@ -117,7 +127,7 @@ export class LockLayer {
     const { self } = this.#node
     // The outputs of a view enter the links before the next view is installed there.
     for (this.routeOutputs(now); !this.recovery.isBusy(); this.routeOutputs(now)) {
-      const view = this.#views.shift()
+      const view = this.#arrivals.hasAside ? undefined : this.#views.shift()
       if (view === undefined) return
       const others = view.members.filter(({ node }) => node !== self)
       this.links.install(others, view.epoch)
@@ -143,6 +153,7 @@ export class LockLayer {
   deadline(now: Instant): Instant | undefined {
     const { routes } = this.#node
     if ((this.#piecesLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
+    if (this.#node.isActing() && (this.#hasUnsorted || this.#takesAside())) return now
     return earliestOf(
       routes.calm.deadline(now),
       this.takesCalls ? this.engine.deadline() : undefined,
@@ -154,14 +165,16 @@ export class LockLayer {
   #recoveryDeadline(): Instant | undefined {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
-    if (this.recovery.isBusy()) return at
-    return this.links.isCrowded ? undefined : this.links.delayWhileBacklogged(at)
+    if (!this.recovery.isBusy() && this.links.isCrowded) return undefined
+    const isPaced = this.#hasTransferred && this.#views.length === 0
+    return isPaced ? this.links.delayWhileBacklogged(at) : at
   }
 
   tick(now: Instant): void {
     if (this.takesCalls) this.engine.handle({ kind: 'tick' }, now)
     const at = this.#recoveryDeadline()
     if (at === undefined || at > now) return
+    this.#hasTransferred = false
     this.recovery.handle({ kind: 'tick' }, now)
     this.#installViews(now)
   }
@@ -171,7 +184,9 @@ export class LockLayer {
   /** Does a portion of the waiting work. Calls and messages take turns. */
   work(now: Instant): void {
     this.routeOutputs(now)
+    this.#hasUnsorted = this.#letOvertake(now)
     this.#piecesLeft = this.#portion
+    if (this.#views.length > 0) this.#clearWayForViews(now)
     while (this.#piecesLeft > 0 && this.#takesMessages) {
       this.#node.routes.work(now)
       if (this.#activate(now)) this.routeOutputs(now)
@@ -184,12 +199,37 @@ export class LockLayer {
     }
   }
 
+  /** Returns true when more messages may overtake. */
+  #letOvertake(now: Instant): boolean {
+    const isBehind = this.recovery.isBusy() || (this.#arrivals.hasAside && this.#views.length === 0)
+    if (!isBehind || !this.#node.isActing()) return false // N1
+    const hasMore = this.#arrivals.sort(this.#portion, (arrival) =>
+      this.engine.overtake({ kind: 'received', ...arrival }, now),
+    )
+    this.routeOutputs(now)
+    return hasMore
+  }
+
+  #takesAside(): boolean {
+    return this.#arrivals.hasAside && !this.recovery.isBusy()
+  }
+
+  /** Handles the messages that are aside, because the next view waits for them. */
+  #clearWayForViews(now: Instant): void {
+    if (!this.#node.isActing()) return // N1
+    for (; this.#piecesLeft > 0 && this.#takesAside(); this.#piecesLeft -= 1) {
+      this.#deliver(now)
+      this.routeOutputs(now)
+    }
+    this.#installViews(now)
+  }
+
   #deliver(now: Instant): boolean {
-    const next = this.links.next()
+    const next = this.#arrivals.next()
     if (next === undefined) return false
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
-      this.#piecesLeft -= transferRecordsMax
+      this.#piecesLeft -= PIECES_OF_TRANSFER
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
     else if (!this.#node.takeQuestion(from, message, now)) {
@@ -210,6 +250,7 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
+        this.#hasTransferred = true
         this.send(output.to, output.message, now)
         break
       case 'recovered':

@@ -29,8 +29,9 @@ export interface Arrival {
 
 /** A link with so many waiting messages is crowded. The rest of its room is for answers and for recovery. */
 const CROWDED_FROM = LINK_LIMITS.outboxMax / 4
-/** How long transfers wait while a peer has much to read. */
+/** How long transfers wait while a peer has so many messages to read. Heartbeats and lock calls queue behind those. */
 const BACKLOG_DELAY_MS = 20
+const BACKLOG_FROM = 128
 
 interface Entry {
   readonly peer: LinkPeer
@@ -140,11 +141,11 @@ export class PeerLinks {
     return sum
   }
 
-  /** Puts off the deadline of transfers a little while a peer has more than a window of messages to read. */
+  /** Puts off the deadline of transfers a little while a peer has much to read. */
   delayWhileBacklogged(at: Instant | undefined): Instant | undefined {
     if (at === undefined) return undefined
     for (const { link } of this.#byId.values()) {
-      if (link.pending > LINK_LIMITS.windowMax) return at + BACKLOG_DELAY_MS
+      if (link.pending > BACKLOG_FROM) return at + BACKLOG_DELAY_MS
     }
     return at
   }

@@ -1,6 +1,8 @@
 /** Work on thousands of locks takes many turns. The node answers pings meanwhile, and loses no call. */
+
 import { LINK_LIMITS } from '@holdfast/transport/link'
 import { describe, expect, test } from 'vitest'
+
 import type { NodeInput, NodeMachine } from '../../src/machine/index.ts'
 import { MachineCluster, named } from './cluster.ts'
 
@@ -38,10 +40,12 @@ class SlowCluster extends MachineCluster {
   }
 }
 
-/** n1 masters and holds many locks, and is in the middle of installing the view without n5. */
+/** n1 masters and holds many locks, and is in the middle of installing the view without n5, which has a lock on the first name. */
 function inStep(): { readonly cluster: SlowCluster; readonly session: number } {
   const cluster = new SlowCluster()
   const session = cluster.hold('n1', { persistent: true })
+  cluster.request('n5', cluster.session('n5'), 1, { ...named(1), mode: 'NL' })
+  cluster.run(50)
   beginStep(cluster)
   return { cluster, session }
 }
@@ -78,7 +82,7 @@ test('a node whose lease has ended does not go on with its recovery', () => {
 })
 
 describe('during a long step of recovery', () => {
-  test('the node keeps its authority for longer than a lease, and a call waits for the end', () => {
+  test('the node keeps its authority for longer than a lease, and a call on a touched tree waits for the end', () => {
     const { cluster, session } = inStep()
     const unlock = cluster.call('n1', session, { kind: 'unlock', lock: 1 })
     cluster.run(3_500)
@@ -173,7 +177,7 @@ describe('a lone lock during a long step of recovery', () => {
 
   test('does not overtake a call of its session', () => {
     const { cluster, holder, endOf, unlock } = withLone()
-    cluster.request('n1', holder, 2, 'new')
+    cluster.call('n1', holder, { kind: 'open-space', space: 'new' })
     const call = unlock(holder, 1)
     expect(endOf(holder, call)).toBeUndefined()
     finishStep(cluster)
@@ -187,6 +191,59 @@ describe('a lone lock during a long step of recovery', () => {
     cluster.runUntil(() => !cluster.machine('n1').membership.mayContinue(cluster.now))
     const late = cluster.session('n1')
     expect(cluster.completion('n1', late, cluster.request('n1', late, 1, 'lone'))).toBeUndefined()
+  })
+})
+
+describe('a name with another master during a long step of recovery', () => {
+  /** n2 masters the name, and has its entry. n5 masters the other locks of n1. */
+  function withRemote() {
+    const cluster = new SlowCluster()
+    cluster.hold('n5', { mode: 'NL' })
+    cluster.hold('n1')
+    const [far, near] = [cluster.session('n2'), cluster.session('n1')]
+    // Only the directory node of a new name grants it without a message.
+    const name =
+      Array.from({ length: 50 }, (_, at) => `far-${at}`).find((one, at) =>
+        cluster.isGranted(
+          'n2',
+          far,
+          cluster.request('n2', far, 100 + at, { ...named(one), mode: 'NL', alone: true }),
+        ),
+      ) ?? ''
+    const first = cluster.request('n2', far, 1, name)
+    return { cluster, far, near, name, token: cluster.completion('n2', far, first)?.token }
+  }
+
+  test('is handed on in both directions, with tokens that rise', () => {
+    const { cluster, far, near, name, token } = withRemote()
+    let waiter = cluster.request('n1', near, 1, name)
+    cluster.run(50)
+    beginStep(cluster)
+    const tokens = [token]
+    // The rounds reach over the steps `install`, `transfers` and `resume`.
+    for (let lock = 1; lock < 15; lock += 1) {
+      cluster.call('n2', far, { kind: 'unlock', lock })
+      const back = cluster.request('n2', far, lock + 1, name)
+      cluster.run(150)
+      tokens.push(cluster.completion('n1', near, waiter)?.token)
+      cluster.call('n1', near, { kind: 'unlock', lock })
+      waiter = cluster.request('n1', near, lock + 1, name)
+      cluster.run(150)
+      tokens.push(cluster.completion('n2', far, back)?.token)
+    }
+    expect(cluster.machine('n1').recovery.isBusy()).toBe(true)
+    expect(tokens).not.toContain(undefined)
+    expect(tokens.slice(1).every((one, at) => one > tokens[at])).toBe(true)
+  })
+
+  test('waits when its master is the lost node, and is granted afterwards', () => {
+    const { cluster, near } = withRemote()
+    beginStep(cluster)
+    const call = cluster.request('n1', near, 1, { ...named(LOCKS), mode: 'NL' })
+    cluster.run(500)
+    expect(cluster.completion('n1', near, call)).toBeUndefined()
+    finishStep(cluster)
+    cluster.runUntil(() => cluster.isGranted('n1', near, call))
   })
 })
 

@@ -3,7 +3,7 @@
  *
  * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
  * directory. A is for adoptions, B for batches of the deadlock search, and M for reclaims. F is for fencing
- * tokens, L for lone locks, O for open lockspaces, and S for the steps of a takeover.
+ * tokens, L for lone locks, O for open lockspaces, S for the steps of a takeover, and U for the trees that it leaves untouched.
  *
  * Holders, directory nodes and masters send each other messages:
  *
@@ -70,8 +70,8 @@ import {
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
-import type { EngineCall, ResourceName } from '../model/messages.ts'
-import { rootOf } from '../model/resource-key.ts'
+import type { ResourceName } from '../model/messages.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
@@ -90,6 +90,9 @@ import { restoreValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
 import { WholeSteps } from './whole-steps.ts'
+
+type OvertakingInput = Parameters<LockEngine['overtake']>[0]
+type CallInput = Extract<EngineInput, { readonly kind: 'call' }>
 
 /** The settings of one engine. */
 export interface LockEngineOptions {
@@ -150,7 +153,8 @@ class Engine implements LockEngine {
     masters.trees.retireIdle()
     holders.tick()
     search.tick(now)
-    this.#proposeMoves(now)
+    // A move needs a view, which would begin a running recovery anew.
+    if (this.#tables.isOpen) this.#proposeMoves(now)
   }
 
   #proposeMoves(now: Instant): void {
@@ -209,7 +213,7 @@ class Engine implements LockEngine {
       masters.deadline(),
       holders.deadline(),
       search.deadline(),
-      activity.deadline(),
+      this.#tables.isOpen ? activity.deadline() : undefined,
       queries.deadline(),
       lone.deadline(),
     )
@@ -228,11 +232,37 @@ class Engine implements LockEngine {
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 
-  takeLoneCall(session: number, call: EngineCall, now: Instant): boolean {
-    const isLone = 'lock' in call && this.#tables.lone.isSelfContained(session, call)
-    if (!isLone || this.#sessions.isLeaving(session)) return false
-    this.#tables.now = now
-    this.#sessions.take({ kind: 'call', session, call })
+  overtake(input: OvertakingInput, now: Instant): boolean {
+    const tables = this.#tables
+    tables.now = now
+    if (input.kind === 'call') {
+      const root = this.#untouchedRootOf(input)
+      return root !== undefined && this.#goAhead(root, () => this.#sessions.take(input))
+    }
+    const { from, epoch, message } = input
+    const { untouched } = tables.takeover
+    // A request needs its route, and a route belongs to no tree.
+    if (isRouteMessage(message) && message.kind === 'route' && untouched.knows(from)) {
+      tables.reclaims.onMessage(from, epoch, message)
+      return true
+    }
+    if (!isLockMessage(message)) return false
+    const root = untouched.rootOfMessage(from, message)
+    if (root === undefined || !untouched.admits(from, message, root)) return false
+    return this.#goAhead(root, () => this.#onReceived(from, epoch, message))
+  }
+
+  #untouchedRootOf({ session, call }: CallInput): ResourceKey | undefined {
+    const { holders, takeover } = this.#tables
+    const isMoving = holders.registry.sessions.get(session)?.phase !== undefined
+    if (!('lock' in call) || isMoving || this.#sessions.isLeaving(session)) return undefined
+    const root = takeover.untouched.rootOfCall(session, call)
+    return root !== undefined && takeover.untouched.has(root) ? root : undefined
+  }
+
+  #goAhead(root: ResourceKey, take: () => void): true {
+    this.#tables.apart(() => this.#steps.bringForward(root))
+    this.#tables.apart(take)
     return true
   }
 

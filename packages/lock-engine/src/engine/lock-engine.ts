@@ -126,10 +126,11 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     now: Instant,
   ): bigint | 'no-token' | undefined
   /**
-   * Carries out a call that only takes or frees the single lock on a name which this node masters. Returns false, and
-   * does nothing, for any other call. This sends no message, and is allowed during a `Rest`.
+   * Takes an input before its turn, also during a `Rest`, if the change of view leaves its tree untouched. Otherwise
+   * returns false. Then give the input to `handle` later, before the next `install`. Messages that wait keep their order,
+   * and each of them must have been offered here. A call must not overtake one of its own session.
    */
-  takeLoneCall(session: number, call: EngineCall, now: Instant): boolean
+  overtake(input: Extract<EngineInput, { kind: 'call' | 'received' }>, now: Instant): boolean
   /** Returns false when the caller has to make an ordinary unlock. */
   freeNow(session: number, lock: number, now: Instant): boolean
   /**
@@ -141,7 +142,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   readonly memoryFault: string | undefined
   /**
    * Installs a view. Trees that change their master stop granting. `install`, `resume`, `activate` and `open` return a
-   * `Rest` when one portion is not enough. Run the `Rest` to its end before the next input.
+   * `Rest` when one portion is not enough. Run the `Rest` to its end before the next `handle`.
    */
   install(view: GivenView, now: Instant): Rest
   /** The next records that other nodes need in this view. Ask again until `isOver`. It is a list only after a view with `settled` alone. */

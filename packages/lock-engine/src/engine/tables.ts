@@ -10,7 +10,7 @@ import { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import { MasterTable } from '../master/master-table.ts'
 import type { Freed, MasterCopy, Resource } from '../master/resource.ts'
-import { erasAfter, erasToWarnOf } from '../model/fencing-tokens.ts'
+import { counterMax, erasAfter, erasToWarnOf } from '../model/fencing-tokens.ts'
 import type { EngineLimits } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
@@ -19,6 +19,7 @@ import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import type { EngineView } from '../model/view.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
+import { isLockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
 import { LocksHere } from '../queries/locks-here.ts'
@@ -40,6 +41,7 @@ import type { LockTables } from '../takeover/lock-tables.ts'
 import { LoneTakeover } from '../takeover/lone-takeover.ts'
 import { MasterTakeover } from '../takeover/master-takeover.ts'
 import type { MovedTrees } from '../takeover/moved-trees.ts'
+import { Untouched } from '../takeover/untouched.ts'
 import { dispatch } from './dispatch.ts'
 import type { EngineOutput } from './lock-engine.ts'
 
@@ -62,6 +64,7 @@ interface Takeovers {
   readonly directory: DirectoryTakeover
   readonly lone: LoneTakeover
   readonly orphans: LeftOrphans
+  readonly untouched: Untouched
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
@@ -70,6 +73,8 @@ export class Tables implements MasterServices, LockTables {
   readonly room: Room
   now: Instant = 0
   view: EngineView = noView
+  /** True while a step of recovery does a portion. The messages that it sends to this node wait for its end. */
+  isInStep = false
   readonly masters: MasterTable
   readonly directory: Directory
   readonly holders: HolderTable
@@ -91,9 +96,9 @@ export class Tables implements MasterServices, LockTables {
   #candidates: readonly Candidate[] = []
   #outputs: EngineOutput[] = []
   /** Messages of this node to itself, oldest first. */
-  readonly #ownMessages = new Fifo<EngineMessage>()
+  #ownMessages = new Fifo<EngineMessage>()
   /** Events for the engine's own session. Its locks keep lockspaces open. */
-  readonly #internalEvents = new Fifo<EngineEvent>()
+  #internalEvents = new Fifo<EngineEvent>()
 
   constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
@@ -112,9 +117,10 @@ export class Tables implements MasterServices, LockTables {
       current: new CurrentTakeovers(),
       master: new MasterTakeover(this, this.masters),
       holder: new HolderTakeover(this, this.holders),
-      directory: new DirectoryTakeover(this, this.directory),
+      directory: new DirectoryTakeover(this, this.directory, this.lone),
       lone: new LoneTakeover(this.lone),
       orphans: new LeftOrphans(this),
+      untouched: new Untouched(this),
     }
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, this, search)
@@ -204,7 +210,10 @@ export class Tables implements MasterServices, LockTables {
   }
 
   drewToken(counter: number): void {
-    if (counter >= this.limits.tokensPerView) this.proposals.renewTokens()
+    const { tokensPerView } = this.limits
+    // A new view would begin a running recovery anew, so then this node first uses half of the reserve.
+    const from = this.isOpen ? tokensPerView : (tokensPerView + counterMax) / 2
+    if (counter >= from) this.proposals.renewTokens()
   }
 
   // --- services -----------------------------------------------------------------------------------------
@@ -222,8 +231,26 @@ export class Tables implements MasterServices, LockTables {
   }
 
   send(to: NodeId, message: EngineMessage): void {
-    if (to === this.view.self) this.#ownMessages.push(message)
+    if (to === this.view.self) this.#sendOwn(message)
     else this.#outputs.push({ kind: 'send', to, message })
+  }
+
+  #sendOwn(message: EngineMessage): void {
+    this.#ownMessages.push(message)
+    if (!this.isInStep || !isLockMessage(message)) return
+    const { untouched } = this.takeover
+    untouched.touch(untouched.rootOfMessage(this.view.self, message)) // U2
+  }
+
+  /** Does the work, and handles the own messages that it causes. Those of a paused step go on waiting. */
+  apart(work: () => void): void {
+    const [messages, events] = [this.#ownMessages, this.#internalEvents]
+    this.#ownMessages = new Fifo()
+    this.#internalEvents = new Fifo()
+    work()
+    this.handleOwnMessages()
+    this.#ownMessages = messages
+    this.#internalEvents = events
   }
 
   event(session: number, event: EngineEvent): void {

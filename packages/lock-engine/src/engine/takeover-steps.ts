@@ -4,16 +4,17 @@
  *
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
  * portion, and returns a generator for the remaining portions (`Rest`). Invariant:
- *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
- *       Only a lone lock may be taken or freed. A step unfolds such a lock in one piece, or does not depend on its holder.
+ *   S1  During a pause only an untouched tree takes inputs, and the steps do their part for that tree first. So each such
+ *       input has the effect of one after the step. `../takeover/untouched.ts` says which trees these are.
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'
+import type { ResourceKey } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { isTransferRecord, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
-
-import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
+import type { Installation } from '../takeover/installation.ts'
+import { changeTo, lostWithoutLeaving, type ViewChange } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
@@ -28,6 +29,8 @@ export class TakeoverSteps {
   #lockTransfers: Transfer[] = []
   /** The entries for directory nodes. Recovery takes them after `#lockTransfers`. */
   #entries: Iterator<Transfer | undefined, void> | undefined
+  /** Present while `install` has trees left to visit: first those of the holder, then those of the master. */
+  #visiting: { readonly installation: Installation; readonly hasHolderTrees: boolean } | undefined
   #hasRest = false
 
   constructor(tables: Tables) {
@@ -42,31 +45,58 @@ export class TakeoverSteps {
   }
 
   *install(view: EngineView): Job {
-    const tables = this.#tables
-    const { view: before, takeover } = tables
+    const { view: before, takeover, spaces } = this.#tables
     const change = changeTo(view, before === noView ? undefined : before)
     const died = lostWithoutLeaving(change.lost, view, before)
+    yield* this.#announce(change, died)
+
+    const installation: Installation = { change, transfers: [], ahead: new Set() }
+    this.#visiting = { installation, hasHolderTrees: true }
+    yield* takeover.holder.install(installation)
+    this.#visiting = { installation, hasHolderTrees: false }
+    yield* takeover.master.install(installation)
+    this.#visiting = undefined
+    yield* takeover.holder.report(installation.transfers)
+    spaces.onInstalled({ epoch: view.epoch, members: view.members.map(({ id }) => id), lost: died })
+
+    this.#lockTransfers = installation.transfers.reverse()
+    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
+  }
+
+  /** Tells each table of the view. No tree takes an input before the end of this. */
+  *#announce(change: ViewChange, died: readonly NodeId[]): Job {
+    const tables = this.#tables
+    const { takeover } = tables
+    const { view } = change
+    takeover.untouched.reset()
     tables.holders.pause()
     for (const node of change.lost) if (!died.includes(node)) yield* takeover.orphans.take(node)
     yield* takeover.lone.install(change)
     takeover.current.install(change)
     tables.setView(view)
     tables.activity.install(view, tables.now)
-    yield* takeover.holder.noteUncertain(takeover.master.movedTrees, view.self)
-    const values = yield* takeover.master.install(change)
     yield* takeover.directory.install(change)
-    const locks = yield* takeover.holder.install(change)
+    takeover.holder.begin(change)
+    takeover.master.begin(change)
     tables.search.install(view)
     tables.reclaims.install(change.lost)
     tables.queries.install()
-    tables.spaces.onInstalled({
-      epoch: view.epoch,
-      members: view.members.map(({ id }) => id),
-      lost: died,
-    })
+    takeover.untouched.begin(change, takeover.current.openedIn)
+  }
 
-    this.#lockTransfers = values.concat(locks).reverse()
-    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
+  /** Does now what the steps have yet to do for an untouched tree (S1). */
+  bringForward(root: ResourceKey): void {
+    const { takeover, holders, masters } = this.#tables
+    const known = holders.registry.trees.get(root)
+    const { installation, hasHolderTrees } = this.#visiting ?? {}
+    if (installation?.ahead.has(root) === false) {
+      installation.ahead.add(root)
+      if (known !== undefined && hasHolderTrees) takeover.holder.visit(known, installation)
+      const tree = masters.trees.treeOf(root)
+      if (tree !== undefined)
+        installation.transfers.push(...takeover.master.keep(tree, installation.change))
+    }
+    if (known !== undefined) takeover.holder.askAgain(known)
   }
 
   transfers(): Portion {
@@ -117,7 +147,8 @@ export class TakeoverSteps {
   }
 
   *activate(): Job {
-    yield* this.#tables.takeover.master.activate()
+    const { master, untouched } = this.#tables.takeover
+    yield* master.activate((root) => untouched.touch(root))
     this.#tables.spaces.onActivated()
     yield* this.#handleOwnMessages()
   }
@@ -152,8 +183,10 @@ export class TakeoverSteps {
   #goOn(step: Job, now: Instant): void {
     this.#tables.now = now
     this.#hasRest = true
+    this.#tables.isInStep = true
     for (let left = this.#portion; left > 0 && this.#hasRest; left -= 1)
       this.#hasRest = step.next().done !== true
+    this.#tables.isInStep = false
   }
 }
 

@@ -54,10 +54,9 @@ export class Reclaims {
     this.holder.stop(session)
     if (entry !== undefined) entry.phase = 'replaced'
     while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
-      for (const lock of [
-        ...entry.lone.keys(),
-        ...Array.from(entry.locks.values(), (one) => one.sessionLock),
-      ]) {
+      // The newest lock goes first, so that none outlasts the lock above it.
+      const full = Array.from(entry.locks.values(), (one) => one.sessionLock).reverse()
+      for (const lock of [...entry.lone.keys(), ...full]) {
         lone.unfoldOne(session, lock)
         const held = entry.locks.get(lock)
         if (held !== undefined) this.#forgetLock(held)

@@ -32,6 +32,10 @@ export class CurrentTakeovers {
     this.#takenAway.clear()
   }
 
+  get openedIn(): Epoch {
+    return this.#opened
+  }
+
   get isOpen(): boolean {
     return this.#opened === (this.#change?.view.epoch ?? 0)
   }

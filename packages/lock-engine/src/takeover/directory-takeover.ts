@@ -4,9 +4,10 @@
  * the takeover rule to the entries that it has (D3, D4). `../directory/directory.ts` states the invariants.
  */
 import type { Epoch } from '@holdfast/primitives'
-import type { Directory, Entry } from '../directory/directory.ts'
+import type { Directory, Entry, WaitingLookup } from '../directory/directory.ts'
+import type { LoneLocks } from '../lone/lone-locks.ts'
 import { candidatesOf } from '../model/rendezvous.ts'
-import type { ResourceKey } from '../model/resource-key.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
 import { entryFor, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
@@ -19,11 +20,13 @@ const unopenedViewsMax = 16
 export class DirectoryTakeover {
   readonly #engine: Services & ClusterView
   readonly #table: Directory
+  readonly #lone: LoneLocks
   #change: ViewChange | undefined
   /** Updates the entries of an older view; `undefined` when all are up to date. */
   #updating: Generator<Transfer | undefined, void> | undefined
 
-  constructor(engine: Services & ClusterView, table: Directory) {
+  constructor(engine: Services & ClusterView, table: Directory, lone: LoneLocks) {
+    this.#lone = lone
     this.#engine = engine
     this.#table = table
   }
@@ -32,8 +35,11 @@ export class DirectoryTakeover {
     const table = this.#table
     // Finish the older view first, because each entry has to pass through every view.
     while (this.#updating?.next().done === false) yield
-    table.isUpdating = table.entries.size > 0 && !change.movesNothing
-    this.#updating = table.isUpdating ? this.#bringUpToDate(change) : undefined
+    const isUpdating = table.entries.size > 0 && !change.movesNothing
+    table.isOutdated = isUpdating
+      ? (key, entry) => entry.toldIn !== change.view.epoch && change.apply(key, entry) !== entry
+      : undefined
+    this.#updating = isUpdating ? this.#bringUpToDate(change) : undefined
     this.#change = change
     table.beginView()
     if (table.openThrough.length === 0) return
@@ -45,8 +51,14 @@ export class DirectoryTakeover {
   *entries(): Generator<Transfer | undefined, void> {
     if (this.#updating !== undefined) yield* this.#updating
     this.#updating = undefined
-    this.#table.isUpdating = false
-    for (const { from, lookup } of this.#table.takeWaiting()) this.#table.onLookup(from, lookup)
+    this.#table.isOutdated = undefined
+    for (const waiting of this.#table.takeWaiting()) this.#lookUpAgain(waiting)
+  }
+
+  /** The name may have become a lone lock while the lookup waited, and a lone lock has no entry (D1). */
+  #lookUpAgain({ from, lookup }: WaitingLookup): void {
+    this.#lone.unfoldKey(rootOf(lookup.key))
+    this.#table.onLookup(from, lookup)
   }
 
   *#bringUpToDate(change: ViewChange): Generator<Transfer | undefined, void> {
@@ -94,7 +106,7 @@ export class DirectoryTakeover {
   *open(): Job {
     const table = this.#table
     table.openThrough = [candidatesOf(this.#engine.view)]
-    for (const { from, lookup } of table.takeWaiting()) yield table.onLookup(from, lookup)
+    for (const waiting of table.takeWaiting()) yield this.#lookUpAgain(waiting)
     this.#engine.begin(this.#forgetUnreported())
   }
 

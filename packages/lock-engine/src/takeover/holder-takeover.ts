@@ -6,67 +6,76 @@
 import type { NodeId } from '@holdfast/primitives'
 import { endUnsent } from '../holder/completions.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
-import { type HeldLock, isConfirmed, type KnownTree } from '../holder/lock.ts'
+import { type HeldLock, hasConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
 import type { Services } from '../services/services.ts'
 import { EndedAdopters } from './ended-adopters.ts'
+import type { Installation } from './installation.ts'
 import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
 import { moveTree } from './moved-locks.ts'
 import type { MovedTrees } from './moved-trees.ts'
 import type { ViewChange } from './rule.ts'
 
 export class HolderTakeover {
-  readonly #engine: Services
+  readonly #engine: Services & { readonly movedTrees: MovedTrees }
   readonly #table: HolderTable
   readonly endedAdopters: EndedAdopters = new EndedAdopters()
   /** Resources that got a new master in the installed view. */
   #moved: KnownTree[] = []
   /** The holder repeats these records in each view, until `lastActive` reaches their takeover. */
-  #finalWrites: readonly Transfer[] = []
+  #finalWrites: Transfer[] = []
 
-  constructor(engine: Services, table: HolderTable) {
+  constructor(engine: Services & { readonly movedTrees: MovedTrees }, table: HolderTable) {
     this.#engine = engine
     this.#table = table
   }
 
-  /**
-   * Notes each tree that another node has taken over, and on which this node has no confirmed lock. Call this before
-   * `install`, which forgets the master of such a tree.
-   */
-  *noteUncertain(movedTrees: MovedTrees, self: NodeId): Job {
-    for (const { key, mastery, locks } of this.#table.registry.trees.values()) {
-      const isTakenOver = mastery !== undefined && mastery.takenOver > 0 && mastery.master !== self
-      if (isTakenOver && ![...locks].some(isConfirmed)) movedTrees.add(key, mastery)
-      yield
-    }
+  /** Call this before the first visit of a tree. */
+  begin(change: ViewChange): void {
+    this.#moved = []
+    this.#finalWrites = [...finalWritesAgain(this.#finalWrites, change)]
   }
 
-  *install(change: ViewChange): Job<readonly Transfer[]> {
-    const { registry } = this.#table
-    this.#moved = []
-    const entries: Transfer[] = []
-    const writes = [...finalWritesAgain(this.#finalWrites, change)]
-    for (const tree of registry.trees.values()) {
-      if (moveTree(tree, change)) this.#moved.push(tree)
-      else {
-        for (const write of finalWritesOf(tree, change)) writes.push(write)
-        this.endedAdopters.note(tree)
-      }
-      for (const entry of entryOf(tree, change)) entries.push(entry)
+  *install(installation: Installation): Job {
+    const { change, transfers, ahead } = installation
+    for (const tree of this.#table.registry.trees.values()) {
+      if (!ahead.has(tree.key)) this.visit(tree, installation)
       yield
     }
-    this.#finalWrites = writes
-    const transfers = [...entries, ...writes, ...this.endedAdopters.transfers(change)]
+    for (const write of this.#finalWrites) transfers.push(write)
+    for (const report of this.endedAdopters.transfers(change)) transfers.push(report)
+  }
+
+  /** Decides where the locks of a tree go. A second visit only repeats the entry. */
+  visit(tree: KnownTree, { change, transfers }: Installation): void {
+    this.#noteUncertain(tree, change.view.self)
+    if (moveTree(tree, change)) this.#moved.push(tree)
+    else {
+      for (const write of finalWritesOf(tree, change)) this.#finalWrites.push(write)
+      this.endedAdopters.note(tree)
+    }
+    for (const entry of entryOf(tree, change)) transfers.push(entry)
+  }
+
+  /** Notes a tree that another node has taken over, and on which this node has no confirmed lock. `moveTree` forgets its master. */
+  #noteUncertain(tree: KnownTree, self: NodeId): void {
+    const { key, mastery } = tree
+    const isTakenOver = mastery !== undefined && mastery.takenOver > 0 && mastery.master !== self
+    if (isTakenOver && !hasConfirmed(tree)) this.#engine.movedTrees.add(key, mastery)
+  }
+
+  /** Adds the records of the locks that have a new master. */
+  *report(transfers: Transfer[]): Job {
+    const { registry } = this.#table
     for (const { locks } of this.#moved) {
       for (const lock of locks) {
         transfers.push(...recordOf(lock, registry.routeOf(lock), this.#engine.now))
         yield
       }
     }
-    return transfers
   }
 
   /** The adopter of a lock of this node has ended. This node answers `let-go` when that lock is gone or is being unlocked. */
@@ -82,12 +91,14 @@ export class HolderTakeover {
       for (const lock of [...tree.locks]) yield this.#resend(lock)
     }
     this.#moved = []
-    for (const tree of [...this.#table.registry.trees.values()]) {
-      yield
-      if (tree.unsent.size === 0) continue
-      for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)
-      this.#table.findMaster(tree)
-    }
+    for (const tree of this.#table.registry.trees.values()) yield this.askAgain(tree)
+  }
+
+  /** Sends the requests of a tree that `visit` has taken back. */
+  askAgain(tree: KnownTree): void {
+    if (tree.unsent.size === 0) return
+    for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)
+    this.#table.findMaster(tree)
   }
 
   /** Ends a lock that only waits for the answer to a cancel or an unlock, when no master has it any more. */

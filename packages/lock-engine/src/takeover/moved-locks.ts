@@ -10,7 +10,7 @@ import {
   forgetLostHolders,
   forgetSending,
   type HeldLock,
-  isConfirmed,
+  hasConfirmed,
   type KnownTree,
 } from '../holder/lock.ts'
 import type { Mastery } from '../model/view.ts'
@@ -27,7 +27,7 @@ export function moveTree(tree: KnownTree, change: ViewChange): boolean {
   }
   tree.lookups = 0
   const next = mastery === undefined ? undefined : change.apply(tree.key, mastery)
-  const isCertain = [...tree.locks].some(isConfirmed)
+  const isCertain = hasConfirmed(tree)
   const moves = isCertain && next !== mastery
   tree.mastery = isCertain ? next : undefined
   for (const lock of tree.locks) {

@@ -99,6 +99,23 @@ export const recoveryPlants: readonly Bug[] = [
     note: 'R6: a call finds the tables halfway between two views',
   },
   {
+    name: 'tree-not-brought-forward',
+    file: 'packages/lock-engine/src/engine/takeover-steps.ts',
+    find: '      installation.ahead.add(root)\n',
+    replace: '',
+    note: 'S1: a tree that has granted in the new view begins its token counter again',
+    schedule: 'long-steps',
+  },
+  {
+    name: 'view-before-messages-aside',
+    seed: 45,
+    file: 'apps/node/src/machine/lock-layer.ts',
+    find: 'this.#arrivals.hasAside ? undefined : this.#views.shift()',
+    replace: 'this.#views.shift()',
+    note: 'the tables get a message of a process that their view has lost',
+    schedule: 'long-steps',
+  },
+  {
     name: 'sessions-not-told',
     seed: 2,
     file: 'apps/node/src/machine/node-machine.ts',

@@ -18,6 +18,7 @@ import { joinDuringIsolation } from './join-during-isolation.ts'
 import { lateJoin } from './late-join.ts'
 import { leaderDiesAtCommit } from './leader-dies-at-commit.ts'
 import { linkLags } from './link-lags.ts'
+import { longSteps, longStepsInFaults } from './long-steps.ts'
 import { loopersWithDisks } from './loopers-with-disks.ts'
 import { lyingClient } from './lying-client.ts'
 import {
@@ -159,6 +160,8 @@ export const schedules: readonly Schedule[] = [
   recordGoesBack,
   storeForgets,
   ...storeRaces,
+  longSteps,
+  longStepsInFaults,
 ]
 
 export function findSchedule(name: string): Schedule {

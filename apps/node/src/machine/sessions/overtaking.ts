@@ -1,5 +1,5 @@
 /**
- * Lets calls on lone locks overtake the calls that wait for the lock engine, as during a long step of recovery. A call
+ * Lets calls on untouched trees overtake the calls that wait for the lock engine, as during a long step of recovery. A call
  * overtakes none of its own session, and no request for the same name.
  */
 import type { EngineCall, LockEngine } from '@holdfast/lock-engine'
@@ -27,7 +27,7 @@ export class Overtaking {
     const { engine, mayGrant, hasWaiting } = this.#context
     if (!mayGrant() || hasWaiting(session)) return false
     if (call.kind === 'request' && this.#wanted.has(keyOf(call))) return false
-    return engine.takeLoneCall(session, call, now)
+    return engine.overtake({ kind: 'call', session, call }, now)
   }
 
   /** Call this with 1 when a call begins to wait, and with -1 when it has its turn. */

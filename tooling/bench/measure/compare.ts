@@ -20,10 +20,15 @@ export const WARM_UP_MS = 3_000
  * Lets both sides take turns in one run, so that a busy moment of the machine meets both. Each
  * figure is the median over the rounds.
  */
-export async function compare(ours: Round, theirs: Round, forMs: number): Promise<Compared> {
+export async function compare(
+  ours: Round,
+  theirs: Round,
+  forMs: number,
+  warmUpMs: number = WARM_UP_MS,
+): Promise<Compared> {
   const roundMs = forMs / ROUNDS / 2
-  await ours(WARM_UP_MS)
-  await theirs(WARM_UP_MS)
+  await ours(warmUpMs)
+  await theirs(warmUpMs)
   const rounds: Compared[] = []
   for (let round = 0; round < ROUNDS; round += 1) {
     rounds.push(compared(await ours(roundMs), await theirs(roundMs)))

@@ -6,7 +6,7 @@ import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { processorTimeOf, withChildren } from '../measure/system.ts'
 import { openPostgresLocks, type PostgresLocks, startPostgres } from '../peers/postgres.ts'
 import { callerAt } from '../sides/bare-socket.ts'
-import { DAEMON_WARM_UP_MS, startDaemons } from '../sides/daemons.ts'
+import { startDaemons, warmUpMsOf } from '../sides/daemons.ts'
 import { startSide } from '../sides/start-side.ts'
 import { thousands } from './client.ts'
 
@@ -99,6 +99,8 @@ async function withBoth(
       },
   )
   const theirs = { clients, owner: ['postgres', server.port, KEY], pids: withChildren(server.pid) }
+  const warmUpMs = place === 'bare' ? 0 : warmUpMsOf(options.forMs)
+  for (const party of [ours, theirs]) await takeTurns(party.clients, warmUpMs)
   const { ratio, detail } = await measure(ours, theirs, options.forMs)
   return { ratio, detail: `${detail}; over ${options.transport}` }
 }
@@ -119,7 +121,7 @@ async function openOurs(
       return () => lock.unlock()
     }
   })
-  await takeTurns(clients, DAEMON_WARM_UP_MS)
+
   return { clients, owner: ['holdfast', addresses[0] ?? '', KEY], nodes, pids }
 }
 

@@ -6,7 +6,7 @@ import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { processorTimeOf } from '../measure/system.ts'
 import { openRedisLocks, startRedis } from '../peers/redis.ts'
 import { callerAt } from '../sides/bare-socket.ts'
-import { DAEMON_WARM_UP_MS, type Daemons, startDaemons } from '../sides/daemons.ts'
+import { type Daemons, startDaemons, warmUpMsOf } from '../sides/daemons.ts'
 import { startSide } from '../sides/start-side.ts'
 import { thousands, unlocking } from './client.ts'
 
@@ -125,8 +125,13 @@ async function againstRedis(
   const [own, other] = [ours, { pair: redis.pair, pids: [server.pid] }].map((party) =>
     rateOf(party, inFlight),
   ) as [Rate, Rate]
-  if (ours.isBare !== true) await runLanes(ours.pair, inFlight, DAEMON_WARM_UP_MS)
-  const rates = await compare(own.round, other.round, forMs)
+
+  const rates = await compare(
+    own.round,
+    other.round,
+    forMs,
+    ours.isBare ? undefined : warmUpMsOf(forMs),
+  )
   const figures = `${thousands(rates.ours)}/s, ${thousands(rates.theirs)}/s`
   const detail = `${figures}; processor time ${own.cost()}, ${other.cost()}; ${inFlight} in flight over ${transport}`
   return { ratio: rates.ratio, detail }

@@ -3,20 +3,35 @@
  * the next message it tells its longest wait for each. Arguments: the addresses of both nodes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, type Lockspace } from '@holdfast/client'
+import { type Cluster, connect } from '@holdfast/client'
 import { hear, tell } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
 
+const SPACE = 'bystander'
 const [own = '', other = ''] = process.argv.slice(2)
-const open = async (address: string): Promise<Lockspace> =>
-  (await connect(address, { token: CLIENT_TOKEN })).lockspace('bystander')
-// The first user of a name becomes its master. Both nodes use the remote name in turn, so that it stays there.
-const users = { local: [await open(own)], remote: [await open(other), await open(own)] }
-for (const [name, [first]] of Object.entries(users)) await first?.request(name, () => undefined)
+const open = (address: string): Promise<Cluster> => connect(address, { token: CLIENT_TOKEN })
+
+/** Makes the session's node the master of a name. The first node, which will go, must not have its entry either. */
+async function unaffectedName(cluster: Cluster, prefix: string): Promise<string> {
+  for (let number = 0; ; number += 1) {
+    await using _ = await cluster.lockspace(SPACE).acquire(`${prefix}/${number}`)
+    const resource = { space: SPACE, name: `${prefix}/${number}` }
+    const [lock] = await Array.fromAsync(cluster.locks({ filter: { resource } }))
+    if (lock?.directory !== 'n0') return resource.name
+  }
+}
+
+// Both nodes use the remote name in turn, so that it stays where it is.
+const [alone, far, near] = [await open(own), await open(other), await open(own)]
+const users = {
+  [await unaffectedName(alone, 'local')]: [alone],
+  [await unaffectedName(far, 'remote')]: [far, near],
+}
 tell('ready')
 const asked = hear()
 
-async function longestWait([name, spaces]: [string, readonly Lockspace[]]): Promise<number> {
+async function longestWait([name, clusters]: [string, readonly Cluster[]]): Promise<number> {
+  const spaces = clusters.map((cluster) => cluster.lockspace(SPACE))
   let longest = 0
   while ((await Promise.race([asked, delay(10)])) === undefined) {
     for (const space of spaces) {

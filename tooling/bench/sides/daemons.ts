@@ -24,8 +24,10 @@ interface DaemonOptions {
   readonly weights?: readonly number[]
 }
 
-/** How long new daemons work before a row measures them, ms. They rehearse first, and V8 compiles in four processes. */
-export const DAEMON_WARM_UP_MS = 6_000
+/** How long each side works before a row of daemons measures it, ms. V8 compiles in four processes for about 20 s. */
+export function warmUpMsOf(forMs: number): number {
+  return 5 * forMs
+}
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 let isBuilt = false

@@ -261,7 +261,7 @@ class Engine implements LockEngine {
   }
 
   #goAhead(root: ResourceKey, take: () => void): true {
-    this.#tables.apart(() => this.#steps.bringForward(root))
+    this.#steps.bringForward(root)
     this.#tables.apart(take)
     return true
   }

@@ -244,13 +244,15 @@ export class Tables implements MasterServices, LockTables {
 
   /** Does the work, and handles the own messages that it causes. Those of a paused step go on waiting. */
   apart(work: () => void): void {
-    const [messages, events] = [this.#ownMessages, this.#internalEvents]
+    const [messages, events, isInStep] = [this.#ownMessages, this.#internalEvents, this.isInStep]
+    this.isInStep = false
     this.#ownMessages = new Fifo()
     this.#internalEvents = new Fifo()
     work()
     this.handleOwnMessages()
     this.#ownMessages = messages
     this.#internalEvents = events
+    this.isInStep = isInStep
   }
 
   event(session: number, event: EngineEvent): void {

@@ -52,7 +52,10 @@ export class TakeoverSteps {
 
     const installation: Installation = { change, transfers: [], ahead: new Set() }
     this.#visiting = { installation, hasHolderTrees: true }
-    yield* takeover.holder.install(installation)
+    // No answer may come for such a request, so it would wait for `resume`.
+    yield* takeover.holder.install(installation, (root) => {
+      if (takeover.untouched.has(root)) this.bringForward(root)
+    })
     this.#visiting = { installation, hasHolderTrees: false }
     yield* takeover.master.install(installation)
     this.#visiting = undefined
@@ -96,7 +99,7 @@ export class TakeoverSteps {
       if (tree !== undefined)
         installation.transfers.push(...takeover.master.keep(tree, installation.change))
     }
-    if (known !== undefined) takeover.holder.askAgain(known)
+    if (known !== undefined) this.#tables.apart(() => takeover.holder.askAgain(known))
   }
 
   transfers(): Portion {

@@ -9,6 +9,7 @@ import type { HolderTable } from '../holder/holder-table.ts'
 import { type HeldLock, hasConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { LockId } from '../model/lock-id.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
 import type { Services } from '../services/services.ts'
@@ -39,10 +40,15 @@ export class HolderTakeover {
     this.#finalWrites = [...finalWritesAgain(this.#finalWrites, change)]
   }
 
-  *install(installation: Installation): Job {
+  /** `onUnsent` hears of each tree whose requests the holder has taken back. */
+  *install(installation: Installation, onUnsent: (root: ResourceKey) => void): Job {
     const { change, transfers, ahead } = installation
-    for (const tree of this.#table.registry.trees.values()) {
-      if (!ahead.has(tree.key)) this.visit(tree, installation)
+    // The newest trees come first, because most calls in flight are on those.
+    for (const tree of [...this.#table.registry.trees.values()].reverse()) {
+      if (!ahead.has(tree.key)) {
+        this.visit(tree, installation)
+        if (tree.unsent.size > 0) onUnsent(tree.key)
+      }
       yield
     }
     for (const write of this.#finalWrites) transfers.push(write)

@@ -1,5 +1,5 @@
 /**
- * The messages that have come for the lock layer. During a long step of recovery the layer still reads its links. It
+ * The messages that have come for the lock layer. During a recovery the layer reads its links ahead, also in a long step. It
  * puts a message *aside* unless the lock engine lets it overtake. To the tables such a message is still in flight.
  *
  * The link has acknowledged a message that is aside, and a leaving node relies on that. So the layer handles all of them

@@ -44,8 +44,8 @@ import { PeerLinks } from './peer-links.ts'
 import { isRouteMessage } from './routes/route-messages.ts'
 import type { Routes } from './routes/routes.ts'
 
-/** A record costs about as much as four calls. */
-const PIECES_OF_TRANSFER = 4 * transferRecordsMax
+/** A record costs about as much as eight calls. */
+const PIECES_OF_TRANSFER = 8 * transferRecordsMax
 
 /** The outputs of the engine for one session. */
 export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
@@ -81,10 +81,10 @@ export class LockLayer {
   /** What is left of the portion. Each call, message and output of the engine is a piece. */
   #piecesLeft = 0
 
+  /** True from the installation of a view to the end of its recovery. */
+  #expectsTransfers = false
   /** True when the links may have more messages that could overtake. */
   #hasUnsorted = false
-  /** True when the last portion of recovery has sent something. */
-  #hasTransferred = false
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
@@ -131,6 +131,7 @@ export class LockLayer {
       if (view === undefined) return
       const others = view.members.filter(({ node }) => node !== self)
       this.links.install(others, view.epoch)
+      this.#expectsTransfers = true
       const forLocks = toRecoveryView(view, self)
       this.#node.routes.install(view, now)
       if (forLocks !== undefined)
@@ -166,15 +167,15 @@ export class LockLayer {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
     if (!this.recovery.isBusy() && this.links.isCrowded) return undefined
-    const isPaced = this.#hasTransferred && this.#views.length === 0
-    return isPaced ? this.links.delayWhileBacklogged(at) : at
+    // The peer that does not read may be the one that the next view drops.
+    return this.#views.length > 0 ? at : this.links.delayWhileBacklogged(at)
   }
 
   tick(now: Instant): void {
     if (this.takesCalls) this.engine.handle({ kind: 'tick' }, now)
     const at = this.#recoveryDeadline()
     if (at === undefined || at > now) return
-    this.#hasTransferred = false
+
     this.recovery.handle({ kind: 'tick' }, now)
     this.#installViews(now)
   }
@@ -201,8 +202,9 @@ export class LockLayer {
 
   /** Returns true when more messages may overtake. */
   #letOvertake(now: Instant): boolean {
-    const isBehind = this.recovery.isBusy() || (this.#arrivals.hasAside && this.#views.length === 0)
-    if (!isBehind || !this.#node.isActing()) return false // N1
+    const isBehind = this.#arrivals.hasAside || this.#expectsTransfers
+    const isSorting = this.recovery.isBusy() || (isBehind && this.#views.length === 0)
+    if (!isSorting || !this.#node.isActing()) return false // N1
     const hasMore = this.#arrivals.sort(this.#portion, (arrival) =>
       this.engine.overtake({ kind: 'received', ...arrival }, now),
     )
@@ -250,10 +252,11 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
-        this.#hasTransferred = true
         this.send(output.to, output.message, now)
+        this.links.noteTransfer(output.to)
         break
       case 'recovered':
+        this.#expectsTransfers = false
         outbox.observe(output)
         if (membership.view?.epoch === output.epoch) this.#node.onRecovered(membership.view, now)
         break

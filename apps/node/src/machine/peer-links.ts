@@ -9,7 +9,14 @@
  *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
  * - Messages also wait while the node may not act, because a node without authority must not act on them.
  */
-import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import {
+  type Epoch,
+  Fifo,
+  type Incarnation,
+  type Instant,
+  type NodeId,
+  type NodeName,
+} from '@holdfast/primitives'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
 import type { PacketSource } from './inputs.ts'
@@ -29,13 +36,17 @@ export interface Arrival {
 
 /** A link with so many waiting messages is crowded. The rest of its room is for answers and for recovery. */
 const CROWDED_FROM = LINK_LIMITS.outboxMax / 4
-/** How long transfers wait while a peer has so many messages to read. Heartbeats and lock calls queue behind those. */
-const BACKLOG_DELAY_MS = 20
+/** Recovery waits so long before each portion while a peer has so many transfers to read. Heartbeats and calls queue behind those. */
+const BACKLOG_DELAY_MS = 50
 const BACKLOG_FROM = 128
 
 interface Entry {
   readonly peer: LinkPeer
   readonly link: Link
+  /** How many messages the link has got. */
+  pushed: number
+  /** The value of `pushed` after each of the last `BACKLOG_FROM` transfers. */
+  readonly transfers: Fifo<number>
 }
 
 export class PeerLinks {
@@ -57,7 +68,8 @@ export class PeerLinks {
       if (!staying.has(entry.peer.incarnation)) this.#forget(entry)
     }
     for (const peer of peers) {
-      if (!this.#byIncarnation.has(peer.incarnation)) this.#remember({ peer, link: createLink() })
+      if (!this.#byIncarnation.has(peer.incarnation))
+        this.#remember({ peer, link: createLink(), pushed: 0, transfers: new Fifo() })
     }
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }
@@ -68,7 +80,15 @@ export class PeerLinks {
     if (entry === undefined) return true
     this.#touched.add(entry)
     if (entry.link.pending >= CROWDED_FROM) this.#crowded.add(entry)
+    entry.pushed += 1
     return entry.link.push(this.#installed, message)
+  }
+
+  /** Counts the last message to this peer as a transfer. */
+  noteTransfer(to: NodeId): void {
+    const entry = this.#byId.get(to)
+    entry?.transfers.push(entry.pushed)
+    if (entry !== undefined && entry.transfers.length > BACKLOG_FROM) entry.transfers.drop(1)
   }
 
   receive(from: PacketSource, segment: LinkSegment, now: Instant): void {
@@ -141,11 +161,12 @@ export class PeerLinks {
     return sum
   }
 
-  /** Puts off the deadline of transfers a little while a peer has much to read. */
+  /** Puts off the deadline of recovery while a peer has many transfers to read. */
   delayWhileBacklogged(at: Instant | undefined): Instant | undefined {
     if (at === undefined) return undefined
-    for (const { link } of this.#byId.values()) {
-      if (link.pending > BACKLOG_FROM) return at + BACKLOG_DELAY_MS
+    for (const { link, pushed, transfers } of this.#byId.values()) {
+      const isUnread = (transfers.first ?? 0) > pushed - link.pending
+      if (isUnread && transfers.length === BACKLOG_FROM) return at + BACKLOG_DELAY_MS
     }
     return at
   }

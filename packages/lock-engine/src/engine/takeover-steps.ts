@@ -18,8 +18,11 @@ import { changeTo, lostWithoutLeaving, type ViewChange } from '../takeover/rule.
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
-/** A piece of a step builds or drops all that the tables know of a lock. So it counts as this many pieces of other work. */
-const pieceWeight = 4
+/**
+ * A piece of a step builds or drops all that the tables know of a lock, and a call on an untouched tree waits for a portion at
+ * each hop. So a piece counts as this many pieces of other work. An entry counts as a quarter of a piece.
+ */
+const pieceWeight = 16
 
 export class TakeoverSteps {
   readonly #tables: Tables
@@ -105,8 +108,7 @@ export class TakeoverSteps {
   transfers(): Portion {
     const transfers = this.#lockTransfers.splice(-this.#portion).reverse()
     if (this.#lockTransfers.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
-    const { portion } = this.#tables.limits
-    for (let left = portion; left > 0 && this.#entries !== undefined; left -= 1) {
+    for (let left = 4 * this.#portion; left > 0 && this.#entries !== undefined; left -= 1) {
       const next = this.#entries.next()
       if (next.done === true) this.#entries = undefined
       else if (next.value !== undefined) transfers.push(next.value)

@@ -2,6 +2,9 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives'
 import type { LinkLimits, LinkSegment, Sequenced } from './link.ts'
 
+/** So many consumed messages are acknowledged at once. */
+const OWED_MAX = 64
+
 /**
  * The receiving half of a link.
  *
@@ -60,9 +63,9 @@ export class Receiver {
     if (this.#ready.length === 0) return
     this.#ready.drop(1)
     this.#consumed += 1
-    // An acknowledgement may wait for a message to travel with. It must not hold up half of the sender's window.
-    const isUrgent =
-      this.#consumed - this.#acknowledgedUpTo >= Math.floor(this.#limits.windowMax / 2)
+    // An acknowledgement may wait for a message to travel with. It must not hold up a sender of many messages.
+    const owedMax = Math.min(OWED_MAX, Math.floor(this.#limits.windowMax / 2))
+    const isUrgent = this.#consumed - this.#acknowledgedUpTo >= owedMax
     this.#owe(isUrgent ? 0 : this.#limits.ackDelayMs)
   }
 

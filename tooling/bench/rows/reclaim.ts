@@ -51,7 +51,11 @@ async function reclaim(count: number): Promise<{ readonly ms: number; readonly p
   const ports = await Promise.all([1, 2, 3].map(() => getPort()))
   await using sides = new AsyncDisposableStack()
   const members = ports.map((port) => sides.use(startSide('member', port, ...ports)))
-  await Promise.all(members.map((member) => member.hear()))
+  // A client dials again when its first node cannot serve yet, and would begin at the second one.
+  for (const address of await Promise.all(members.map((member) => member.hear()))) {
+    await using probe = await connect(address, { token: CLIENT_TOKEN })
+    await probe.ready()
+  }
   using balancer = await startBalancer(ports)
   await using cluster = await connect(balancer.address, { token: CLIENT_TOKEN, outliveMs: 10_000 })
   const space = cluster.lockspace('bench')

@@ -3,7 +3,7 @@
  *
  * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
  * directory. A is for adoptions, B for batches of the deadlock search, and M for reclaims. F is for fencing
- * tokens, L for lone locks, O for open lockspaces, S for the steps of a takeover, and U for the trees that it leaves untouched.
+ * tokens, L for lone locks, and O for open lockspaces. S is for the steps of a takeover, and U for untouched trees.
  *
  * Holders, directory nodes and masters send each other messages:
  *
@@ -71,7 +71,7 @@ import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import type { ResourceName } from '../model/messages.ts'
-import { type ResourceKey, rootOf } from '../model/resource-key.ts'
+import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
 import { isLockMessage } from '../protocol/lock-messages.ts'
@@ -90,9 +90,6 @@ import { restoreValue, saveValues } from './saved/values.ts'
 import { SessionInputs } from './session-inputs.ts'
 import { noView, Tables } from './tables.ts'
 import { WholeSteps } from './whole-steps.ts'
-
-type OvertakingInput = Parameters<LockEngine['overtake']>[0]
-type CallInput = Extract<EngineInput, { readonly kind: 'call' }>
 
 /** The settings of one engine. */
 export interface LockEngineOptions {
@@ -232,38 +229,31 @@ class Engine implements LockEngine {
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 
-  overtake(input: OvertakingInput, now: Instant): boolean {
+  overtake(input: Parameters<LockEngine['overtake']>[0], now: Instant): boolean {
     const tables = this.#tables
     tables.now = now
-    if (input.kind === 'call') {
-      const root = this.#untouchedRootOf(input)
-      return root !== undefined && this.#goAhead(root, () => this.#sessions.take(input))
-    }
-    const { from, epoch, message } = input
-    const { untouched } = tables.takeover
+    const isRoute =
+      input.kind === 'received' && isRouteMessage(input.message) && input.message.kind === 'route'
     // A request needs its route, and a route belongs to no tree.
-    if (isRouteMessage(message) && message.kind === 'route' && untouched.knows(from)) {
-      tables.reclaims.onMessage(from, epoch, message)
-      return true
-    }
-    if (!isLockMessage(message)) return false
-    const root = untouched.rootOfMessage(from, message)
-    if (root === undefined || !untouched.admits(from, message, root)) return false
-    return this.#goAhead(root, () => this.#onReceived(from, epoch, message))
-  }
-
-  #untouchedRootOf({ session, call }: CallInput): ResourceKey | undefined {
-    const { holders, takeover } = this.#tables
-    const isMoving = holders.registry.sessions.get(session)?.phase !== undefined
-    if (!('lock' in call) || isMoving || this.#sessions.isLeaving(session)) return undefined
-    const root = takeover.untouched.rootOfCall(session, call)
-    return root !== undefined && takeover.untouched.has(root) ? root : undefined
-  }
-
-  #goAhead(root: ResourceKey, take: () => void): true {
-    this.#steps.bringForward(root)
-    this.#tables.apart(take)
+    if (isRoute ? !tables.takeover.untouched.knows(input.from) : !this.#bringsForward(input))
+      return false
+    tables.apart(() => {
+      if (input.kind === 'call') this.#sessions.take(input)
+      else this.#onReceived(input.from, input.epoch, input.message)
+    })
     return true
+  }
+
+  /** Returns false when the tree of the input is touched. */
+  #bringsForward(input: Parameters<LockEngine['overtake']>[0]): boolean {
+    const { untouched } = this.#tables.takeover
+    if (input.kind === 'call' && this.#sessions.isLeaving(input.session)) return false
+    const root =
+      input.kind === 'call'
+        ? untouched.admitCall(input.session, input.call)
+        : untouched.admitMessage(input.from, input.message)
+    if (root !== undefined) this.#steps.bringForward(root)
+    return root !== undefined
   }
 
   freeNow(session: number, lock: number, now: Instant): boolean {

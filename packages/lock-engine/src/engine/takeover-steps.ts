@@ -19,7 +19,7 @@ import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
 /**
- * A piece of a step builds or drops all that the tables know of a lock, and a call on an untouched tree waits for a portion at
+ * A piece of a step builds or drops all that the tables know of a lock. A call on an untouched tree waits for a portion at
  * each hop. So a piece counts as this many pieces of other work. An entry counts as a quarter of a piece.
  */
 const pieceWeight = 16

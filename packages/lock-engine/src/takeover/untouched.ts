@@ -1,6 +1,6 @@
 /**
- * Tells which trees a change of view leaves *untouched*. Inputs on such a tree may overtake the steps of recovery, because
- * a step only reports the tree to its directory node, and repeats its unanswered requests. Invariants:
+ * Tells which trees a change of view leaves *untouched*. Inputs on such a tree may overtake the steps of recovery. A step
+ * only reports that tree to its directory node, and repeats its unanswered requests. Invariants:
  *
  *   U1  An untouched tree keeps its master, is open, and has no lock of a lost node.
  *   U2  A message overtakes no message about the same tree. So a tree counts as touched once a message about it waits.
@@ -14,7 +14,7 @@ import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { Resource, Tree } from '../master/resource.ts'
 import { flag, has } from '../model/flags.ts'
 import { keyOfLone } from '../model/lone-lock.ts'
-import type { LockCall } from '../model/messages.ts'
+import type { EngineCall, LockCall } from '../model/messages.ts'
 import {
   keyOf,
   nameFault,
@@ -25,7 +25,7 @@ import {
   spaceOf,
 } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
-import type { LockMessage } from '../protocol/lock-messages.ts'
+import { isLockMessage, type LockMessage } from '../protocol/lock-messages.ts'
 import type { LockTables } from './lock-tables.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -79,11 +79,21 @@ export class Untouched {
     )
   }
 
-  /** True when the message may overtake. Otherwise its tree is touched from now on (U2). */
-  admits(from: NodeId, message: LockMessage, root: ResourceKey): boolean {
-    if (!this.#isEarly(from, message, root) && this.knows(from) && this.has(root)) return true
+  /** Returns the root of the tree when the call may overtake. */
+  admitCall(session: number, call: EngineCall): ResourceKey | undefined {
+    const isMoving = this.#tables.holders.registry.sessions.get(session)?.phase !== undefined
+    const root = 'lock' in call && !isMoving ? this.#rootOfCall(session, call) : undefined
+    return root !== undefined && this.has(root) ? root : undefined
+  }
+
+  /** Returns the root of the tree when the message may overtake. Otherwise that tree is touched from now on (U2). */
+  admitMessage(from: NodeId, message: unknown): ResourceKey | undefined {
+    if (!isLockMessage(message)) return undefined
+    const root = this.rootOfMessage(from, message)
+    if (root === undefined) return undefined
+    if (!this.#isEarly(from, message, root) && this.knows(from) && this.has(root)) return root
     this.touch(root)
-    return false
+    return undefined
   }
 
   /** A message that waits may bring the tree or the route of a request, or the entry that `retire` deletes. */
@@ -134,7 +144,7 @@ export class Untouched {
   // --- the tree of an input -----------------------------------------------------------------------
 
   /** `undefined` when the call names no lock of the session, or has a bad name. */
-  rootOfCall(session: number, call: LockCall): ResourceKey | undefined {
+  #rootOfCall(session: number, call: LockCall): ResourceKey | undefined {
     const isNew = call.kind === 'request' || call.kind === 'adopt'
     if (isNew && call.parent === undefined) {
       const fault = resourceFault(call.resource) ?? nameFault(call.resource)

@@ -100,7 +100,7 @@ async function withBoth(
   )
   const theirs = { clients, owner: ['postgres', server.port, KEY], pids: withChildren(server.pid) }
   const warmUpMs = place === 'bare' ? 0 : warmUpMsOf(options.forMs)
-  for (const party of [ours, theirs]) await takeTurns(party.clients, warmUpMs)
+  for (const party of [ours, theirs]) await takeTurns(party, warmUpMs)
   const { ratio, detail } = await measure(ours, theirs, options.forMs)
   return { ratio, detail: `${detail}; over ${options.transport}` }
 }
@@ -160,51 +160,50 @@ interface Turns {
 }
 
 function turnsOf(party: Party): Turns {
-  const { clients, pids } = party
-  const all = [process.pid, ...pids]
+  const all = [process.pid, ...party.pids]
   const turns: Turns = {
     costs: [],
     disorder: 0,
     async round(forMs) {
       const before = processorTimeOf(all)
       const since = performance.now()
-      const order = await takeTurns(clients, forMs)
+      const { grants, disorder } = await takeTurns(party, forMs)
       const seconds = (performance.now() - since) / 1_000
-      turns.costs.push((processorTimeOf(all) - before) / order.length)
-      turns.disorder += outOfOrder(order, party)
-      return order.length / seconds
+      turns.costs.push((processorTimeOf(all) - before) / grants)
+      turns.disorder += disorder
+      return grants / seconds
     },
   }
   return turns
 }
 
-/** All clients lock and unlock without a pause. Gives who had the lock, in order. */
-async function takeTurns(clients: readonly Client[], forMs: number): Promise<readonly number[]> {
-  const order: number[] = []
-  const end = performance.now() + forMs
-  await Promise.all(
-    clients.map(async (lock, number) => {
-      while (performance.now() < end) {
-        const unlock = await lock()
-        order.push(number)
-        await unlock()
-      }
-    }),
-  )
-  return order
-}
-
 /**
- * A client that unlocks goes to the end of the queue, so the order of the first round must repeat itself. Requests
- * through different nodes may cross on their way, so this counts among the clients of each node.
+ * All clients lock and unlock without a pause. Two requests in a row may cross on their connections, and so may requests
+ * through different nodes. So a grant is out of order when it passes an older request of its node than the one before it.
  */
-function outOfOrder(order: readonly number[], { clients, nodes = 1 }: Party): number {
-  // Clients arrive in the first round, and leave in the last.
-  const steady = order.slice(clients.length, -clients.length)
-  return [...Map.groupBy(steady, (who) => who % nodes).values()].flatMap((own) => {
-    const { size } = new Set(own)
-    return own.filter((who, at) => at >= size && own[at - size] !== who)
-  }).length
+async function takeTurns(
+  { clients, nodes = 1 }: Party,
+  forMs: number,
+): Promise<{ grants: number; disorder: number }> {
+  const counts = { grants: 0, disorder: 0 }
+  const lines = Array.from({ length: nodes }, () => ({ asked: 0, waiting: new Set<number>() }))
+  const end = performance.now() + forMs
+  const loop = async (lock: Client, number: number): Promise<void> => {
+    const line = lines[number % nodes]
+    for (let round = 0; line !== undefined && performance.now() < end; round += 1) {
+      line.asked += 1
+      const own = line.asked
+      // In the first round all requests are in flight at once.
+      if (round > 0) line.waiting.add(own)
+      const unlock = await lock()
+      const [oldest = own] = line.waiting
+      if (line.waiting.delete(own) && own - oldest > 1) counts.disorder += 1
+      counts.grants += 1
+      await unlock()
+    }
+  }
+  await Promise.all(clients.map(loop))
+  return counts
 }
 
 async function measureHandOff(ours: Party, theirs: Party, forMs: number): Promise<Finding> {

@@ -3,7 +3,7 @@
  * grow to several times the live heap, and keeps both for minutes. An embedded node leaves the heap to its program.
  */
 import { PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { Millis } from '@holdfast/primitives'
 import { MIB, runtimeFlags } from '../host/heap-size.ts'
@@ -18,13 +18,13 @@ const CHECK_MS: Millis = 2_000
 const QUIET_SHARE = 0.1
 /** A collection stops the process for about 40 ms, and for longer with more rows in the tables. */
 const ROWS_MAX = 10_000
-/** Less than this is not worth a collection. */
-const GARBAGE_BYTES_MIN = 16 * MIB
 
 /** Returns a function that ends the care. An operator who sizes the young generation gets V8's own behaviour. */
 export function keepHeapSmall(rowCount: () => number): () => void {
   if (/semi.space|heap.growing/.test(runtimeFlags())) return () => undefined
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
+  // A daemon runs the same code again after each quiet time.
+  setFlagsFromString('--no-flush-bytecode')
   const observer = limitYoungGeneration()
   const timer = collectWhenQuiet(rowCount)
   return () => {
@@ -48,24 +48,24 @@ function limitYoungGeneration(): PerformanceObserver {
   return observer
 }
 
-/** A node that has lost its work allocates too little for V8 to collect, and only a collection gives pages back. */
+/**
+ * A node that has lost its work allocates too little for V8 to collect, and only a collection gives pages back. That
+ * collection also drops optimized code, so it comes only after the start, and after many locks have gone.
+ */
 function collectWhenQuiet(rowCount: () => number): NodeJS.Timeout {
   let usage = process.cpuUsage()
-  let collectedBytes = 0
+  let isDue = true
   const check = (): void => {
     const { user, system } = process.cpuUsage(usage)
     usage = process.cpuUsage()
     const isQuiet = (user + system) / 1_000 < QUIET_SHARE * CHECK_MS
-    if (!isQuiet || rowCount() > ROWS_MAX || heapBytes() < collectedBytes + GARBAGE_BYTES_MIN)
-      return
+    const hasMany = rowCount() > ROWS_MAX
+    isDue ||= hasMany
+    if (!isDue || hasMany || !isQuiet) return
     collect()
-    collectedBytes = heapBytes()
+    isDue = false
   }
   return setInterval(check, CHECK_MS).unref()
-}
-
-function heapBytes(): number {
-  return getHeapStatistics().total_physical_size
 }
 
 function collect(): void {

@@ -103,7 +103,7 @@ export class LockLayer {
 
   /** True when the engine may get a call that overtakes. */
   get mayGrant(): boolean {
-    return this.#node.isActing() && !this.links.isCrowded // N1
+    return this.#node.isActing() && !this.links.isOvercrowded // N1
   }
 
   /** True when the engine may get a call now. */
@@ -175,7 +175,6 @@ export class LockLayer {
     if (this.takesCalls) this.engine.handle({ kind: 'tick' }, now)
     const at = this.#recoveryDeadline()
     if (at === undefined || at > now) return
-
     this.recovery.handle({ kind: 'tick' }, now)
     this.#installViews(now)
   }

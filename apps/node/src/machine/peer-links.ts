@@ -34,8 +34,8 @@ export interface Arrival {
   readonly message: unknown
 }
 
-/** A link with so many waiting messages is crowded. The rest of its room is for answers and for recovery. */
-const CROWDED_FROM = LINK_LIMITS.outboxMax / 4
+/** A link with so many waiting messages is crowded. As many again are for calls that overtake, and the rest for answers and recovery. */
+const CROWDED_FROM = LINK_LIMITS.outboxMax / 8
 /** Recovery waits so long before each portion while a peer has so many transfers to read. Heartbeats and calls queue behind those. */
 const BACKLOG_DELAY_MS = 50
 const BACKLOG_FROM = 128
@@ -153,6 +153,11 @@ export class PeerLinks {
 
   get isCrowded(): boolean {
     return this.#crowded.size > 0
+  }
+
+  get isOvercrowded(): boolean {
+    for (const { link } of this.#crowded) if (link.pending >= 2 * CROWDED_FROM) return true
+    return false
   }
 
   get pending(): number {

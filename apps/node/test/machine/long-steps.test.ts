@@ -310,16 +310,25 @@ describe('a session that leaves a lockspace in portions', () => {
   })
 })
 
-test('a flood of calls for a master that reads nothing waits, and does not fill the link', () => {
+test('a flood of calls for a master that reads nothing waits, does not fill the link, and lets other names go on', () => {
   const cluster = new SlowCluster()
   cluster.request('n2', cluster.session('n2'), 1, 'r')
   cluster.run(50)
   const session = cluster.session('n1')
   cluster.request('n1', session, 1, 'r')
+  const other = cluster.session('n1')
+  cluster.take('n1', other, 1, { ...named('own'), mode: 'NL' })
   cluster.run(50)
   cluster.cut('n2')
   for (let lock = 2; lock < LINK_LIMITS.outboxMax / 3; lock += 1)
     cluster.request('n1', session, lock, 'r')
-  expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 4 + 1)
+  expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 8 + 1)
   expect(cluster.kindsHeard('n1', session)).toEqual(['opened'])
+  expect(
+    cluster.isGranted(
+      'n1',
+      other,
+      cluster.request('n1', other, 2, { ...named('own'), mode: 'NL' }),
+    ),
+  ).toBe(true)
 })

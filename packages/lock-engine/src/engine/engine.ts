@@ -232,11 +232,8 @@ class Engine implements LockEngine {
   overtake(input: Parameters<LockEngine['overtake']>[0], now: Instant): boolean {
     const tables = this.#tables
     tables.now = now
-    const isRoute =
-      input.kind === 'received' && isRouteMessage(input.message) && input.message.kind === 'route'
-    // A request needs its route, and a route belongs to no tree.
-    if (isRoute ? !tables.takeover.untouched.knows(input.from) : !this.#bringsForward(input))
-      return false
+    const isFree = input.kind === 'received' && tables.takeover.untouched.needsNoTree(input)
+    if (!isFree && !this.#bringsForward(input)) return false
     tables.apart(() => {
       if (input.kind === 'call') this.#sessions.take(input)
       else this.#onReceived(input.from, input.epoch, input.message)

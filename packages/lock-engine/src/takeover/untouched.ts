@@ -63,7 +63,7 @@ export class Untouched {
   }
 
   /** False for a process that has the id of a lost one, because the tables may still know the old process by that id. */
-  knows(node: NodeId): boolean {
+  #knows(node: NodeId): boolean {
     return this.#change?.lost.has(node) === false
   }
 
@@ -79,6 +79,12 @@ export class Untouched {
     )
   }
 
+  /** True for a message that may always overtake. Requests need their `route`, and `taken` comes once for each tree. */
+  needsNoTree({ from, message }: { readonly from: NodeId; readonly message: unknown }): boolean {
+    const { kind } = (message ?? {}) as { readonly kind?: unknown }
+    return (kind === 'route' || kind === 'taken') && this.#knows(from)
+  }
+
   /** Returns the root of the tree when the call may overtake. */
   admitCall(session: number, call: EngineCall): ResourceKey | undefined {
     const isMoving = this.#tables.holders.registry.sessions.get(session)?.phase !== undefined
@@ -91,7 +97,7 @@ export class Untouched {
     if (!isLockMessage(message)) return undefined
     const root = this.rootOfMessage(from, message)
     if (root === undefined) return undefined
-    if (!this.#isEarly(from, message, root) && this.knows(from) && this.has(root)) return root
+    if (!this.#isEarly(from, message, root) && this.#knows(from) && this.has(root)) return root
     this.touch(root)
     return undefined
   }
@@ -125,7 +131,7 @@ export class Untouched {
   #hasOnlySurvivors(resource: Resource): boolean {
     if (resource.unlocking !== undefined || this.#tables.masters.passes.has(resource)) return false
     return [...resource.copies()].every(
-      ({ holder, survival }) => survival === undefined && this.knows(holder),
+      ({ holder, survival }) => survival === undefined && this.#knows(holder),
     )
   }
 

@@ -31,6 +31,7 @@ test('the young generation stays small, and the heap of a quiet process shrinks'
     PROGRAM,
   ]
   const { young, share } = JSON.parse((await promisify(execFile)(process.execPath, words)).stdout)
-  expect(young).toBeLessThanOrEqual(16)
+  // The news of a collection may come after the next one, so the space can double once more.
+  expect(young).toBeLessThanOrEqual(32)
   expect(share).toBeLessThan(0.5)
 })

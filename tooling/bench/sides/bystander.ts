@@ -16,8 +16,8 @@ async function unaffectedName(cluster: Cluster, prefix: string): Promise<string>
   for (let number = 0; ; number += 1) {
     await using _ = await cluster.lockspace(SPACE).acquire(`${prefix}/${number}`)
     const resource = { space: SPACE, name: `${prefix}/${number}` }
-    const [lock] = await Array.fromAsync(cluster.locks({ filter: { resource } }))
-    if (lock?.directory !== 'n0') return resource.name
+    for await (const { directory } of cluster.locks({ filter: { resource } }))
+      if (directory !== 'n0') return resource.name
   }
 }
 

@@ -114,6 +114,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'revocation-frees-other-orphans',
+    seed: 37,
     file: 'packages/lock-engine/src/holder/session-calls.ts',
     find: 'atOrBelow(orphan)',
     replace: '[...this.#registry.orphans].filter((one) => one.session === session)',

@@ -4,7 +4,7 @@ import type { Bug } from './plant.ts'
 export const deadlockPlants: readonly Bug[] = [
   {
     name: 'no-second-reading',
-    seed: 23,
+    seed: 318,
     file: 'packages/lock-engine/src/deadlock/batch.ts',
     find: 'const whole = this.#deadlocks.filter((deadlock) => !this.#hasChanged(deadlock))',
     replace: 'const whole = this.#deadlocks',

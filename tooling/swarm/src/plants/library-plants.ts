@@ -42,7 +42,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'discarded-lock-hears-late',
-    seed: 190,
+    seed: 147,
     file: 'packages/session/src/machine/completions.ts',
     find: 'listener?.resource?.space === space',
     replace: 'false',

@@ -125,7 +125,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'packets-of-a-former-start',
-    seed: 121,
+    seed: 25,
     file: 'apps/node/src/machine/node-machine.ts',
     find: ' || packet.to !== this.#parts.self.incarnation) return',
     replace: ') return',

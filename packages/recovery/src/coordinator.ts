@@ -29,7 +29,7 @@
  * - R5: A transfer goes to the tables whatever its epoch, because the tables know which takeovers still
  *   hold. A resource that was taken over in an active view keeps its master in the next view, so no node
  *   sends its transfers again. The first ones may arrive after that next view was installed.
- * - R6: A step may take many turns, and nothing reaches the tables meanwhile (`isBusy`) unless they let it overtake.
+ * - R6: A step may take many turns, and nothing reaches the tables meanwhile (`isBusy`).
  *   Otherwise a call would find some locks in the old view and some in the new one.
  *
  * The order of steps 2 to 4 is that of the Linux dlm (`ls_recover`: masters, locks, waiters). R1 replaces

@@ -15,8 +15,8 @@ export function piecesOf(
   event: SessionEvent,
   fits: (event: SessionEvent) => boolean,
 ): readonly SessionEvent[] {
-  const list = listOf(event)
-  if (list === undefined || list.length <= 1) return [event]
+  const list = listOf(event) ?? []
+  if (list.length <= 1) return [shortened(event, fits)]
   const max = event.kind === 'report' ? PIECE_MAX.report : PIECE_MAX.completion
   if (list.length <= max && fits(event)) return [event]
   const half = Math.ceil(list.length / 2)
@@ -24,6 +24,23 @@ export function piecesOf(
     ...piecesOf(withList(event, list.slice(0, half)), fits),
     ...piecesOf(withList(event, list.slice(half)), fits),
   ]
+}
+
+/**
+ * An event that does not fit would end the connection, and each next one when the client repeats its call. So the report of
+ * one lock names fewer of the locks around it. Any other report that is too long becomes a refusal.
+ */
+function shortened(event: SessionEvent, fits: (event: SessionEvent) => boolean): SessionEvent {
+  if (event.kind !== 'report' || fits(event)) return event
+  const [lock] = event.locks ?? []
+  const { blockedBy = [], blocks = [] } = lock ?? {}
+  if (blockedBy.length + blocks.length === 0)
+    return { kind: 'refused', call: event.call, reason: 'the answer is longer than a frame' }
+  const shorter =
+    blockedBy.length > blocks.length
+      ? { blockedBy: blockedBy.slice(0, blockedBy.length >> 1), moreBlockedBy: true }
+      : { blocks: blocks.slice(0, blocks.length >> 1), moreBlocks: true }
+  return shortened(withList(event, [{ ...lock, ...shorter }]), fits)
 }
 
 /** Joins the pieces of one event after the other. */

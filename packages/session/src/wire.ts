@@ -93,7 +93,7 @@ export function createEventWriter(options: WireOptions): WireWriter<SessionEvent
   const fits = (event: SessionEvent): boolean => codec.encode(event).length <= lengthMax
   return createWriter(options, eventCodecs, (event) => {
     const short = bounded(options.peer?.eventFor(event) ?? event)
-    const isWhole = short === event && listOf(event) === undefined
+    const isWhole = short === event && event.kind !== 'report' && listOf(event) === undefined
     return isWhole ? undefined : piecesOf(short, fits)
   })
 }

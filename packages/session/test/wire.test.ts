@@ -305,6 +305,27 @@ describe('session frames', () => {
     expect(through(sent)).toEqual(sent)
   })
 
+  test('name fewer locks around a waiter whose report would not fit', () => {
+    const long = '\uffee'.repeat(64)
+    const program = { name: long, host: long, user: long.repeat(3) }
+    const others = Array.from({ length: 64 }, (_, lock) => {
+      return { node: 'n1', session: '1', lock, mode: 'EX', program }
+    })
+    const waiter = { ...lock(1), blockedBy: others, blocks: others }
+    const frames = createEventWriter(options).encode([{ kind: 'report', call: 1, locks: [waiter] }])
+    const reader = createEventReader(options)
+    expect(frames.flatMap((frame) => itemsOf(reader.decode(frame)))).toMatchObject([
+      { locks: [{ blockedBy: others.slice(0, 32), moreBlockedBy: true, moreBlocks: true }] },
+    ])
+  })
+
+  test('refuse a query whose answer cannot fit', () => {
+    const small = { frameBytesMax: 256 }
+    const report = { kind: 'report', call: 1, locks: [{ ...lock(1), label: 'x'.repeat(256) }] }
+    const [frame] = createEventWriter(small).encode([report])
+    expect(itemsOf(createEventReader(small).decode(frame))).toMatchObject([{ kind: 'refused' }])
+  })
+
   test('cut a long reason, which is only told to people', () => {
     const sent: SessionEvent = { kind: 'refused', call: 1, reason: `x${'😀'.repeat(5_000)}` }
     // The last character would have been cut in two.

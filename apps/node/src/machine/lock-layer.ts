@@ -9,9 +9,10 @@
  *
  * Rules, besides N1 and N3 of the node:
  * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
- * - Calls and messages on untouched trees overtake those: see `sessions/overtaking.ts` and `arrivals.ts`.
+ * - Calls also wait until this node has sent all its transfers. So no load slows that down.
  * - The layer does one portion of the waiting work for each input of the node.
- * - While a link is crowded, calls and long work wait. They could fill the link, and the peer would be evicted.
+ * - A full link would cost the eviction of a node. So calls wait while a link has many messages, long work waits when it
+ *   has more, and recovery slows down last. In that order no flood starves the end of a session, or a recovery.
  */
 
 import {
@@ -26,6 +27,7 @@ import {
   type Epoch,
   earliestOf,
   type Instant,
+  type Millis,
   type NodeId,
   type NodeName,
   unreachable,
@@ -37,15 +39,23 @@ import {
   type RecoveryOutput,
   transferRecordsMax,
 } from '@holdfast/recovery'
-import { Arrivals } from './arrivals.ts'
+import { LINK_LIMITS } from '@holdfast/transport/link'
 import { nameOf, toRecoveryView } from './engine-view.ts'
 import type { Outbox } from './outbox.ts'
-import { PeerLinks } from './peer-links.ts'
+import { CROWDED_FROM, PeerLinks } from './peer-links.ts'
 import { isRouteMessage } from './routes/route-messages.ts'
 import type { Routes } from './routes/routes.ts'
 
 /** A record costs about as much as eight calls. */
 const PIECES_OF_TRANSFER = 8 * transferRecordsMax
+/** From so many messages in one link on, this work waits. */
+const WAITS_FROM = {
+  calls: CROWDED_FROM,
+  longWork: LINK_LIMITS.outboxMax / 4,
+  recovery: LINK_LIMITS.outboxMax / 2,
+}
+/** Recovery only pauses before each portion, because the peer may read nothing before the end of its own step. */
+const RECOVERY_PAUSE_MS: Millis = 20
 
 /** The outputs of the engine for one session. */
 export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
@@ -71,7 +81,6 @@ export class LockLayer {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly links: PeerLinks = new PeerLinks()
-  readonly #arrivals = new Arrivals(this.links)
   readonly #node: LockLayerContext
   readonly #portion: number
   /** Views that the membership has installed, and this layer has not. */
@@ -80,11 +89,6 @@ export class LockLayer {
   #activated: Epoch = 0
   /** What is left of the portion. Each call, message and output of the engine is a piece. */
   #piecesLeft = 0
-
-  /** True from the installation of a view to the end of its recovery. */
-  #expectsTransfers = false
-  /** True when the links may have more messages that could overtake. */
-  #hasUnsorted = false
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
@@ -101,14 +105,14 @@ export class LockLayer {
     return this.#node.isActing() && !this.#isInStep // N1, R6
   }
 
-  /** True when the engine may get a call that overtakes. */
-  get mayGrant(): boolean {
-    return this.#node.isActing() && !this.links.isOvercrowded // N1
+  get #takesTicks(): boolean {
+    return this.#takesMessages && this.links.crowd < WAITS_FROM.longWork
   }
 
   /** True when the engine may get a call now. */
   get takesCalls(): boolean {
-    return this.#takesMessages && !this.links.isCrowded
+    const hasTransfers = this.recovery.deadline() !== undefined
+    return this.#takesMessages && !hasTransfers && this.links.crowd < WAITS_FROM.calls
   }
 
   /** True when the engine may get a call, and all its trees grant. */
@@ -127,11 +131,10 @@ export class LockLayer {
     const { self } = this.#node
     // The outputs of a view enter the links before the next view is installed there.
     for (this.routeOutputs(now); !this.recovery.isBusy(); this.routeOutputs(now)) {
-      const view = this.#arrivals.hasAside ? undefined : this.#views.shift()
+      const view = this.#views.shift()
       if (view === undefined) return
       const others = view.members.filter(({ node }) => node !== self)
       this.links.install(others, view.epoch)
-      this.#expectsTransfers = true
       const forLocks = toRecoveryView(view, self)
       this.#node.routes.install(view, now)
       if (forLocks !== undefined)
@@ -154,10 +157,10 @@ export class LockLayer {
   deadline(now: Instant): Instant | undefined {
     const { routes } = this.#node
     if ((this.#piecesLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
-    if (this.#node.isActing() && (this.#hasUnsorted || this.#takesAside())) return now
     return earliestOf(
       routes.calm.deadline(now),
-      this.takesCalls ? this.engine.deadline() : undefined,
+      this.#takesMessages ? routes.limit.deadline() : undefined,
+      this.#takesTicks ? this.engine.deadline() : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
     )
@@ -166,13 +169,13 @@ export class LockLayer {
   #recoveryDeadline(): Instant | undefined {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
-    if (!this.recovery.isBusy() && this.links.isCrowded) return undefined
     // The peer that does not read may be the one that the next view drops.
-    return this.#views.length > 0 ? at : this.links.delayWhileBacklogged(at)
+    const isPaused = this.links.crowd >= WAITS_FROM.recovery && this.#views.length === 0
+    return at !== undefined && isPaused ? at + RECOVERY_PAUSE_MS : at
   }
 
   tick(now: Instant): void {
-    if (this.takesCalls) this.engine.handle({ kind: 'tick' }, now)
+    if (this.#takesTicks) this.engine.handle({ kind: 'tick' }, now)
     const at = this.#recoveryDeadline()
     if (at === undefined || at > now) return
     this.recovery.handle({ kind: 'tick' }, now)
@@ -184,9 +187,7 @@ export class LockLayer {
   /** Does a portion of the waiting work. Calls and messages take turns. */
   work(now: Instant): void {
     this.routeOutputs(now)
-    this.#hasUnsorted = this.#letOvertake(now)
     this.#piecesLeft = this.#portion
-    if (this.#views.length > 0) this.#clearWayForViews(now)
     while (this.#piecesLeft > 0 && this.#takesMessages) {
       this.#node.routes.work(now)
       if (this.#activate(now)) this.routeOutputs(now)
@@ -199,34 +200,8 @@ export class LockLayer {
     }
   }
 
-  /** Returns true when more messages may overtake. */
-  #letOvertake(now: Instant): boolean {
-    const isBehind = this.#arrivals.hasAside || this.#expectsTransfers
-    const isSorting = this.recovery.isBusy() || (isBehind && this.#views.length === 0)
-    if (!isSorting || !this.#node.isActing()) return false // N1
-    const hasMore = this.#arrivals.sort(this.#portion, (arrival) =>
-      this.engine.overtake({ kind: 'received', ...arrival }, now),
-    )
-    this.routeOutputs(now)
-    return hasMore
-  }
-
-  #takesAside(): boolean {
-    return this.#arrivals.hasAside && !this.recovery.isBusy()
-  }
-
-  /** Handles the messages that are aside, because the next view waits for them. */
-  #clearWayForViews(now: Instant): void {
-    if (!this.#node.isActing()) return // N1
-    for (; this.#piecesLeft > 0 && this.#takesAside(); this.#piecesLeft -= 1) {
-      this.#deliver(now)
-      this.routeOutputs(now)
-    }
-    this.#installViews(now)
-  }
-
   #deliver(now: Instant): boolean {
-    const next = this.#arrivals.next()
+    const next = this.links.next()
     if (next === undefined) return false
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
@@ -252,10 +227,8 @@ export class LockLayer {
     switch (output.kind) {
       case 'send':
         this.send(output.to, output.message, now)
-        this.links.noteTransfer(output.to)
         break
       case 'recovered':
-        this.#expectsTransfers = false
         outbox.observe(output)
         if (membership.view?.epoch === output.epoch) this.#node.onRecovered(membership.view, now)
         break

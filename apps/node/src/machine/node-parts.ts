@@ -94,7 +94,6 @@ export class NodeParts {
       engine: this.engine,
       outbox: this.outbox,
       takesCalls: () => this.takesCalls,
-      mayGrant: () => this.locks.mayGrant && !this.restart.restoring.holdsCalls,
       authorityMs: (now) => this.#authorityMs(now),
       saves,
       save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),

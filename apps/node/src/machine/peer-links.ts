@@ -9,14 +9,7 @@
  *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
  * - Messages also wait while the node may not act, because a node without authority must not act on them.
  */
-import {
-  type Epoch,
-  Fifo,
-  type Incarnation,
-  type Instant,
-  type NodeId,
-  type NodeName,
-} from '@holdfast/primitives'
+import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
 import type { PacketSource } from './inputs.ts'
@@ -34,19 +27,12 @@ export interface Arrival {
   readonly message: unknown
 }
 
-/** A link with so many waiting messages is crowded. As many again are for calls that overtake, and the rest for answers and recovery. */
-const CROWDED_FROM = LINK_LIMITS.outboxMax / 8
-/** Recovery waits so long before each portion while a peer has so many transfers to read. Heartbeats and calls queue behind those. */
-const BACKLOG_DELAY_MS = 50
-const BACKLOG_FROM = 128
+/** A link with so many waiting messages is crowded. */
+export const CROWDED_FROM: number = LINK_LIMITS.outboxMax / 8
 
 interface Entry {
   readonly peer: LinkPeer
   readonly link: Link
-  /** How many messages the link has got. */
-  pushed: number
-  /** The value of `pushed` after each of the last `BACKLOG_FROM` transfers. */
-  readonly transfers: Fifo<number>
 }
 
 export class PeerLinks {
@@ -68,8 +54,7 @@ export class PeerLinks {
       if (!staying.has(entry.peer.incarnation)) this.#forget(entry)
     }
     for (const peer of peers) {
-      if (!this.#byIncarnation.has(peer.incarnation))
-        this.#remember({ peer, link: createLink(), pushed: 0, transfers: new Fifo() })
+      if (!this.#byIncarnation.has(peer.incarnation)) this.#remember({ peer, link: createLink() })
     }
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }
@@ -80,15 +65,7 @@ export class PeerLinks {
     if (entry === undefined) return true
     this.#touched.add(entry)
     if (entry.link.pending >= CROWDED_FROM) this.#crowded.add(entry)
-    entry.pushed += 1
     return entry.link.push(this.#installed, message)
-  }
-
-  /** Counts the last message to this peer as a transfer. */
-  noteTransfer(to: NodeId): void {
-    const entry = this.#byId.get(to)
-    entry?.transfers.push(entry.pushed)
-    if (entry !== undefined && entry.transfers.length > BACKLOG_FROM) entry.transfers.drop(1)
   }
 
   receive(from: PacketSource, segment: LinkSegment, now: Instant): void {
@@ -151,29 +128,16 @@ export class PeerLinks {
     return this.#earliest
   }
 
-  get isCrowded(): boolean {
-    return this.#crowded.size > 0
-  }
-
-  get isOvercrowded(): boolean {
-    for (const { link } of this.#crowded) if (link.pending >= 2 * CROWDED_FROM) return true
-    return false
+  /** How many messages wait in the fullest link. 0 unless a link is crowded. */
+  get crowd(): number {
+    if (this.#crowded.size === 0) return 0
+    return Math.max(...Array.from(this.#crowded, ({ link }) => link.pending))
   }
 
   get pending(): number {
     let sum = 0
     for (const entry of this.#byIncarnation.values()) sum += entry.link.pending
     return sum
-  }
-
-  /** Puts off the deadline of recovery while a peer has many transfers to read. */
-  delayWhileBacklogged(at: Instant | undefined): Instant | undefined {
-    if (at === undefined) return undefined
-    for (const { link, pushed, transfers } of this.#byId.values()) {
-      const isUnread = (transfers.first ?? 0) > pushed - link.pending
-      if (isUnread && transfers.length === BACKLOG_FROM) return at + BACKLOG_DELAY_MS
-    }
-    return at
   }
 
   #remember(entry: Entry): void {

@@ -22,6 +22,7 @@ interface Running {
   readonly events: Map<number, SessionEvent[]>
   readonly facts: { readonly at: number; readonly fact: NodeFact }[]
   up: boolean
+  tickedAt?: number
 }
 
 export type StartOptions = Omit<NodeMachineOptions, 'membership'> & { readonly record?: unknown }
@@ -42,6 +43,8 @@ export class MachineCluster {
   now = 0
   latencyMs = 1
   diskMs = 0
+  /** The shortest time between two ticks of a node. So work in portions takes time. */
+  turnMs = 0
   readonly nodes = new Map<string, Running>()
   /** The last record of each node. */
   readonly records = new Map<string, unknown>()
@@ -107,6 +110,7 @@ export class MachineCluster {
   give(name: string, input: NodeInput): void {
     const node = this.#node(name)
     if (!node.up) return
+    if (input.kind === 'tick') node.tickedAt = this.now
     node.machine.handle(input, this.now)
     for (const output of node.machine.drain()) this.#carryOut(node, output)
   }
@@ -229,8 +233,9 @@ export class MachineCluster {
 
   #nextDeadline(): { readonly at: number; readonly name: string } | undefined {
     let next: { at: number; name: string } | undefined
-    for (const { name, machine, up } of this.nodes.values()) {
-      const at = up ? this.dueAt(machine) : undefined
+    for (const { name, machine, up, tickedAt = 0 } of this.nodes.values()) {
+      const due = up ? this.dueAt(machine) : undefined
+      const at = due === undefined ? undefined : Math.max(due, tickedAt + this.turnMs)
       if (at !== undefined && (next === undefined || at < next.at)) next = { at, name }
     }
     return next

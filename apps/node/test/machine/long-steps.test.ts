@@ -82,7 +82,7 @@ test('a node whose lease has ended does not go on with its recovery', () => {
 })
 
 describe('during a long step of recovery', () => {
-  test('the node keeps its authority for longer than a lease, and a call on a touched tree waits for the end', () => {
+  test('the node keeps its authority for longer than a lease, and a call waits for the end', () => {
     const { cluster, session } = inStep()
     const unlock = cluster.call('n1', session, { kind: 'unlock', lock: 1 })
     cluster.run(3_500)
@@ -137,114 +137,20 @@ describe('during a long step of recovery', () => {
   })
 })
 
-describe('a lone lock during a long step of recovery', () => {
-  /** The holder has lock 1 on the name. */
-  function withLone() {
-    const cluster = new SlowCluster()
-    cluster.hold('n1', { persistent: true })
-    const [holder, other] = [cluster.session('n1'), cluster.session('n1')]
-    const first = cluster.request('n1', holder, 1, 'lone')
-    cluster.run(50)
-    beginStep(cluster)
-    const endOf = (session: number, call: number) => cluster.completion('n1', session, call)
-    const unlock = (session: number, lock: number) =>
-      cluster.call('n1', session, { kind: 'unlock', lock })
-    return { cluster, holder, other, endOf, unlock, token: endOf(holder, first)?.token }
-  }
-
-  test('is freed and granted at once, with tokens that rise', () => {
-    const { cluster, holder, other, endOf, unlock, token } = withLone()
-    expect(endOf(holder, unlock(holder, 1))?.outcome).toBe('unlocked')
-    const second = endOf(other, cluster.request('n1', other, 1, 'lone'))?.token
-    expect(second).toBeGreaterThan(token)
-    expect(cluster.machine('n1').recovery.isBusy()).toBe(true)
-    const far = cluster.session('n2')
-    const third = cluster.request('n2', far, 1, 'lone')
-    unlock(other, 1)
-    finishStep(cluster)
-    cluster.runUntil(() => cluster.completion('n2', far, third) !== undefined)
-    expect(cluster.completion('n2', far, third)?.token).toBeGreaterThan(second)
-  })
-
-  test('does not overtake a request for its name', () => {
-    const { cluster, holder, other, endOf, unlock } = withLone()
-    const waiter = cluster.request('n1', other, 1, 'lone')
-    unlock(holder, 1)
-    const again = cluster.request('n1', holder, 2, 'lone')
-    finishStep(cluster)
-    expect([endOf(other, waiter)?.outcome, endOf(holder, again)]).toEqual(['granted', undefined])
-  })
-
-  test('does not overtake a call of its session', () => {
-    const { cluster, holder, endOf, unlock } = withLone()
-    cluster.call('n1', holder, { kind: 'open-space', space: 'new' })
-    const call = unlock(holder, 1)
-    expect(endOf(holder, call)).toBeUndefined()
-    finishStep(cluster)
-    expect(endOf(holder, call)?.outcome).toBe('unlocked')
-  })
-
-  test('is not granted without a lease', () => {
-    const { cluster, holder, unlock } = withLone()
-    unlock(holder, 1)
-    cluster.cut('n1')
-    cluster.runUntil(() => !cluster.machine('n1').membership.mayContinue(cluster.now))
-    const late = cluster.session('n1')
-    expect(cluster.completion('n1', late, cluster.request('n1', late, 1, 'lone'))).toBeUndefined()
-  })
-})
-
-describe('a name with another master during a long step of recovery', () => {
-  /** n2 masters the name, and has its entry. n5 masters the other locks of n1. */
-  function withRemote() {
-    const cluster = new SlowCluster()
-    cluster.hold('n5', { mode: 'NL' })
-    cluster.hold('n1')
-    const [far, near] = [cluster.session('n2'), cluster.session('n1')]
-    // Only the directory node of a new name grants it without a message.
-    const name =
-      Array.from({ length: 50 }, (_, at) => `far-${at}`).find((one, at) =>
-        cluster.isGranted(
-          'n2',
-          far,
-          cluster.request('n2', far, 100 + at, { ...named(one), mode: 'NL', alone: true }),
-        ),
-      ) ?? ''
-    const first = cluster.request('n2', far, 1, name)
-    return { cluster, far, near, name, token: cluster.completion('n2', far, first)?.token }
-  }
-
-  test('is handed on in both directions, with tokens that rise', () => {
-    const { cluster, far, near, name, token } = withRemote()
-    let waiter = cluster.request('n1', near, 1, name)
-    cluster.run(50)
-    beginStep(cluster)
-    const tokens = [token]
-    // The rounds reach over the steps `install`, `transfers` and `resume`.
-    for (let lock = 1; lock < 15; lock += 1) {
-      cluster.call('n2', far, { kind: 'unlock', lock })
-      const back = cluster.request('n2', far, lock + 1, name)
-      cluster.run(150)
-      tokens.push(cluster.completion('n1', near, waiter)?.token)
-      cluster.call('n1', near, { kind: 'unlock', lock })
-      waiter = cluster.request('n1', near, lock + 1, name)
-      cluster.run(150)
-      tokens.push(cluster.completion('n2', far, back)?.token)
-    }
-    expect(cluster.machine('n1').recovery.isBusy()).toBe(true)
-    expect(tokens).not.toContain(undefined)
-    expect(tokens.slice(1).every((one, at) => one > tokens[at])).toBe(true)
-  })
-
-  test('waits when its master is the lost node, and is granted afterwards', () => {
-    const { cluster, near } = withRemote()
-    beginStep(cluster)
-    const call = cluster.request('n1', near, 1, { ...named(LOCKS), mode: 'NL' })
-    cluster.run(500)
-    expect(cluster.completion('n1', near, call)).toBeUndefined()
-    finishStep(cluster)
-    cluster.runUntil(() => cluster.isGranted('n1', near, call))
-  })
+test('a call during a long step is granted afterwards, with a token that rises', () => {
+  const cluster = new SlowCluster()
+  cluster.hold('n1', { persistent: true })
+  const [holder, next] = [cluster.session('n1'), cluster.session('n1')]
+  const first = cluster.request('n1', holder, 1, 'lone')
+  cluster.run(50)
+  beginStep(cluster)
+  cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
+  const second = cluster.request('n1', next, 1, 'lone')
+  expect(cluster.completion('n1', next, second)).toBeUndefined()
+  finishStep(cluster)
+  expect(cluster.completion('n1', next, second)?.token).toBeGreaterThan(
+    cluster.completion('n1', holder, first)?.token,
+  )
 })
 
 describe('a session that leaves a lockspace in portions', () => {
@@ -310,25 +216,16 @@ describe('a session that leaves a lockspace in portions', () => {
   })
 })
 
-test('a flood of calls for a master that reads nothing waits, does not fill the link, and lets other names go on', () => {
+test('a flood of calls for a master that reads nothing waits, and does not fill the link', () => {
   const cluster = new SlowCluster()
   cluster.request('n2', cluster.session('n2'), 1, 'r')
   cluster.run(50)
   const session = cluster.session('n1')
   cluster.request('n1', session, 1, 'r')
-  const other = cluster.session('n1')
-  cluster.take('n1', other, 1, { ...named('own'), mode: 'NL' })
   cluster.run(50)
   cluster.cut('n2')
   for (let lock = 2; lock < LINK_LIMITS.outboxMax / 3; lock += 1)
     cluster.request('n1', session, lock, 'r')
   expect(cluster.machine('n1').linkPending).toBe(LINK_LIMITS.outboxMax / 8 + 1)
   expect(cluster.kindsHeard('n1', session)).toEqual(['opened'])
-  expect(
-    cluster.isGranted(
-      'n1',
-      other,
-      cluster.request('n1', other, 2, { ...named('own'), mode: 'NL' }),
-    ),
-  ).toBe(true)
 })

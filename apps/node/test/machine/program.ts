@@ -5,6 +5,7 @@ import {
   type LastingInput,
   type LastingOutput,
   type LastingSession,
+  type SessionCall,
   type SessionEvent,
 } from '@holdfast/session'
 import { type MachineCluster, named } from './cluster.ts'
@@ -21,11 +22,14 @@ export class Program {
   /** A frozen program reads nothing and sends nothing. */
   isFrozen = false
   isEnded = false
+  /** Sees each call on its way to a node. With true the connection breaks instead. */
+  breaksAt: (call: SessionCall) => boolean = () => false
   /** Until when the program may trust its locks. */
   trustedUntil = 0
   readonly #cluster: MachineCluster
   readonly #machine: LastingSession
   readonly #outliveMs: number
+  readonly #first: number
   readonly #lines = new Map<number, { readonly start; read: number }>()
   #pingedAt = 0
   #dials = 0
@@ -36,6 +40,7 @@ export class Program {
     this.nodes = nodes
     this.#outliveMs = outliveMs
     const first = this.#open(nodes[0] ?? '')
+    this.#first = first.connection
     const secret = String(first.connection).repeat(32).slice(0, 32)
     this.#machine = createLastingSession({ secret, limits: CLIENT_LIMITS, first })
     this.call({ kind: 'ping', sent: 0 })
@@ -84,6 +89,24 @@ export class Program {
     }
   }
 
+  /** Closes the first connection, and does not tell the session. */
+  hangUpFirst(): void {
+    this.#hangUp(this.#first)
+  }
+
+  close(): void {
+    this.#put({ kind: 'close' })
+    this.isEnded = true
+  }
+
+  #send(connection: number, call: SessionCall): void {
+    if (!this.#lines.has(connection)) return
+    if (!this.breaksAt(call)) return this.#give(connection, 'session-call', { call })
+    this.#hangUp(connection)
+    const end = { kind: 'disconnected', connection, reason: 'cut', isOwn: false } as const
+    this.#cluster.later(STEP_MS, () => this.#put(end))
+  }
+
   #open(node: string) {
     const connection = this.#cluster.session(node)
     this.at = { node, session: connection }
@@ -114,7 +137,7 @@ export class Program {
   }
 
   #carryOut(output: LastingOutput): void {
-    if (output.kind === 'send') this.#give(output.connection, 'session-call', { call: output.call })
+    if (output.kind === 'send') this.#send(output.connection, output.call)
     else if (output.kind === 'hang-up') this.#hangUp(output.connection)
     else if (output.kind === 'dial') this.#cluster.later(1, () => this.#dial())
     else if (output.kind === 'ended') this.isEnded = true

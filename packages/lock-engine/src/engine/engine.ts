@@ -3,7 +3,7 @@
  *
  * A tag such as `G2` names an invariant in the header of a file. H is the holder's table, G the master's, and D the
  * directory. A is for adoptions, B for batches of the deadlock search, and M for reclaims. F is for fencing
- * tokens, L for lone locks, and O for open lockspaces. S is for the steps of a takeover, and U for untouched trees.
+ * tokens, L for lone locks, and O for open lockspaces. S is for the steps of a takeover.
  *
  * Holders, directory nodes and masters send each other messages:
  *
@@ -229,28 +229,8 @@ class Engine implements LockEngine {
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 
-  overtake(input: Parameters<LockEngine['overtake']>[0], now: Instant): boolean {
-    const tables = this.#tables
-    tables.now = now
-    const isFree = input.kind === 'received' && tables.takeover.untouched.needsNoTree(input)
-    if (!isFree && !this.#bringsForward(input)) return false
-    tables.apart(() => {
-      if (input.kind === 'call') this.#sessions.take(input)
-      else this.#onReceived(input.from, input.epoch, input.message)
-    })
-    return true
-  }
-
-  /** Returns false when the tree of the input is touched. */
-  #bringsForward(input: Parameters<LockEngine['overtake']>[0]): boolean {
-    const { untouched } = this.#tables.takeover
-    if (input.kind === 'call' && this.#sessions.isLeaving(input.session)) return false
-    const root =
-      input.kind === 'call'
-        ? untouched.admitCall(input.session, input.call)
-        : untouched.admitMessage(input.from, input.message)
-    if (root !== undefined) this.#steps.bringForward(root)
-    return root !== undefined
+  overtake(): boolean {
+    return false
   }
 
   freeNow(session: number, lock: number, now: Instant): boolean {

@@ -125,11 +125,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     request: Pick<Request, 'lock' | 'resource' | 'mode' | 'notify'>,
     now: Instant,
   ): bigint | 'no-token' | undefined
-  /**
-   * Takes an input before its turn, also during a `Rest`, if the change of view leaves its tree untouched. Otherwise
-   * returns false. Then give the input to `handle` later, before the next `install`. Messages that wait keep their order,
-   * and each of them must have been offered here. A call must not overtake one of its own session.
-   */
+  /** @deprecated Always false: give the input to `handle` in its turn. */
   overtake(input: Extract<EngineInput, { kind: 'call' | 'received' }>, now: Instant): boolean
   /** Returns false when the caller has to make an ordinary unlock. */
   freeNow(session: number, lock: number, now: Instant): boolean

@@ -19,7 +19,6 @@ import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import type { EngineView } from '../model/view.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
-import { isLockMessage } from '../protocol/lock-messages.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
 import { LocksHere } from '../queries/locks-here.ts'
@@ -41,7 +40,6 @@ import type { LockTables } from '../takeover/lock-tables.ts'
 import { LoneTakeover } from '../takeover/lone-takeover.ts'
 import { MasterTakeover } from '../takeover/master-takeover.ts'
 import type { MovedTrees } from '../takeover/moved-trees.ts'
-import { Untouched } from '../takeover/untouched.ts'
 import { dispatch } from './dispatch.ts'
 import type { EngineOutput } from './lock-engine.ts'
 
@@ -64,7 +62,6 @@ interface Takeovers {
   readonly directory: DirectoryTakeover
   readonly lone: LoneTakeover
   readonly orphans: LeftOrphans
-  readonly untouched: Untouched
 }
 
 /** Puts the tables of one engine together, and gives them their services. */
@@ -73,8 +70,6 @@ export class Tables implements MasterServices, LockTables {
   readonly room: Room
   now: Instant = 0
   view: EngineView = noView
-  /** True while a step of recovery does a portion. The messages that it sends to this node wait for its end. */
-  isInStep = false
   readonly masters: MasterTable
   readonly directory: Directory
   readonly holders: HolderTable
@@ -96,9 +91,9 @@ export class Tables implements MasterServices, LockTables {
   #candidates: readonly Candidate[] = []
   #outputs: EngineOutput[] = []
   /** Messages of this node to itself, oldest first. */
-  #ownMessages = new Fifo<EngineMessage>()
+  readonly #ownMessages = new Fifo<EngineMessage>()
   /** Events for the engine's own session. Its locks keep lockspaces open. */
-  #internalEvents = new Fifo<EngineEvent>()
+  readonly #internalEvents = new Fifo<EngineEvent>()
 
   constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
     this.limits = limits
@@ -120,7 +115,6 @@ export class Tables implements MasterServices, LockTables {
       directory: new DirectoryTakeover(this, this.directory, this.lone),
       lone: new LoneTakeover(this.lone),
       orphans: new LeftOrphans(this),
-      untouched: new Untouched(this),
     }
     this.#graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.#graph, this, search)
@@ -231,28 +225,8 @@ export class Tables implements MasterServices, LockTables {
   }
 
   send(to: NodeId, message: EngineMessage): void {
-    if (to === this.view.self) this.#sendOwn(message)
+    if (to === this.view.self) this.#ownMessages.push(message)
     else this.#outputs.push({ kind: 'send', to, message })
-  }
-
-  #sendOwn(message: EngineMessage): void {
-    this.#ownMessages.push(message)
-    if (!this.isInStep || !isLockMessage(message)) return
-    const { untouched } = this.takeover
-    untouched.touch(untouched.rootOfMessage(this.view.self, message)) // U2
-  }
-
-  /** Does the work, and handles the own messages that it causes. Those of a paused step go on waiting. */
-  apart(work: () => void): void {
-    const [messages, events, isInStep] = [this.#ownMessages, this.#internalEvents, this.isInStep]
-    this.isInStep = false
-    this.#ownMessages = new Fifo()
-    this.#internalEvents = new Fifo()
-    work()
-    this.handleOwnMessages()
-    this.#ownMessages = messages
-    this.#internalEvents = events
-    this.isInStep = isInStep
   }
 
   event(session: number, event: EngineEvent): void {

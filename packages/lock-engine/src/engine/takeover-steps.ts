@@ -4,25 +4,19 @@
  *
  * A step may visit millions of locks, while the node has to go on sending heartbeats. So a step pauses after each
  * portion, and returns a generator for the remaining portions (`Rest`). Invariant:
- *   S1  During a pause only an untouched tree takes inputs, and the steps do their part for that tree first. So each such
- *       input has the effect of one after the step. `../takeover/untouched.ts` says which trees these are.
+ *   S1  Nothing else changes the tables during a pause. So a step with pauses has the effect of one without.
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'
-import type { ResourceKey } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { isTransferRecord, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
-import type { Installation } from '../takeover/installation.ts'
-import { changeTo, lostWithoutLeaving, type ViewChange } from '../takeover/rule.ts'
+import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
-/**
- * A piece of a step builds or drops all that the tables know of a lock. A call on an untouched tree waits for a portion at
- * each hop. So a piece counts as this many pieces of other work. An entry counts as a quarter of a piece.
- */
-const pieceWeight = 16
+/** A piece of a step builds or drops all that the tables know of a lock. So it counts as this many pieces of other work. */
+const pieceWeight = 4
 
 export class TakeoverSteps {
   readonly #tables: Tables
@@ -32,8 +26,6 @@ export class TakeoverSteps {
   #lockTransfers: Transfer[] = []
   /** The entries for directory nodes. Recovery takes them after `#lockTransfers`. */
   #entries: Iterator<Transfer | undefined, void> | undefined
-  /** Present while `install` has trees left to visit: first those of the holder, then those of the master. */
-  #visiting: { readonly installation: Installation; readonly hasHolderTrees: boolean } | undefined
   #hasRest = false
 
   constructor(tables: Tables) {
@@ -48,33 +40,10 @@ export class TakeoverSteps {
   }
 
   *install(view: EngineView): Job {
-    const { view: before, takeover, spaces } = this.#tables
+    const tables = this.#tables
+    const { view: before, takeover, spaces } = tables
     const change = changeTo(view, before === noView ? undefined : before)
     const died = lostWithoutLeaving(change.lost, view, before)
-    yield* this.#announce(change, died)
-
-    const installation: Installation = { change, transfers: [], ahead: new Set() }
-    this.#visiting = { installation, hasHolderTrees: true }
-    // No answer may come for such a request, so it would wait for `resume`.
-    yield* takeover.holder.install(installation, (root) => {
-      if (takeover.untouched.has(root)) this.bringForward(root)
-    })
-    this.#visiting = { installation, hasHolderTrees: false }
-    yield* takeover.master.install(installation)
-    this.#visiting = undefined
-    yield* takeover.holder.report(installation.transfers)
-    spaces.onInstalled({ epoch: view.epoch, members: view.members.map(({ id }) => id), lost: died })
-
-    this.#lockTransfers = installation.transfers.reverse()
-    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
-  }
-
-  /** Tells each table of the view. No tree takes an input before the end of this. */
-  *#announce(change: ViewChange, died: readonly NodeId[]): Job {
-    const tables = this.#tables
-    const { takeover } = tables
-    const { view } = change
-    takeover.untouched.reset()
     tables.holders.pause()
     for (const node of change.lost) if (!died.includes(node)) yield* takeover.orphans.take(node)
     yield* takeover.lone.install(change)
@@ -82,33 +51,28 @@ export class TakeoverSteps {
     tables.setView(view)
     tables.activity.install(view, tables.now)
     yield* takeover.directory.install(change)
-    takeover.holder.begin(change)
-    takeover.master.begin(change)
     tables.search.install(view)
     tables.reclaims.install(change.lost)
     tables.queries.install()
-    takeover.untouched.begin(change, takeover.current.openedIn)
-  }
 
-  /** Does now what the steps have yet to do for an untouched tree (S1). */
-  bringForward(root: ResourceKey): void {
-    const { takeover, holders, masters } = this.#tables
-    const known = holders.registry.trees.get(root)
-    const { installation, hasHolderTrees } = this.#visiting ?? {}
-    if (installation?.ahead.has(root) === false) {
-      installation.ahead.add(root)
-      if (known !== undefined && hasHolderTrees) takeover.holder.visit(known, installation)
-      const tree = masters.trees.treeOf(root)
-      if (tree !== undefined)
-        installation.transfers.push(...takeover.master.keep(tree, installation.change))
-    }
-    if (known !== undefined) this.#tables.apart(() => takeover.holder.askAgain(known))
+    const transfers: Transfer[] = []
+    yield* takeover.holder.install(change, transfers)
+    yield* takeover.master.install(change, transfers)
+    yield* takeover.holder.report(transfers)
+    spaces.onInstalled({ epoch: view.epoch, members: view.members.map(({ id }) => id), lost: died })
+
+    this.#lockTransfers = transfers.reverse()
+    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
   }
 
   transfers(): Portion {
     const transfers = this.#lockTransfers.splice(-this.#portion).reverse()
     if (this.#lockTransfers.length > 0) return { transfers, hasMoreLocks: true, isOver: false }
-    for (let left = 4 * this.#portion; left > 0 && this.#entries !== undefined; left -= 1) {
+    for (
+      let left = pieceWeight * this.#portion;
+      left > 0 && this.#entries !== undefined;
+      left -= 1
+    ) {
       const next = this.#entries.next()
       if (next.done === true) this.#entries = undefined
       else if (next.value !== undefined) transfers.push(next.value)
@@ -152,8 +116,7 @@ export class TakeoverSteps {
   }
 
   *activate(): Job {
-    const { master, untouched } = this.#tables.takeover
-    yield* master.activate((root) => untouched.touch(root))
+    yield* this.#tables.takeover.master.activate()
     this.#tables.spaces.onActivated()
     yield* this.#handleOwnMessages()
   }
@@ -188,10 +151,8 @@ export class TakeoverSteps {
   #goOn(step: Job, now: Instant): void {
     this.#tables.now = now
     this.#hasRest = true
-    this.#tables.isInStep = true
     for (let left = this.#portion; left > 0 && this.#hasRest; left -= 1)
       this.#hasRest = step.next().done !== true
-    this.#tables.isInStep = false
   }
 }
 

@@ -2,6 +2,7 @@ import type { Epoch } from '@holdfast/primitives'
 import { eraOf } from '../model/fencing-tokens.ts'
 import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
+import { presentIn } from '../services/present.ts'
 
 /** The table remembers so many shared objects. Otherwise lockspaces that are used once would fill the memory. */
 const COMMONS_MAX = 4_096
@@ -77,6 +78,6 @@ export class LoneTable {
 
   /** Locks may come and go meanwhile. A lock that is there all the time comes exactly once. */
   *[Symbol.iterator](): Generator<LoneLock, void> {
-    for (const names of this.#spaces.values()) yield* names.values()
+    for (const names of [...this.#spaces.values()]) yield* presentIn(names.values(), names.size)
   }
 }

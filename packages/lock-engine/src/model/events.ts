@@ -226,11 +226,11 @@ export interface LockDetails {
   readonly counts: LockCounts
   /** The locks that block this one, up to 64: first by their granted mode, then by their earlier place. */
   readonly blockedBy: readonly LockName[]
-  /** True when `blockedBy` was cut off after 64 locks. */
+  /** True when `blockedBy` was cut off: after 64 locks, or earlier when their names are very long. */
   readonly moreBlockedBy?: boolean
   /** The queued calls that this lock blocks, up to 64. */
   readonly blocks: readonly LockName[]
-  /** True when `blocks` was cut off after 64 locks. */
+  /** True when `blocks` was cut off: after 64 locks, or earlier when their names are very long. */
   readonly moreBlocks?: boolean
 }
 

@@ -32,10 +32,6 @@ export class CurrentTakeovers {
     this.#takenAway.clear()
   }
 
-  get openedIn(): Epoch {
-    return this.#opened
-  }
-
   get isOpen(): boolean {
     return this.#opened === (this.#change?.view.epoch ?? 0)
   }

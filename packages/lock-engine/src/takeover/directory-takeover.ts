@@ -11,6 +11,7 @@ import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
 import { entryFor, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
+import { presentIn } from '../services/present.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import type { ViewChange } from './rule.ts'
 
@@ -63,7 +64,8 @@ export class DirectoryTakeover {
 
   *#bringUpToDate(change: ViewChange): Generator<Transfer | undefined, void> {
     const { epoch } = change.view
-    for (const [key, entry] of this.#table.entries) {
+    const { entries } = this.#table
+    for (const [key, entry] of presentIn(entries, entries.size)) {
       // Update after the yield, because another entry may have replaced this one meanwhile.
       yield entry.toldIn === epoch ? undefined : this.#update(key, entry, change)
     }
@@ -112,7 +114,8 @@ export class DirectoryTakeover {
 
   /** Deletes names that this node took over and no holder has reported. So the next view need not close them. */
   *#forgetUnreported(): Job {
-    for (const key of this.#table.entries.keys()) {
+    const { entries } = this.#table
+    for (const key of presentIn(entries.keys(), entries.size)) {
       yield
       if (!this.#engine.isOpen) return
       this.#table.forgetIfUnreported(key)

@@ -9,12 +9,10 @@ import type { HolderTable } from '../holder/holder-table.ts'
 import { type HeldLock, hasConfirmed, type KnownTree } from '../holder/lock.ts'
 import { sendFollowUps, sendPending } from '../holder/requests.ts'
 import type { LockId } from '../model/lock-id.ts'
-import type { ResourceKey } from '../model/resource-key.ts'
 import type { Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
 import type { Services } from '../services/services.ts'
 import { EndedAdopters } from './ended-adopters.ts'
-import type { Installation } from './installation.ts'
 import { entryOf, finalWritesAgain, finalWritesOf, recordOf } from './lock-records.ts'
 import { moveTree } from './moved-locks.ts'
 import type { MovedTrees } from './moved-trees.ts'
@@ -34,36 +32,22 @@ export class HolderTakeover {
     this.#table = table
   }
 
-  /** Call this before the first visit of a tree. */
-  begin(change: ViewChange): void {
+  /** Decides where the locks of each tree go. Adds the entries for directory nodes, and the final writes. */
+  *install(change: ViewChange, transfers: Transfer[]): Job {
     this.#moved = []
     this.#finalWrites = [...finalWritesAgain(this.#finalWrites, change)]
-  }
-
-  /** `onUnsent` hears of each tree whose requests the holder has taken back. */
-  *install(installation: Installation, onUnsent: (root: ResourceKey) => void): Job {
-    const { change, transfers, ahead } = installation
-    // The newest trees come first, because most calls in flight are on those.
-    for (const tree of [...this.#table.registry.trees.values()].reverse()) {
-      if (!ahead.has(tree.key)) {
-        this.visit(tree, installation)
-        if (tree.unsent.size > 0) onUnsent(tree.key)
+    for (const tree of this.#table.registry.trees.values()) {
+      this.#noteUncertain(tree, change.view.self)
+      if (moveTree(tree, change)) this.#moved.push(tree)
+      else {
+        for (const write of finalWritesOf(tree, change)) this.#finalWrites.push(write)
+        this.endedAdopters.note(tree)
       }
+      for (const entry of entryOf(tree, change)) transfers.push(entry)
       yield
     }
     for (const write of this.#finalWrites) transfers.push(write)
     for (const report of this.endedAdopters.transfers(change)) transfers.push(report)
-  }
-
-  /** Decides where the locks of a tree go. A second visit only repeats the entry. */
-  visit(tree: KnownTree, { change, transfers }: Installation): void {
-    this.#noteUncertain(tree, change.view.self)
-    if (moveTree(tree, change)) this.#moved.push(tree)
-    else {
-      for (const write of finalWritesOf(tree, change)) this.#finalWrites.push(write)
-      this.endedAdopters.note(tree)
-    }
-    for (const entry of entryOf(tree, change)) transfers.push(entry)
   }
 
   /** Notes a tree that another node has taken over, and on which this node has no confirmed lock. `moveTree` forgets its master. */
@@ -97,11 +81,11 @@ export class HolderTakeover {
       for (const lock of [...tree.locks]) yield this.#resend(lock)
     }
     this.#moved = []
-    for (const tree of this.#table.registry.trees.values()) yield this.askAgain(tree)
+    for (const tree of this.#table.registry.trees.values()) yield this.#askAgain(tree)
   }
 
-  /** Sends the requests of a tree that `visit` has taken back. */
-  askAgain(tree: KnownTree): void {
+  /** Sends the requests of a tree that `install` has taken back. */
+  #askAgain(tree: KnownTree): void {
     if (tree.unsent.size === 0) return
     for (const lock of [...tree.unsent]) this.#endIfAnswered(lock)
     this.#table.findMaster(tree)

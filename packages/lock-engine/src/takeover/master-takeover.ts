@@ -15,7 +15,6 @@ import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
 import { entryFor, type Transfer, type TransferRecord } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
-import type { Installation } from './installation.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import { emptyHandover, newRebuilt, type RebuiltResource } from './rebuild-state.ts'
@@ -38,28 +37,23 @@ export class MasterTakeover {
     this.#table = table
   }
 
-  /** Forgets what the view makes void. Call this before the first visit of a tree. */
-  begin(change: ViewChange): void {
-    this.#finalWrites = this.#finalWrites.filter(
-      ({ takenOver }) => !this.#master.isSuperseded(takenOver),
-    )
-    this.#table.trees.forgetUnheard(change.lost)
-  }
-
   /**
    * Hands over the trees that move away, and strands the locks of lost nodes. Adds the transfers: the value blocks
    * of those trees, and entries for directory nodes.
    */
-  *install({ change, transfers, ahead }: Installation): Job {
+  *install(change: ViewChange, transfers: Transfer[]): Job {
     const { trees, copies } = this.#table
+    this.#finalWrites = this.#finalWrites.filter(
+      ({ takenOver }) => !this.#master.isSuperseded(takenOver),
+    )
+    trees.forgetUnheard(change.lost)
     for (const transfer of yield* this.movedTrees.install(change)) transfers.push(transfer)
     for (const tree of trees) {
       yield
-      if (ahead.has(tree.key)) continue
       const mastery = { master: change.view.self, takenOver: tree.takenOver }
       const next = change.apply(tree.key, mastery)
       const own =
-        next === mastery ? this.keep(tree, change) : yield* this.#handOver(tree, next, change)
+        next === mastery ? this.#keep(tree, change) : yield* this.#handOver(tree, next, change)
       // Push one by one: a tree may have a million resources, too many for the arguments of one call.
       for (const transfer of own) transfers.push(transfer)
     }
@@ -101,8 +95,7 @@ export class MasterTakeover {
     return false
   }
 
-  /** Call this once in each view for a tree that stays, before it grants. */
-  keep(tree: Tree, change: ViewChange): readonly Transfer[] {
+  #keep(tree: Tree, change: ViewChange): readonly Transfer[] {
     const { early, trees } = this.#table
     if (tree.state === 'retiring') {
       // The name may have another master by now, and this view may move it back here. So the old tree goes at once.
@@ -184,16 +177,13 @@ export class MasterTakeover {
   }
 
   /** The view is active, so lost nodes have stopped. Frees their locks on resources that did not move. */
-  *activate(touch: (root: ResourceKey) => void): Job {
+  *activate(): Job {
     const { copies, adoptions } = this.#table
     this.#table.runDuePasses()
     const stranded = yield* this.#remainingStranded()
     copies.stranded = []
     copies.routes.forgetStranded()
-    for (const copy of stranded) {
-      touch(copy.resource.tree.key)
-      yield adoptions.onTook(copy)
-    }
+    for (const copy of stranded) yield adoptions.onTook(copy)
     for (const resource of yield* freeStranded(stranded)) {
       if (resource.tree.state === 'open') pass(this.#master, resource, [undefined])
       this.#table.noteIdle(resource)
@@ -205,9 +195,7 @@ export class MasterTakeover {
   *open(): Job {
     const writes = Map.groupBy(this.#finalWrites, ({ key }) => key)
     for (const tree of this.#table.trees) {
-      // A lone lock may have replaced the tree during a pause.
-      if (tree.state === 'closed' && this.#table.trees.isCurrent(tree.root))
-        yield* this.#open(tree, writes)
+      if (tree.state === 'closed') yield* this.#open(tree, writes)
       else yield
     }
     this.#finalWrites = []

@@ -89,10 +89,7 @@ export class Departure {
     // A node that is alone takes its own resources over, and can save them only after that.
     const awaitsSave = this.willSave && !locks.isRecovered
     if (
-      times.prolong(
-        isActing() && (movesResources || awaitsSave || routes.table.unfinished.size > 0),
-        now,
-      )
+      times.prolong(isActing() && (movesResources || awaitsSave || routes.limit.hasUnfinished), now)
     ) {
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     }

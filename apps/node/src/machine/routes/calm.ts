@@ -10,7 +10,7 @@
  */
 import type { Membership, View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
-import type { Route } from './route-table.ts'
+import { isUnfinished, type Route, type RouteTable } from './route-table.ts'
 
 export interface CalmContext {
   readonly membership: Membership
@@ -51,11 +51,11 @@ export class Calm {
   }
 
   /** Returns true once in each view: when this node has to send `reclaims-done`. */
-  watch(unfinished: ReadonlySet<Route>, now: Instant): boolean {
+  watch(routes: RouteTable, now: Instant): boolean {
     if (this.#isNewcomer) this.#isNewcomer = !this.#hasArrived()
     this.isCalm ||= this.#hasCalmedDown(now)
     if (this.#hasSaidDone || !(this.isCalm || this.#isNewcomer)) return false
-    this.#awaited ??= new Set(unfinished)
+    this.#awaited ??= new Set([...routes.all()].filter(isUnfinished))
     this.#hasSaidDone = this.#awaited.size === 0
     return this.#hasSaidDone
   }

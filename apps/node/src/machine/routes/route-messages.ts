@@ -17,7 +17,7 @@ export interface RouteAsk {
 export type RouteMessage =
   | RouteAsk
   | { readonly kind: 'route-answer'; readonly ask: number }
-  /** An operator has revoked the session. */
+  /** An operator has revoked the session, or its move takes too long. */
   | { readonly kind: 'route-ban'; readonly id: string; readonly detail: string }
   /** The sender is calm, and the routes that were unfinished at that moment are serving or forgotten. */
   | { readonly kind: 'reclaims-done' }

@@ -10,25 +10,28 @@ export interface Route {
   /**
    * `attached`: the node promises, and the client has not confirmed. `moving`: the round `move` runs. `replaying`: the client
    * sends its ledger. `reclaiming`: masters have to answer. `replaced`: a higher route has been confirmed.
+   * `forgotten`: the engine has got the end of the session, and the table has the route no more.
    */
-  phase: 'attached' | 'moving' | 'replaying' | 'reclaiming' | 'serving' | 'replaced'
-  readonly attachedAt: Instant
+  phase: 'attached' | 'moving' | 'replaying' | 'reclaiming' | 'serving' | 'replaced' | 'forgotten'
   /** When the client last did its part of the move. */
   activeAt: Instant
   /** How many entries of the ledger have not come yet. */
   entriesLeft: number
   /** False once the engine has dropped its records of the locks. */
   hasRecords: boolean
-  /** True once the program has let go of all locks, so that no other member has to be asked. */
+  /** True once the program has said `close`, so that no other member has to be asked. */
   isGivenUp: boolean
   hasCalledRoll: boolean
   /** Why the node has ended the session here. */
   endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 }
 
+/** True while the locks of the route may have no copy, or no holder that would report them. */
+export function isUnfinished({ phase }: Route): boolean {
+  return phase !== 'serving' && phase !== 'forgotten'
+}
+
 export class RouteTable {
-  /** Routes that are not `serving`. Their locks may have no copy, or no holder that would report them. */
-  readonly unfinished: Set<Route> = new Set()
   readonly #bySession = new Map<SessionNumber, Route>()
   readonly #byId = new Map<string, readonly Route[]>()
 
@@ -47,7 +50,6 @@ export class RouteTable {
   add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase'>, now: Instant): Route {
     const route = {
       ...name,
-      attachedAt: now,
       activeAt: now,
       entriesLeft: 0,
       hasRecords: true,
@@ -56,14 +58,7 @@ export class RouteTable {
     }
     this.#bySession.set(route.session, route)
     this.#byId.set(route.id, [...this.ofId(route.id), route])
-    this.setPhase(route, name.phase)
     return route
-  }
-
-  setPhase(route: Route, phase: Route['phase']): void {
-    route.phase = phase
-    if (phase === 'serving') this.unfinished.delete(route)
-    else this.unfinished.add(route)
   }
 
   delete(route: Route): void {
@@ -71,6 +66,6 @@ export class RouteTable {
     if (others.length > 0) this.#byId.set(route.id, others)
     else this.#byId.delete(route.id)
     this.#bySession.delete(route.session)
-    this.unfinished.delete(route)
+    route.phase = 'forgotten'
   }
 }

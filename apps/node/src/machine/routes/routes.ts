@@ -4,14 +4,15 @@
  *
  * Invariants:
  *   P1  A route is unfinished from its attach until a master has each lock of the ledger under its number.
- *   P2  The node frees the locks of a route only when its program has let go, or after a roll call. That roll call begins
- *       when the client can rely on this route no more.
+ *   P2  The node frees the locks of a route only when its program has said `close`, or after a roll call. That roll call
+ *       begins when the client can rely on this route no more.
  *   P3  The replay begins when no member has a record of an earlier route. So no node reports a lock that has ended since.
  */
 import type { View } from '@holdfast/membership'
 import { type Epoch, Fifo, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
 import type { SessionNumber } from '../inputs.ts'
 import { Calm, type CalmContext } from './calm.ts'
+import { MOVE_MS_MAX, MoveLimit } from './move-limit.ts'
 import { Rounds } from './rounds.ts'
 import type { RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
@@ -35,6 +36,7 @@ interface Asked {
 
 /** No client moves for longer after the end of its last promise. */
 const BAN_MS: Millis = 60_000
+const TOO_SLOW = `the session has not finished its move to another connection within ${MOVE_MS_MAX / 1_000} s`
 const BANS_MAX = 10_000
 /** How many messages the node sends, or takes from itself, in one step. */
 const PORTION = 200
@@ -42,6 +44,7 @@ const PORTION = 200
 export class Routes {
   readonly table: RouteTable = new RouteTable()
   readonly calm: Calm
+  readonly limit: MoveLimit = new MoveLimit()
   readonly rounds: Rounds = new Rounds((to, message) => this.#outgoing.push([to, message]))
   readonly #node: RoutesContext
   /** Messages wait here until the lock layer may work. */
@@ -62,7 +65,7 @@ export class Routes {
   // --- steps of a route ------------------------------------------------------------------------------
 
   onServing(route: Route): void {
-    this.table.setPhase(route, 'serving')
+    route.phase = 'serving'
     this.#onFinished(route)
   }
 
@@ -87,7 +90,7 @@ export class Routes {
 
   /** True while a route is unfinished, or waits for its roll call. */
   get isEnding(): boolean {
-    return this.table.unfinished.size + this.#rollCalls > 0
+    return this.#rollCalls > 0 || this.limit.hasUnfinished
   }
 
   /** The engine has dropped its records of a replaced route. */
@@ -113,13 +116,13 @@ export class Routes {
 
   // --- bans ------------------------------------------------------------------------------------------
 
-  /** Keeps a revoked session from going on at another member. */
+  /** Ends the session at all members, and keeps it from going on at any. */
   ban(id: string, detail: string): void {
     for (const to of this.#view?.members ?? [])
       this.#outgoing.push([to, { kind: 'route-ban', id, detail }])
   }
 
-  /** The operator's words, if the session is revoked. */
+  /** The reason in words, if the session is banned. */
   banOf(id: string): string | undefined {
     return this.#bans.get(id)?.detail
   }
@@ -148,6 +151,7 @@ export class Routes {
     this.#outgoing = new Fifo()
     this.#asked.clear()
     this.calm.install(view)
+    this.limit.setCalm(false, now)
     this.rounds.install(members)
     // A new member has not heard of the bans.
     for (const [, message] of bans)
@@ -164,10 +168,15 @@ export class Routes {
     const view = this.#view
     if (view === undefined) return
     const wasCalm = this.calm.isCalm
-    if (this.calm.watch(this.table.unfinished, now)) {
+    if (this.calm.watch(this.table, now)) {
       for (const to of view.members) this.#outgoing.push([to, { kind: 'reclaims-done' }])
     }
-    if (this.calm.isCalm && !wasCalm) for (const id of [...this.#asked.keys()]) this.#answerDue(id)
+    if (this.calm.isCalm && !wasCalm) {
+      this.limit.setCalm(true, now)
+      for (const id of [...this.#asked.keys()]) this.#answerDue(id)
+    }
+    const overdue = this.limit.takeOverdue(now)
+    if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)
     for (let left = PORTION; left > 0 && this.hasWork; left -= 1) {
       const [to, message] = this.#outgoing.take() as readonly [NodeId, RouteMessage]
       if (to === view.self) this.receive(to, view.epoch, message, now)
@@ -180,19 +189,18 @@ export class Routes {
     else if (epoch !== this.#view?.epoch) return
     else if (message.kind === 'reclaims-done') this.calm.onDone(from)
     else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)
-    else
-      this.#onAsk({
-        from,
-        message,
-        own: from === this.#view.self ? this.rounds.routeOf(message.ask) : undefined,
-      })
+    else {
+      const own = from === this.#view.self ? this.rounds.routeOf(message.ask) : undefined
+      this.#onAsk({ from, message, own }, now)
+    }
   }
 
-  #onAsk(asked: Asked): void {
+  #onAsk(asked: Asked, now: Instant): void {
     const { what, id } = asked.message
     for (const route of what === 'move' ? this.#earlier(asked) : []) {
       if (route.phase === 'replaced') continue
-      this.table.setPhase(route, 'replaced')
+      if (route.phase === 'serving') this.limit.begin(route, now)
+      route.phase = 'replaced'
       this.#node.replace(route.session)
       this.#callRoll(route)
     }

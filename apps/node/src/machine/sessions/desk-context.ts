@@ -20,8 +20,6 @@ export interface SessionDeskContext {
   readonly outbox: Outbox
   /** True when the lock engine may get a call now. */
   takesCalls(): boolean
-  /** True when the node may grant, whether or not the engine is busy. */
-  mayGrant(): boolean
   /** How long the node may still act, in ms; 0 when it may not.  */
   authorityMs(now: Instant): number
   /** The same for a session that can move. The grace and the list of a node that is alone add to it. */
@@ -32,7 +30,7 @@ export interface SessionDeskContext {
   /** False while a leaving node should first hand its trees over, so that no replay keeps them closed. */
   mayMove(now: Instant): boolean
   onServing(id: string): void
-  /** The program has let go of all its locks. */
+  /** The program has said `close`. */
   onGivenUp(id: string): void
   /** How much the rate of any clock may differ from real time, as the cluster has agreed. */
   rho(): number

@@ -76,16 +76,13 @@ export class Lifetimes {
     return shortenForDrift(length, this.#context.rho())
   }
 
-  #onGivenUp(session: SessionNumber): void {
-    const route = this.#context.routes.table.get(session)
-    if (route?.phase !== 'serving') return
-    route.isGivenUp = true
-    this.#context.onGivenUp(route.id)
-  }
-
   /** The program has sent `close`, perhaps after the end of its session. */
   close(session: SessionNumber, now: Instant): void {
-    this.#onGivenUp(session)
+    const route = this.#context.routes.table.get(session)
+    if (route?.phase === 'serving') {
+      route.isGivenUp = true
+      this.#context.onGivenUp(route.id)
+    }
     if (!this.#sessions.end(session)) {
       this.#endings.confirm(session)
       return
@@ -95,16 +92,11 @@ export class Lifetimes {
   }
 
   /**
-   * Handles the end of a connection. Either its program has ended, and trusts no lock of the session.
-   * Or the program may live on and move the session. Then the locks stay for as long as it may trust
-   * them.
+   * Handles the end of a connection. With `outliveMs` 0 that ends the promise: the client has died, or has closed a
+   * connection on which it relies no more. It may have moved, so the locks of a route still need the roll call (P2).
    */
   gone(session: SessionNumber, now: Instant): void {
-    const open = this.#sessions.get(session)
-    // The client may trust an unfinished route, and may not know that its connection has ended.
-    const isMoving = (this.#context.routes.table.get(session)?.phase ?? 'serving') !== 'serving'
-    const outlives = open === undefined || open.outliveMs > 0 || isMoving
-    if (!outlives) this.#onGivenUp(session)
+    const outlives = this.#sessions.get(session)?.outliveMs !== 0
     const until = outlives ? this.#promises.until(session) : now
     if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
     this.#endings.gone(session)

@@ -33,9 +33,6 @@ export interface RouteCallsContext {
   enqueue(input: RouteInput): void
 }
 
-/** A slow replay keeps names closed for others, so the node stops promising after this time. */
-const RECLAIM_MS: Millis = 60_000
-
 export class RouteCalls {
   readonly #desk: RouteCallsContext
 
@@ -100,7 +97,7 @@ export class RouteCalls {
     const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
     if (!engine.hasRoomFor(locks - here)) return `node ${self} has no room for ${locks} more locks`
     Object.assign(open, { id, outliveMs, isSpare: false })
-    routes.table.add({ session, id, number, phase: 'attached' }, now)
+    routes.limit.begin(routes.table.add({ session, id, number, phase: 'attached' }, now), now)
     this.#desk.tell(session, { kind: 'attached', id, ...this.#desk.facts(open) })
     return undefined
   }
@@ -110,11 +107,11 @@ export class RouteCalls {
     const { session, id, number } = route
     const replays = entries !== undefined
     route.entriesLeft = entries ?? 0
-    routes.table.setPhase(route, 'moving')
+    route.phase = 'moving'
     engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
     routes.rounds.begin('move', route, () => {
       if (route.phase !== 'moving') return
-      routes.table.setPhase(route, 'replaying')
+      route.phase = 'replaying'
       route.activeAt = Number.POSITIVE_INFINITY
       tell(session, { kind: 'replay' })
     })
@@ -125,7 +122,7 @@ export class RouteCalls {
   }
 
   #replay(route: Route, call: Call<'reclaim' | 'reclaims-end'>, now: Instant): string | undefined {
-    const { routes, enqueue } = this.#desk
+    const { enqueue } = this.#desk
     const { session } = route
     route.activeAt = now
     route.entriesLeft -= call.kind === 'reclaim' ? call.entries.length : 0
@@ -135,7 +132,7 @@ export class RouteCalls {
     if (call.kind === 'reclaim')
       enqueue({ kind: 'reclaim', session, entries: call.entries, places: call.places })
     else {
-      routes.table.setPhase(route, 'reclaiming')
+      route.phase = 'reclaiming'
       enqueue({ kind: 'reclaims-end', session })
     }
     return undefined
@@ -162,8 +159,7 @@ export class RouteCalls {
 
   /** True when the engine may get a call of this session. During the replay these are the repeated calls. */
   takesCalls(session: SessionNumber, now: Instant): boolean {
-    const { table } = this.#desk.routes
-    const route = table.unfinished.size === 0 ? undefined : table.get(session)
+    const route = this.#desk.routes.table.get(session)
     if (route?.phase === 'replaying') route.activeAt = now
     return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
   }
@@ -174,9 +170,6 @@ export class RouteCalls {
     // The wait for the client begins with its first ping after `replay`.
     route.activeAt = Math.min(route.activeAt, now)
     const waitsForClient = route.phase === 'attached' || route.phase === 'replaying'
-    return (
-      now < route.attachedAt + RECLAIM_MS &&
-      !(waitsForClient && now > route.activeAt + this.#desk.promiseMs())
-    )
+    return !waitsForClient || now <= route.activeAt + this.#desk.promiseMs()
   }
 }

@@ -14,7 +14,6 @@ import { countsAfterEnd, isForEngine, isNewWork, queryFault } from './call-rules
 import type { SessionDeskContext, SessionQuery } from './desk-context.ts'
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
-import { Overtaking } from './overtaking.ts'
 import { type GiveUp, type OrphanRevoked, Revocations } from './revocations.ts'
 import { RouteCalls, type RouteInput } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
@@ -49,7 +48,6 @@ export class SessionDesk {
     overtakes: () => false,
   })
 
-  readonly #overtaking: Overtaking
   #isDrained = false
 
   constructor(context: SessionDeskContext) {
@@ -66,7 +64,6 @@ export class SessionDesk {
       end: (session, detail, now) => this.lifetimes.revoke(session, detail, now),
       enqueue: (call) => this.#backlog.put({ session: call.session, call }),
     })
-    this.#overtaking = new Overtaking({ ...context, hasWaiting: (one) => this.#backlog.has(one) })
     this.routeCalls = this.#createRouteCalls()
     this.notices = new LeavingNotices({
       lasts: (session) => context.routes.table.get(session) !== undefined,
@@ -290,7 +287,6 @@ export class SessionDesk {
     if (next === undefined) return false
     const { session, call } = next
     const { engine, routes } = this.#context
-    if (call?.kind === 'request') this.#overtaking.count(call, -1)
     if (call === undefined) {
       this.lifetimes.countLost(session, routes.table.get(session)?.endedFor)
       engine.handle({ kind: 'session-closed', session }, now)
@@ -339,8 +335,7 @@ export class SessionDesk {
       outbox.tell(session, refusalOf(call, reason, 'leaving'))
     } else if (this.#context.takesCalls() && this.isBacklogEmpty(now)) {
       engine.handle({ kind: 'call', session, call }, now)
-    } else if (!this.#overtaking.tryNow(session, call, now))
-      this.#addToBacklog({ session, call }, now)
+    } else this.#addToBacklog({ session, call }, now)
   }
 
   /** Lets a call wait for the engine. `heldCallsMax` counts only while the node may not act, or is short of memory. */
@@ -349,7 +344,6 @@ export class SessionDesk {
     const isLimited = this.#context.authorityMs(now) === 0 || engine.memoryFault !== undefined
     if (!isLimited || this.#backlog.size < limits.heldCallsMax) {
       this.#backlog.put(waiting)
-      this.#overtaking.count(waiting.call, 1)
     } else {
       const reason = `node ${self} cannot act now and ${limits.heldCallsMax} calls wait: try again later`
       outbox.tell(waiting.session, refusalOf(waiting.call, reason))

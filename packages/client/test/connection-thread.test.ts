@@ -8,6 +8,7 @@ import '../src/connection/thread/connection-thread.ts'
 const node = vi.hoisted(() => ({
   send: vi.fn<(call: SessionCall) => void>(),
   receive: vi.fn<(events: SessionPortEvents) => void>(),
+  close: vi.fn(),
   createPortOpener: vi.fn(),
 }))
 

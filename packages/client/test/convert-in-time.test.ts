@@ -160,11 +160,10 @@ it.each([
 ])('the client undoes no conversion that the program has made %s the late one', async (_, both) => {
   await using play = await slowNode()
   const { nodes, space, lock } = play
-  const ends = Promise.allSettled(both(lock))
-  await until(() => nodes.line(0).calls.some(({ kind }) => kind === 'cancel'), 'the cancel')
-  await pause(200)
+  const ends = both(lock).map((converting) => converting.catch(() => undefined))
+  await Promise.race(ends)
   nodes.goOn()
-  await ends
+  await Promise.all(ends)
   await space.acquire('other')
   expect(await space.tryAcquire('a', { mode: 'PR' })).toBe(undefined)
 })

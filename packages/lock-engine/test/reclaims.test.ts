@@ -110,6 +110,40 @@ test.each([
   expect([steps, outcomes(rival(world))]).toEqual([['forgotten', 'failed'], ['granted EX']])
 })
 
+test.each([
+  ['a second conversion', (world, lock) => [world.convert(lock, 'EX'), world.convert(lock, 'NL')]],
+  [
+    'a write behind a conversion',
+    (world, lock) => [world.convert(lock, 'EX'), world.unlock(lock, { value: bytesOf('new') })],
+  ],
+  [
+    'an unlock behind a request below',
+    (world, parent) => [world.request(parent.session, 'c', 'EX', { parent }), world.unlock(parent)],
+  ],
+])('a move fails when it repeats %s', (_, repeat) => {
+  const { world, steps, first } = start()
+  const held = world.hold(first, 'a', 'PR')
+  replace(world, first)
+  const next = routed(world, 2, 2)
+  replay(world, next, [entryOf(held)], ([lock]) => void repeat(world, lock))
+  expect([steps, next.events]).toEqual([['forgotten', 'failed'], []])
+})
+
+test('a move fails when it repeats the unlock of a subtree that has got a new lock since', () => {
+  const { world, steps, first } = start()
+  const parent = world.hold(first, 'a', 'PR')
+  world.unlock(parent, { subtree: 'below' })
+  const child = world.hold(first, 'c', 'EX', { parent })
+  replace(world, first)
+  const next = routed(world, 2, 2)
+  const entries = [
+    entryOf(parent),
+    entryOf(child, { resource: { space: 'test', name: 'c' }, parent: 1 }),
+  ]
+  replay(world, next, entries, ([lock]) => void world.unlock(lock, { subtree: 'below' }))
+  expect([steps, next.events]).toEqual([['forgotten', 'failed'], []])
+})
+
 test('a client of version 1 hears that its session cannot be continued', () => {
   const session = new World().session(1)
   session.process.engine.handle(

@@ -1,7 +1,7 @@
 /**
  * The calls and events between a client and a node, and the session as its program sees it. The session knows
- * which calls wait, which locks are held, and until when the program may trust them. A lasting session moves
- * it from node to node. Neither has a clock or a connection. The subpath `wire` has the form of calls and events on a connection.
+ * which calls wait, which locks are held, and until when the program may trust them. It moves from node
+ * to node, and has no clock or socket of its own. The subpath `wire` has the form of calls and events on a connection.
  */
 export { callFault } from './check-call.ts'
 export type { EndReason, LockEnd, SessionEnd } from './ends.ts'

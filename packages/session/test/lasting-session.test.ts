@@ -33,7 +33,7 @@ describe('the session looks for another node', () => {
     session.replayAt(2)
     session.event(2, { kind: 'resumed' })
     expect(session.take().filter((step) => !step.startsWith('1 '))).toEqual([
-      ...['2 introduce', '2 attach', 'new promise', '2 confirm', 'tell moving'],
+      ...['2 introduce', '2 attach', 'new promise', 'tell moving', '2 confirm'],
       ...['2 reclaim', '2 reclaims-end', 'tell moved'],
     ])
   })
@@ -180,32 +180,35 @@ describe('R2: only the newest attach', () => {
   })
 })
 
-describe('R3: the earlier connection', () => {
-  function replaying() {
-    const session = holding({ outliveMs: 0 })
+describe('the earlier connection', () => {
+  function moved(outliveMs) {
+    const session = holding({ outliveMs })
     session.event(1, LEAVING)
     session.replayAt(2)
-    expect(session.take()).not.toContain('1 hang-up')
+    session.event(2, { kind: 'resumed' })
     return session
   }
 
-  test('stays open until `resumed`', () => {
-    const session = replaying()
-    session.event(2, { kind: 'resumed' })
-    expect(session.take()).toEqual(['1 hang-up', 'tell moved'])
+  test('ends without `close`, which would free the locks', () => {
+    expect(
+      moved(10_000)
+        .take()
+        .filter((step) => step.startsWith('1 ')),
+    ).toEqual(['1 hang-up'])
   })
 
-  test('may end after `closed`, also with `outliveMs` 0', () => {
-    const session = replaying()
-    session.event(1, { kind: 'closed', reason: 'continued' })
-    session.cut(1)
+  test('with `outliveMs` 0 stays open until `closed`, for nodes that free at its end', () => {
+    const session = moved(0)
+    expect(session.take()).not.toContain('1 hang-up')
+    session.event(1, { kind: 'closed', reason: 'authority-lost' })
     expect(session.take()).toEqual(['1 hang-up'])
   })
 
-  test('takes the locks with it when it breaks before that', () => {
-    const session = replaying()
+  test('may break', () => {
+    const session = moved(0)
+    session.take()
     session.cut(1)
-    expect(session.take()).toContain('ended')
+    expect(session.take()).toEqual([])
   })
 })
 
@@ -230,13 +233,13 @@ describe('R4: order', () => {
 
   test('a long replay waits for a pong after each portion', () => {
     const session = new LastingBench()
-    for (let count = 0; count < 3_000; count += 1) session.hold()
+    for (let count = 0; count < 5_000; count += 1) session.hold()
     session.cut(1)
     session.replayAt(2)
     const reclaimed = () => session.sent('reclaim').flatMap(({ entries }) => entries).length
-    expect(reclaimed()).toBeLessThan(3_000)
+    expect(reclaimed()).toBeLessThan(5_000)
     session.pong(2)
-    expect([reclaimed(), session.take().at(-1)]).toEqual([3_000, '2 reclaims-end'])
+    expect([reclaimed(), session.take().at(-1)]).toEqual([5_000, '2 reclaims-end'])
   })
 })
 
@@ -306,7 +309,7 @@ describe('save', () => {
     session.promise(2)
     expect(session.take()).toEqual([
       ...['1 save', 'tell saved', 'tell moving', 'dial', '2 introduce', '2 attach', '2 save'],
-      ...['new promise', '2 confirm', 'tell moving'],
+      ...['new promise', 'tell moving', '2 confirm'],
     ])
   })
 

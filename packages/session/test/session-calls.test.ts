@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest'
-import type { LockListener } from '../src/index.ts'
 import { CLIENT_LIMITS } from '../src/limits.ts'
 import type { LockCall, PlainCall, SessionEvent } from '../src/messages.ts'
 import { bench, kinds, opened, readyBench } from './session-bench.ts'
@@ -21,21 +20,21 @@ const unlock = (lock: number, subtree: 'with' | 'below'): LockCall => ({
   subtree,
 })
 
-test('the program hears that a lock went with its subtree before it hears that the node refused a call on it', () => {
+test('a call below a subtree that is being unlocked is sent when the program has heard of that end', () => {
   const session = readyBench()
-  const [top, child] = [session.request(1), session.request(1)]
-  const listener = { parentNumber: top.lock } as LockListener
-  session.machine.handle({ kind: 'call', call: child, listener }, 1)
+  const top = session.request(1)
+  const child = { ...top, call: 50, lock: 51, parent: top.lock }
+  session.put(child)
   for (const request of [top, child]) session.grant(request, 2)
   session.put(unlock(top.lock, 'with'))
-  expect(session.through(convert(child.lock), { outcome: 'refused' })).toEqual([])
+  expect(session.put(convert(child.lock))).toEqual([])
   const also = [child.lock]
   const end = { kind: 'completion', call: 72, lock: top.lock, outcome: 'unlocked', also } as const
   expect(session.event(end, 4)).toMatchObject([
     { kind: 'unlocked', lock: top.lock },
     { kind: 'unlocked', lock: child.lock },
     { completion: end },
-    { completion: { call: 71, outcome: 'refused' } },
+    { kind: 'send', call: { call: 71 } },
   ])
 })
 

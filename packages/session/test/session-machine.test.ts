@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CLIENT_LIMITS } from '../src/limits.ts'
-import { trustUntil } from '../src/machine/trust.ts'
 import type { LockCall, SessionEvent } from '../src/messages.ts'
+import { trustUntil } from '../src/route/trust.ts'
 import { bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
 describe('session machine', () => {

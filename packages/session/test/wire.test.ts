@@ -309,7 +309,7 @@ describe('session frames', () => {
     const long = '\uffee'.repeat(64)
     const program = { name: long, host: long, user: long.repeat(3) }
     const others = Array.from({ length: 64 }, (_, lock) => {
-      return { node: 'n1', session: '1', lock, mode: 'EX', program }
+      return { node: 'n1', session: '1', lock, queue: 'granted', mode: 'EX', forMs: 0, program }
     })
     const waiter = { ...lock(1), blockedBy: others, blocks: others }
     const frames = createEventWriter(options).encode([{ kind: 'report', call: 1, locks: [waiter] }])

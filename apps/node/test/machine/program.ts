@@ -101,7 +101,10 @@ export class Program {
 
   #send(connection: number, call: SessionCall): void {
     if (!this.#lines.has(connection)) return
-    if (!this.breaksAt(call)) return this.#give(connection, 'session-call', { call })
+    if (!this.breaksAt(call)) {
+      this.#give(connection, 'session-call', { call })
+      return
+    }
     this.#hangUp(connection)
     const end = { kind: 'disconnected', connection, reason: 'cut', isOwn: false } as const
     this.#cluster.later(STEP_MS, () => this.#put(end))

@@ -1,9 +1,8 @@
 import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
-import { countingJumps } from '../base/deprecated.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'
-import { LastingPort } from '../connection/lasting-port.ts'
+import type { DialNext } from '../connection/driver.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { openSession, type Session } from '../session/session.ts'
 import type { SessionClock } from '../session/session-driver.ts'
@@ -90,7 +89,8 @@ export class SessionOpener {
     const shared = { limits: this.#limits, clock: this.clock, numbers: this.#numbers }
     const session = await openSession({
       ...shared,
-      port: this.#lasting(first),
+      port: first,
+      dial: this.#dialForMoves(first),
       name,
       onCallbackError,
       learn,
@@ -117,16 +117,9 @@ export class SessionOpener {
   }
 
   /** A program in the node's own process ends with that node. A port with a thread moves by itself. */
-  #lasting(first: SessionPort): SessionPort {
-    if (!this.#keeper.reconnect || first.shortcut !== undefined || first.readNews !== undefined)
-      return first
-    const clock = countingJumps(this.clock)
-    return new LastingPort({
-      first,
-      dial: (signal, onFailed) => this.#dial(signal, onFailed),
-      limits: this.#limits,
-      clock,
-    })
+  #dialForMoves({ shortcut, readNews, lasts }: SessionPort): DialNext | undefined {
+    if (!this.#keeper.reconnect || (shortcut ?? readNews) !== undefined || lasts) return undefined
+    return (signal, onFailed) => this.#dial(signal, onFailed)
   }
 }
 

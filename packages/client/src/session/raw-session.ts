@@ -7,12 +7,12 @@
  */
 
 import type {
+  AskedOfLock,
   Opened,
   OwnCall,
   SessionCall,
   SessionEnd,
   SessionEvent,
-  SessionInput,
   SessionPort,
 } from '@holdfast/session'
 import { CLIENT_LIMITS } from '@holdfast/session'
@@ -114,7 +114,7 @@ class ToolSession extends SessionDriver implements RawSession {
     const call = { ...numberless, call: this.nextNumber() } as RawCall
     const early: SubclassOutput[] = []
     this.#early = early
-    this.put({ kind: 'call', call } as SessionInput)
+    this.putCall({ kind: 'call', call } as AskedOfLock)
     this.#early = undefined
     if (early.length > 0) {
       queueMicrotask(() => {

@@ -98,9 +98,10 @@ export class SessionInputs {
   }
 
   #call(session: number, call: Exclude<EngineCall, LeaveCall>): void {
-    const { lone, holders, spaces, queries } = this.#tables
+    const { lone, holders, spaces, queries, reclaims } = this.#tables
     if ('lock' in call) {
-      if (!lone.call(session, call)) holders.calls.call(session, call)
+      if (lone.call(session, call)) return
+      if (reclaims.holder.mayRepeat(session, call)) holders.calls.call(session, call)
     } else if (call.kind === 'continue')
       this.#tables.event(session, { kind: 'continued', call: call.call, isKnown: false })
     else if (call.kind === 'open-space') spaces.open(session, call)

@@ -195,7 +195,7 @@ function orphanFault(
 }
 
 /** Checks that the lock can write the value block. A waiting lock may have been granted PW or EX already. */
-function writerFault(lock: HeldLock): string | undefined {
+export function writerFault(lock: HeldLock): string | undefined {
   const { granted, pending } = lock
   const isWaiting = granted === undefined && pending !== undefined
   if (!canWriteValue(granted) && !isWaiting) {

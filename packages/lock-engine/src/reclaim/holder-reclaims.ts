@@ -10,6 +10,7 @@ import { type HeldLock, noValue } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import { valueBytesMax } from '../model/limits.ts'
+import type { LockCall } from '../model/messages.ts'
 import {
   isKey,
   keyBelow,
@@ -23,6 +24,7 @@ import { ownBytes } from '../model/value-block.ts'
 import type { Reclaim, ReclaimAnswer } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
 import { lockRecord } from '../takeover/lock-records.ts'
+import { overlaps } from './overlap.ts'
 import type { ReclaimTables } from './tables.ts'
 
 /** The making of a holder's record costs about as much as this many looks at a queue. */
@@ -62,6 +64,14 @@ export class HolderReclaims {
       pending.order = place
       pending.queuedAt = this.#tables.now - Math.min(waitedMs, ledgerNumberMax)
     }
+  }
+
+  /** Returns false for a repeated call that may have had another outcome at first. The route fails then. */
+  mayRepeat(session: number, call: LockCall): boolean {
+    const lock = this.#replaying(session)?.locks.get(call.lock)
+    if (lock === undefined || !overlaps(lock, call)) return true
+    this.#fail(session, `calls on ${showKey(lock.key)} overlapped in a move: update the client`)
+    return false
   }
 
   /** Takes back a lock that an earlier start of this node has saved. Call this while the node is alone, and has not opened. */

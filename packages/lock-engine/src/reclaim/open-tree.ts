@@ -51,7 +51,7 @@ function catchUp(tables: ReclaimTables, copy: MasterCopy, { record, converts }: 
   const { granted: mode, range, call = 0 } = record
   if (copy.granted === undefined) return mode === undefined
   if (copy.wanted !== undefined && (converts === undefined || copy.wanted.call !== converts)) {
-    // The new route has refused this conversion, because the call before it has no answer yet.
+    // The client has heard the end of this conversion, or does not repeat it.
     forgetPending(copy)
     withdraw(tables, copy)
   }

@@ -2,6 +2,8 @@
 
 import type { Instant, Machine } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import type { SessionCall } from '../messages.ts'
+import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
 import type { DeprecatedMembers, DeprecatedOptions } from './deprecated.ts'
 import type { SessionInput, SessionOutput } from './inputs-outputs.ts'
 import type { LockListener } from './session-words.ts'
@@ -34,4 +36,18 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput>, De
 export interface SessionMachineOptions extends DeprecatedOptions {
   /** Lets several sessions share the count of their calls and locks. */
   readonly numbers?: { last: number }
+}
+
+/** An `event` or `disconnected` without a connection is about the session as a whole. */
+export type RoutedInput = SessionInput | LineInput
+export type RoutedOutput = SessionOutput | LineOutput
+
+/** A session machine that has its connections, too. */
+export interface RoutedSession
+  extends Omit<SessionMachine, 'handle' | 'drain'>,
+    Machine<RoutedInput, RoutedOutput> {}
+
+export interface RoutedOptions extends SessionMachineOptions, MoverOptions {
+  /** The call `introduce`, which each node gets first. */
+  readonly introduction?: SessionCall
 }

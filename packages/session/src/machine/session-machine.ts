@@ -1,5 +1,6 @@
 /**
- * A session as its program sees it: its calls, its locks, and until when they may be trusted. A pure machine.
+ * A session as its program sees it: its calls, its locks, and until when they may be trusted. A pure machine. Its ledger has
+ * the locks and calls, and its mover the connections.
  *
  *     call ──> send                      the node answers each call on a lock with one completion,
  *                                        and each other call with one answer
@@ -10,71 +11,61 @@
  * 1. Each call ends exactly once.
  * 2. When a session ends, its program hears of each lost lock before anything else.
  * 3. The session refuses a call that the node could not read: a bad frame would cost it all locks.
- * 4. One table has each held lock with its listener. A call brings its own listeners along.
- * 5. The program hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
+ * 4. The program hears of no grant while the session is not trusted: the grant waits for a pong. Otherwise a
  *    process that stood still could find an old grant in its socket and believe it.
  */
 
-import { type Instant, NumberMap } from '@holdfast/primitives'
-import type { LockEnd, SessionEnd } from '../ends.ts'
+import { earliestOf, type Instant } from '@holdfast/primitives'
+import type { SessionEnd } from '../ends.ts'
+import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
+import type { Ledger } from '../ledger/ledger.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
-import {
-  answersTo,
-  endedLost,
-  endedRefused,
-  endedWithSession,
-  isGranted,
-  isOfLock,
-  toEnd,
-  whyRefused,
-} from './call-ends.ts'
-import { Completions } from './completions.ts'
+import { Mover } from '../route/mover.ts'
+import type { LineOutput } from '../route/words.ts'
 import { DeprecatedMembers } from './deprecated.ts'
-import type { SessionInput, SessionOutput } from './inputs-outputs.ts'
-import type { SessionMachine, SessionMachineOptions } from './machine-face.ts'
-import { Outgoing } from './outgoing.ts'
-import { giveUp } from './revocation.ts'
-import type { SessionLocks } from './session-locks.ts'
+import { Discards } from './discards.ts'
 import type {
-  Answer,
-  AskedOfLock,
-  AskedOfNode,
-  Event,
-  LockListener,
-  Opened,
-} from './session-words.ts'
-import { Trust } from './trust.ts'
+  RoutedInput,
+  RoutedOptions,
+  RoutedOutput,
+  RoutedSession,
+  SessionMachine,
+  SessionMachineOptions,
+} from './machine-face.ts'
+import { giveUp } from './revocation.ts'
+import type { Asked, Event, LockListener, Opened } from './session-words.ts'
 
 /** Events that keep their order behind a grant that waits for trust. */
 type Parked = Event<'completion' | 'blocking' | 'lost'>
+
+/** The connection of a caller that has only one, and closes it by itself. */
+const ONLY = { connection: 0, outliveMs: 0, mayBreak: true }
+const NOTHING: readonly RoutedOutput[] = []
 
 /** Creates a session that waits for the event `opened` of its node. */
 export function createSessionMachine(
   limits: ClientLimits = CLIENT_LIMITS,
   options: SessionMachineOptions = {},
 ): SessionMachine {
-  return new OwnedSession(limits, options)
+  // Without an offer the session never dials, and on `ONLY` it hangs nothing up.
+  return new Session({ ...options, limits, first: ONLY }) as SessionMachine
 }
 
-class OwnedSession extends DeprecatedMembers implements SessionMachine {
-  readonly #limits: ClientLimits
-  readonly #pending = new NumberMap<AskedOfLock | AskedOfNode>()
-  readonly #held = new NumberMap<LockListener | undefined>()
-  readonly #outgoing = new Outgoing()
-  readonly #locks: SessionLocks = {
-    held: this.#held,
-    pending: this.#pending,
-    put: (output) => void this.#outputs.push(output),
-    lose: (lock, end) => this.#lose(lock, end),
-  }
-  readonly #completions = new Completions(this.#locks)
+/** Creates a session that opens and closes its connections, and moves between them. */
+export function createRoutedSession(options: RoutedOptions): RoutedSession {
+  return new Session(options)
+}
+
+class Session extends DeprecatedMembers implements RoutedSession {
+  readonly #options: RoutedOptions
+  readonly #put = (output: RoutedOutput): void => void this.#outputs.push(output)
+  readonly #mover: Mover
+  readonly #ledger: Ledger
+  readonly #discards: Discards
   readonly #numbers: { last: number }
-  readonly #survival: SessionMachineOptions['survival']
-  readonly #trust: Trust
-  #outputs: SessionOutput[] = []
+  #outputs: RoutedOutput[] = []
   #parked: Parked[] = []
-  #opened: Opened | undefined
   #isReady = false
   /** True when the node had the right to act as it read a ping. It ends the session when it loses that. */
   #hasAuthority = false
@@ -82,34 +73,58 @@ class OwnedSession extends DeprecatedMembers implements SessionMachine {
   #lasts = false
   #isLeaving = false
   #isMoving = false
+  #wasCrowded = false
   #pingAt: Instant = 0
-  #openedAt: Instant = 0
+  #openedAt: Instant | undefined
 
-  constructor(limits: ClientLimits, { survival, numbers = { last: 0 } }: SessionMachineOptions) {
+  constructor(options: RoutedOptions) {
     super()
-    this.#limits = limits
-    this.#trust = new Trust(limits.guardMs)
-    this.#numbers = numbers
-    this.#survival = survival
+    const putPlain = (output: LineOutput): void => {
+      if (output.kind === 'send') this.#put({ kind: 'send', call: output.call })
+    }
+    this.#options = options
+    this.#numbers = options.numbers ?? { last: 0 }
+    this.#mover = new Mover(options, {
+      put: options.first === ONLY ? putPlain : this.#put,
+      tell: this.#put,
+      hear: (event, now) => this.#hear(event, now),
+      ping: (now) => this.#ping(now),
+      onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
+    })
+    this.#ledger = this.#mover.ledger
+    this.#discards = new Discards(this.#ledger, this.#put)
+    this.#mover.begin(options.introduction)
   }
 
-  handle(input: SessionInput, now: Instant): void {
+  handle(input: RoutedInput, now: Instant): void {
     if (input.kind === 'heard') {
-      this.#trust.heard(input.news)
+      this.#mover.line.trust.heard(input.news)
       return
     }
     // The own deadline comes first: an input after the deadline is too late, even if it was sent in time.
     this.#judge(now)
     if (input.kind === 'call') this.#onCall(input, now)
+    else this.#take(input, now)
     if (this.#ended !== undefined) return
-    if (input.kind === 'event') this.#onEvent(input.event, now)
-    else if (input.kind === 'clock-jumped') this.#onClockJumped(now)
-    else if (input.kind === 'close') this.#stop({ reason: 'asked' })
-    else if (input.kind === 'disconnected')
-      this.#end({ reason: 'connection-lost', detail: input.reason })
+    if (this.#parked.length > 0 && now < this.trustedUntil)
+      for (const event of this.#parked.splice(0)) this.#pass(event, now)
+    if (input.kind !== 'call') this.#mover.flush(now)
+    const { isCrowded } = this.#mover
+    if (this.#wasCrowded && !isCrowded) this.#put({ kind: 'room' })
+    this.#wasCrowded = isCrowded
   }
 
-  drain(): readonly SessionOutput[] {
+  #take(input: RoutedInput, now: Instant): void {
+    const { kind } = input
+    if ('connection' in input || kind === 'tick' || kind === 'not-dialed')
+      this.#mover.take(input, now)
+    else if (kind === 'event') this.#mover.take({ ...input, connection: ONLY.connection }, now)
+    else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
+    else if (kind === 'clock-jumped') this.#onClockJumped(now)
+    else if (kind === 'close') this.#stop({ reason: 'asked' })
+  }
+
+  drain(): readonly RoutedOutput[] {
     if (this.#outputs.length === 0) return NOTHING
     const taken = this.#outputs
     this.#outputs = []
@@ -117,9 +132,13 @@ class OwnedSession extends DeprecatedMembers implements SessionMachine {
   }
 
   deadline(): Instant | undefined {
-    if (this.#ended !== undefined || this.#opened === undefined) return undefined
-    const next = Math.min(this.#trust.leaseUntil, this.#pingAt)
-    return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next
+    if (this.#ended !== undefined || this.#openedAt === undefined) return undefined
+    const { leaseUntil, until } = this.#mover.line.trust
+    const next = Math.min(leaseUntil, this.#pingAt)
+    return earliestOf(
+      this.#ledger.heldCount > 0 ? Math.min(next, until) : next,
+      this.#mover.deadline(),
+    )
   }
 
   nextNumber(): number {
@@ -128,7 +147,7 @@ class OwnedSession extends DeprecatedMembers implements SessionMachine {
   }
 
   get trustedUntil(): Instant {
-    return this.#trust.until
+    return this.#ended === undefined ? this.#mover.line.trust.until : Number.NEGATIVE_INFINITY
   }
 
   get ended(): SessionEnd | undefined {
@@ -144,224 +163,153 @@ class OwnedSession extends DeprecatedMembers implements SessionMachine {
   }
 
   get isIdle(): boolean {
-    return this.#held.size + this.#pending.size === 0
+    return this.#ledger.heldCount + this.#ledger.calls.size === 0
   }
 
   get isCrowded(): boolean {
-    return this.#outgoing.isCrowded && this.#ended === undefined
+    return this.#wasCrowded && this.#ended === undefined
   }
 
   hold(lock: number, listener: LockListener): void {
-    this.#held.set(lock, listener)
+    this.#ledger.hold(lock, listener)
   }
 
   letGo(lock: number): void {
-    this.#held.delete(lock)
+    this.#ledger.letGo(lock)
   }
 
   #judge(now: Instant): void {
-    if (this.#ended !== undefined || this.#opened === undefined) return
-    const isTooLate = this.#held.size > 0 && now >= this.#trust.until
-    if (isTooLate || now >= this.#trust.leaseUntil) {
-      this.#stop(this.#trust.whyOver(now, pingPause(this.#opened.leaseMs, this.#limits)))
-    } else if (now >= this.#pingAt) this.#ping(now)
+    const { opened, trust } = this.#mover.line
+    if (this.#ended !== undefined || opened === undefined) return
+    const isTooLate = this.#ledger.heldCount > 0 && now >= trust.until
+    if (isTooLate || now >= trust.leaseUntil)
+      this.#stop(trust.whyOver(now, pingPause(opened.leaseMs, this.#options.limits)))
+    else if (now >= this.#pingAt) this.#ping(now)
   }
 
-  #onCall(asked: AskedOfLock | AskedOfNode, now: Instant): void {
+  #onCall(asked: Asked, now: Instant): void {
     const { call } = asked
-    if (this.#ended !== undefined) {
-      this.#outputs.push(endedLost(asked))
-      return
-    }
-    const reason = whyRefused(call, this.#pending.size, this.#limits)
-    if (reason !== undefined) {
-      this.#outputs.push(endedRefused(asked, reason))
-      return
-    }
-    this.#pending.set(call.call, asked)
-    this.#completions.onCall(call)
-    if (this.#outgoing.take(call)) this.#outputs.push({ kind: 'send', call })
-    if (this.#outgoing.wantsPing) this.#ping(now)
-  }
-
-  #sendWaiting(now: Instant): void {
-    for (const call of this.#outgoing.next()) this.#outputs.push({ kind: 'send', call })
-    if (this.#outgoing.wantsPing) this.#ping(now)
-    if (!this.#outgoing.isCrowded) this.#outputs.push({ kind: 'room' })
-  }
-
-  #onEvent(event: SessionEvent, now: Instant): void {
-    switch (event.kind) {
-      case 'opened':
-        this.#onOpened(event, now)
-        break
-      case 'completion':
-      case 'blocking':
-      case 'lost':
-        this.#onLockEvent(event, now)
-        break
-
-      case 'pong':
-        this.#onPong(event, now)
-        break
-      case 'report':
-      case 'purged':
-      case 'ordered':
-      case 'revoked':
-      case 'saved':
-      case 'space':
-      case 'refused':
-        this.#onAnswer(event)
-        break
-      case 'revoking':
-        giveUp(this.#locks, event, this.nextNumber())
-        break
-      case 'recovery':
-        this.#outputs.push({ kind: 'recovery', recovery: event })
-        break
-      default:
-        this.#onNews(event, now)
+    const reason = whyRefused(call, this.#ledger.calls.size, this.#options.limits)
+    if (this.#ended !== undefined) this.#put(endedLost(asked))
+    else if (reason !== undefined) this.#put(endedRefused(asked, reason))
+    else {
+      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
+      this.#mover.call(asked, now)
     }
   }
 
-  /** Takes an event about the session as a whole. */
+  #ping(now: Instant): void {
+    const { opened } = this.#mover.line
+    if (opened === undefined || this.#ended !== undefined) return
+    this.#pingAt = now + pingPause(opened.leaseMs, this.#options.limits)
+    this.#mover.ping(this.nextNumber(), now)
+  }
+
+  // --- events --------------------------------------------------------------------------------------
+
+  #hear(event: SessionEvent, now: Instant): void {
+    const { kind } = event
+    if (kind === 'completion' || kind === 'blocking' || kind === 'lost')
+      this.#onLockEvent(event, now)
+    else if (kind === 'pong') this.#onPong(now)
+    else if ('call' in event) this.#ledger.onEvent(event, now)
+    else if (kind === 'revoking') this.#onRevoking(event)
+    else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
+    else this.#onNews(event, now)
+  }
+
+  /** `moving` and `moved` come from the own mover, or from a port that moves the session by itself. */
   #onNews(event: SessionEvent, now: Instant): void {
-    if (event.kind === 'leaving') {
+    if (event.kind === 'opened') this.#onOpened(now)
+    else if (event.kind === 'attached') this.#lasts = true
+    else if (event.kind === 'leaving') {
       this.#isLeaving = true
-      this.#outputs.push({ kind: 'leaving', forMs: event.forMs })
-    } else if (event.kind === 'attached') this.#lasts = true
-    else if (event.kind === 'moving') this.#onMoving(event)
+      this.#put({ kind: 'leaving', forMs: event.forMs })
+    } else if (event.kind === 'moving') this.#onMoving(event, now)
     else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
     else if (event.kind === 'closed' && event.reason === 'revoked') this.#stop(toEnd(event))
     else if (event.kind === 'closed') this.#end(toEnd(event))
   }
 
-  #onMoving({ doubts = [] }: Event<'moving'>): void {
+  #onLockEvent(event: Parked, now: Instant): void {
+    const isGrant = event.kind === 'completion' && event.outcome === 'granted'
+    const mustWait = isGrant && now >= this.trustedUntil
+    if (this.#parked.length === 0 && !mustWait) this.#pass(event, now)
+    else if (this.#parked.push(event) === 1) this.#ping(now)
+  }
+
+  #pass(event: Parked, now: Instant): void {
+    this.#ledger.onEvent(event, now)
+    if (event.kind === 'completion') this.#discards.onCompleted(event.lock)
+  }
+
+  #onOpened(now: Instant): void {
+    if (this.#openedAt !== undefined) return
+    this.#openedAt = now
+    const { survival } = this.#options
+    if (survival) this.#mover.line.send({ kind: 'ticket', call: this.nextNumber(), ...survival })
+    this.#ping(now)
+  }
+
+  #onPong(now: Instant): void {
+    const { opened } = this.#mover.line
+    const isTrusted = now < this.trustedUntil
+    if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
+      this.#hasAuthority = true
+      this.#put({ kind: 'authority' })
+    }
+    if (!this.#isReady && opened !== undefined) this.#put({ kind: 'ready', opened })
+    this.#isReady = true
+    if (isTrusted) return
+    this.#pingAt = Math.min(this.#pingAt, now + pauseWithoutTrust(now - (this.#openedAt ?? now)))
+  }
+
+  #onRevoking(event: Event<'revoking'>): void {
+    const locks = giveUp(this.#ledger, event)
+    this.#mover.line.send({ kind: 'give-up', call: this.nextNumber(), locks })
+  }
+
+  #onMoving(event: Event<'moving'>, now: Instant): void {
     this.#isMoving = true
     this.#isLeaving = false
-    for (const call of doubts) {
-      const asked = this.#pending.get(call)
-      if (asked !== undefined && this.#pending.delete(call)) this.#outputs.push(endedLost(asked))
-    }
+    if (this.#options.offer === undefined) this.#mover.line.trust.dropPings()
+    this.#ledger.onEvent(event, now)
   }
 
   #onMoved(opened: Opened, now: Instant): void {
     this.#isMoving = false
     this.#hasAuthority = true
-    this.#opened = opened
-    this.#trust.begin(opened.leaseMs, now)
-    this.#outputs.push({ kind: 'rerouted', opened })
-    if (this.canGrant) this.#outputs.push({ kind: 'authority' })
+    this.#mover.line.open(opened, now)
+    this.#put({ kind: 'rerouted', opened })
+    if (this.canGrant) this.#put({ kind: 'authority' })
     this.#ping(now)
   }
 
   #onClockJumped(now: Instant): void {
-    this.#trust.forget(now)
-    if (this.#held.size > 0) this.#stop({ reason: 'stalled', detail: 'this machine was suspended' })
-    else this.#ping(now)
-  }
-
-  #onOpened(event: Opened, now: Instant): void {
-    if (this.#opened !== undefined) return
-    this.#opened = event
-    this.#trust.begin(event.leaseMs, now)
-    this.#openedAt = now
-    if (this.#survival !== undefined) {
-      this.#outputs.push({
-        kind: 'send',
-        call: { kind: 'ticket', call: this.nextNumber(), ...this.#survival },
-      })
-    }
+    if (this.#ledger.heldCount > 0)
+      this.#stop({ reason: 'stalled', detail: 'this machine was suspended' })
+    this.#mover.take({ kind: 'clock-jumped' }, now)
     this.#ping(now)
   }
 
-  #ping(now: Instant): void {
-    if (this.#opened === undefined) return
-    const call = this.nextNumber()
-    // The instant is rounded down, because a later one would extend the trust.
-    const sent = Math.floor(now)
-    this.#trust.asked(call, { at: sent, after: this.#outgoing.ping() })
-    this.#pingAt = now + pingPause(this.#opened.leaseMs, this.#limits)
+  // --- the end -------------------------------------------------------------------------------------
 
-    this.#outputs.push({ kind: 'send', call: { kind: 'ping', call, sent } })
-  }
-
-  #onPong(event: Event<'pong'>, now: Instant): void {
-    const ping = this.#trust.answered(event.call, event.authorityMs, now)
-    if (ping === undefined || this.#opened === undefined) return
-    const wasCrowded = this.#outgoing.isCrowded
-    this.#outgoing.read(ping.after)
-    if (wasCrowded) this.#sendWaiting(now)
-    const isTrusted = now < this.#trust.until
-    if (isTrusted && !this.#isLeaving && !this.#hasAuthority) {
-      this.#hasAuthority = true
-      this.#outputs.push({ kind: 'authority' })
-    }
-    if (!this.#isReady) {
-      this.#isReady = true
-      this.#outputs.push({ kind: 'ready', opened: this.#opened })
-    }
-    if (!isTrusted) {
-      this.#pingAt = Math.min(this.#pingAt, now + pauseWithoutTrust(now - this.#openedAt))
-      return
-    }
-    for (const waited of this.#parked.splice(0)) this.#pass(waited)
-  }
-
-  #onLockEvent(event: Parked, now: Instant): void {
-    const mustWait = isGranted(event) && now >= this.#trust.until
-    if (this.#parked.length === 0 && !mustWait) this.#pass(event)
-    else if (this.#parked.push(event) === 1) this.#ping(now)
-  }
-
-  #pass(event: Parked): void {
-    if (event.kind === 'completion') this.#completions.take(event)
-    else this.#tellHolder(event)
-  }
-
-  #tellHolder(event: Event<'lost' | 'blocking'>): void {
-    const { lock } = event
-    if (!this.#held.has(lock)) return
-    if (event.kind === 'lost') this.#lose(lock, { reason: 'lockspace-left' })
-    else {
-      const { mode } = event
-
-      this.#outputs.push({ kind: 'blocking', lock, mode, listener: this.#held.get(lock) })
-    }
-  }
-
-  #lose(lock: number, end: LockEnd): void {
-    const listener = this.#held.get(lock)
-    this.#held.delete(lock)
-
-    this.#outputs.push({ kind: 'lost', lock, end, listener })
-  }
-
-  #onAnswer(answer: Answer): void {
-    const asked = this.#pending.get(answer.call)
-    if (asked === undefined || isOfLock(asked) || !answersTo(asked.call, answer)) return
-    this.#pending.delete(answer.call)
-
-    this.#outputs.push({ kind: 'answered', asked, answer })
-  }
-
+  /** Ends a session that its node still has. */
   #stop(end: SessionEnd): void {
-    // A persistent lock whose unlock was not sent would stay as an orphan.
-    for (const call of this.#outgoing.last()) this.#outputs.push({ kind: 'send', call })
-    this.#outputs.push({ kind: 'send', call: { kind: 'close', call: this.nextNumber() } })
+    if (this.#ended !== undefined) return
+    this.#mover.sendLastCalls()
+    if (this.#options.first === ONLY)
+      this.#mover.line.send({ kind: 'close', call: this.nextNumber() })
     this.#end(end)
   }
 
   #end(end: SessionEnd): void {
     if (this.#ended !== undefined) return
     this.#ended = end
-    this.#trust.forget(Number.POSITIVE_INFINITY)
-    for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
-    this.#pending.clear()
     this.#parked = []
-    this.#outputs.push({ kind: 'ended', end })
+    this.#ledger.endAll(end)
+    // The nodes free the locks at `close`, so it follows the news of their loss.
+    this.#mover.end({ close: this.#options.first !== ONLY })
+    this.#put({ kind: 'ended', end })
   }
 }
-
-const NOTHING: readonly SessionOutput[] = []

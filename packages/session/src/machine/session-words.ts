@@ -24,7 +24,7 @@ export type Answer = Event<
 export interface LockListener {
   /** With it, the listener hears of the loss as soon as the program discards the lockspace. */
   readonly resource?: { readonly space: string; readonly name: string }
-  /** The lock above this one. */
+  /** The lock above this one. Counts for a lock that is added by `hold`. */
   readonly parentNumber?: number | undefined
   /** @deprecated The machine does not read it. */
   readonly claim?: Claim

@@ -1,113 +1,83 @@
-/** One connection of a lasting session, and what its node has promised. */
+/**
+ * One connection of a session.
+ *
+ * A program may make very many calls at once. The answers to its pings would then be late, and the client would take the
+ * node for dead. So at most `AHEAD_MAX` calls are sent that the node may not have read. The node answers pings in order, so
+ * each answer tells which calls it has read. A call that waits for its lock has been read, and delays no other call.
+ */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../machine/session-words.ts'
-import { trustUntil } from '../machine/trust.ts'
 import type { SessionCall } from '../messages.ts'
+import { Trust } from './trust.ts'
 import { type Connection, OWN_CALL, type Put } from './words.ts'
 
-/** A promise that has not grown for this part of its length belongs to a node in trouble. The rest is the time to move. */
-const PATIENCE_PART = 1 / 3
-/** Two pongs that rest on the same lease differ by less than this part of their length. */
-const GROWTH_PART = 1 / 20
+/** More calls than a fast network carries while an answer is in flight. */
+export const AHEAD_MAX = 4_096
+/** A ping follows each quarter, so that its answer comes before the limit is reached. */
+const CALLS_PER_PING = AHEAD_MAX / 4
 
 export class Line {
   readonly terms: Connection
+  readonly trust: Trust
   opened: Opened | undefined
-  /** Absent at a node of version 1, where no session can move. */
+  /** Absent when the session cannot move from here. */
   attached: Event<'attached'> | undefined
   isLeaving = false
   /** Why the connection has ended. */
   end: string | undefined
-  /** Until when the program may trust its locks by this node's word. */
-  until: Instant = Number.NEGATIVE_INFINITY
-  /** The last promise that was longer than all before it, and when the node was asked for it. */
-  promise: { readonly at: Instant; readonly authorityMs: Millis } | undefined
-  /** When the ping was sent that the node has answered last. */
-  heardAt: Instant = Number.NEGATIVE_INFINITY
-  roundTripMs: Millis = 0
   readonly #put: Put
-  readonly #guardMs: Millis
-  /** The pings without an answer. One may pass another while the connection is full. */
-  readonly #pings: { readonly call: number; at: Instant }[] = []
-  /** The pings since the promise has last grown, and when the first of them was sent. */
-  #inVain = { count: 0, since: 0 }
-  #grownTo: Instant = Number.NEGATIVE_INFINITY
+  /** How many calls were sent, how many before the last ping, and how many the node has certainly read. */
+  #sent = 0
+  #pinged = 0
+  #read = 0
 
   constructor(terms: Connection, guardMs: Millis, put: Put) {
     this.terms = terms
-    this.#guardMs = guardMs
+    this.trust = new Trust(guardMs)
     this.#put = put
   }
 
-  send(call: SessionCall): void {
+  open(opened: Opened, now: Instant): void {
+    this.opened = opened
+    this.trust.begin(opened.leaseMs, now)
+  }
+
+  /** `weight`: for how many calls this one counts. */
+  send(call: SessionCall, weight = 0): void {
+    this.#sent += weight
     if (this.end === undefined) this.#put({ kind: 'send', connection: this.terms.connection, call })
+  }
+
+  get unread(): number {
+    return this.#sent - this.#read
+  }
+
+  get wantsPing(): boolean {
+    return this.#sent - this.#pinged >= CALLS_PER_PING
   }
 
   ping(now: Instant, call: number = OWN_CALL): void {
     if (this.end !== undefined) return
-    this.#pings.push({ call, at: now })
-    if (this.#inVain.count === 0) this.#inVain.since = now
-    this.#inVain.count += 1
-    this.send({ kind: 'ping', call, sent: Math.floor(now) })
+    // The instant is rounded down, because a later one would extend the trust.
+    const sent = Math.floor(now)
+    this.#pinged = this.#sent
+    this.trust.asked({ call, at: sent, after: this.#sent })
+    this.send({ kind: 'ping', call, sent })
   }
 
-  /** Returns when the ping was sent. The line does not rely on the node's `sent`. */
-  onPong({ call, authorityMs }: Event<'pong'>, now: Instant): Instant | undefined {
-    const index = this.#pings.findIndex((one) => one.call === call)
-    const [ping] = index < 0 ? [] : this.#pings.splice(index, 1)
-    if (ping === undefined) return undefined
-    this.heardAt = ping.at
-    this.roundTripMs = now - ping.at
-    this.onPromise(ping.at, authorityMs)
-    return ping.at
+  /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
+  onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
+    const ping = this.trust.answered(pong, now)
+    this.#read = Math.max(this.#read, ping?.after ?? 0)
+    return ping?.at
   }
 
-  untilBy(at: Instant, authorityMs: Millis): Instant {
-    return trustUntil(at, authorityMs, this.opened?.leaseMs ?? 0) - this.#guardMs
-  }
-
-  onPromise(at: Instant, authorityMs: Millis): void {
-    const until = this.untilBy(at, authorityMs)
-    if (authorityMs === 0 || until <= this.until) return
-    this.until = until
-    if (!this.#isGrowth(until, this.#grownTo, authorityMs)) return
-    this.promise = { at, authorityMs }
-    this.#grownTo = until
-    this.#inVain.count = 0
-  }
-
-  #isGrowth(until: Instant, before: Instant, lengthMs: Millis): boolean {
-    return until > before + lengthMs * GROWTH_PART
-  }
-
-  /** True when this node promises clearly more than that one. */
-  outlasts(other: Line): boolean {
-    return this.#isGrowth(this.until, other.until, this.promise?.authorityMs ?? 0)
-  }
-
-  /** What the node has promised to a spare was for no locks. */
-  onAttached(event: Event<'attached'>): void {
-    this.attached = event
-    this.promise = undefined
-    this.until = Number.NEGATIVE_INFINITY
-    this.#grownTo = Number.NEGATIVE_INFINITY
-  }
-
-  /** The clock has lost time, so no promise and no earlier ping counts. */
-  forget(): void {
-    this.until = Number.NEGATIVE_INFINITY
-    this.#grownTo = Number.NEGATIVE_INFINITY
-    for (const ping of this.#pings) ping.at = Number.NEGATIVE_INFINITY
-  }
-
-  /** From then on the node counts as hung or cut off. A program that sends no pings never gets there. */
-  get stalledAt(): Instant | undefined {
-    if (this.promise === undefined || this.#inVain.count === 0) return undefined
-    return this.#inVain.since + this.promise.authorityMs * PATIENCE_PART
-  }
-
-  get pingsInVain(): number {
-    return this.#inVain.count
+  /** A node whose own lease is about to end must not cost the session the time to find a better one. */
+  isBetterThan(last: Line, now: Instant): boolean {
+    const { until } = this.trust
+    const leftMs = Math.min(last.trust.until - now, last.trust.promise?.authorityMs ?? 0)
+    const isEnough = until > now && until - now >= leftMs / 2
+    return isEnough && (last.end !== undefined || last.isLeaving || this.trust.outlasts(last.trust))
   }
 
   /** With `close` the node need not wait for the end of its promise. */

@@ -54,7 +54,7 @@ export class NextNode {
   }
 
   get hasSpare(): boolean {
-    return this.#state === 'spare' && this.line?.promise !== undefined
+    return this.#state === 'spare' && this.line?.trust.promise !== undefined
   }
 
   /** True when the quick attempts are over. */
@@ -91,10 +91,10 @@ export class NextNode {
   }
 
   #attach(line: Line, now: Instant): void {
-    const { promise, roundTripMs } = this.#context.present()
+    const { promise, roundTripMs } = this.#context.present().trust
     const answerMs = Math.max(
       (promise?.authorityMs ?? 0) * ANSWER_PART,
-      3 * Math.max(roundTripMs, line.roundTripMs),
+      3 * Math.max(roundTripMs, line.trust.roundTripMs),
     )
     // Only a spare can have died unnoticed. A node that has just been dialled gets longer.
     const factor = 2 ** this.#timeOuts * (this.#state === 'spare' ? 1 : 3)
@@ -118,7 +118,7 @@ export class NextNode {
   onPing(now: Instant): void {
     const { line } = this
     if (line === undefined || !this.hasSpare || this.#answerAt !== undefined) return
-    if (now >= line.heardAt + (line.opened?.leaseMs ?? 0) / 3) this.#pingSpare(line, now)
+    if (now >= line.trust.heardAt + (line.opened?.leaseMs ?? 0) / 3) this.#pingSpare(line, now)
   }
 
   onDialed(connection: Connection): void {
@@ -136,9 +136,11 @@ export class NextNode {
 
   /** Returns true when the node has promised for the newest `attach`. */
   onEvent(line: Line, event: SessionEvent, now: Instant): boolean {
-    if (event.kind === 'opened') line.opened = event
-    else if (event.kind === 'attached') line.onAttached(event)
-    else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
+    if (event.kind === 'opened') line.open(event, now)
+    else if (event.kind === 'attached') {
+      line.attached = event
+      line.trust.withdraw()
+    } else if (event.kind === 'leaving' || event.kind === 'closed') this.drop(now)
     if (event.kind !== 'pong') return false
 
     if (line.onPong(event, now) === undefined) return false

@@ -1,10 +1,9 @@
 /** Turns a ledger into the calls for a new route. Each call has a weight, by which the sender paces them. */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/messages'
 import type { Instant } from '@holdfast/primitives'
-import type { CompletionEvent } from '../machine/session-words.ts'
-import type { LockCall, SessionCall } from '../messages.ts'
-import { entryOf } from './held-lock.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger, OpenCall } from '../ledger/ledger.ts'
+import { entryOf, isGranted, parentOf, type SessionLock } from '../ledger/session-lock.ts'
+import type { LockCall, SessionCall, SessionEvent } from '../messages.ts'
 import { RECLAIMS_MAX } from './messages.ts'
 import { OWN_CALL } from './words.ts'
 
@@ -12,81 +11,52 @@ import { OWN_CALL } from './words.ts'
 const BYTES_MAX = 24_000
 const ENTRY_BYTES = 90
 
-/** What ends at the client, because no node can repeat it. */
-export interface Settled {
-  readonly completions: readonly CompletionEvent[]
-  /** Calls that may have had their effect. A second attempt could hit something else. */
-  readonly doubts: readonly number[]
-}
+/** These may have had their effect, and a second attempt could hit something else. */
+const NOT_REPEATED: readonly string[] = ['purge', 'revoke', 'order']
 
-/** Call this before `replay`. Takes those locks and calls from the ledger that the new route will not get. */
-export function settle(ledger: Ledger): Settled {
-  const calls = ledger.unanswered.values()
-  const doubts = calls.filter(
-    ({ kind }) => kind === 'purge' || kind === 'revoke' || kind === 'order',
+/** The events with which the calls end that no node can repeat. The ledger must get them before `replay`. */
+export function settle(ledger: Ledger): readonly SessionEvent[] {
+  const calls = ledger.sentCalls()
+  const doubts = calls.flatMap(({ asked: { call } }) =>
+    NOT_REPEATED.includes(call.kind) ? [call.call] : [],
   )
-  for (const { call } of doubts) ledger.take(call)
-  const unlocks = calls.filter((call) => call.kind === 'unlock')
-  const gone = unlocks.length === 0 ? new Set<number>() : locksThatGo(ledger, unlocks)
-  const ended = gone.size === 0 ? [] : ledger.strike(gone)
-  const completions = ended.map(
-    ({ kind, call, lock }): CompletionEvent => ({
-      kind: 'completion',
-      call,
-      lock,
-      outcome: kind === 'cancel' ? 'nothing-to-cancel' : 'unlocked',
-    }),
-  )
-  return { completions, doubts: doubts.map(({ call }) => call) }
+  const going = locksThatGo(ledger, calls)
+  const ends = calls.flatMap(({ asked, lock }): SessionEvent[] => {
+    if (lock === undefined || !going.has(lock)) return []
+    const { kind, call, lock: number } = asked.call as LockCall
+    const outcome = kind === 'cancel' ? 'nothing-to-cancel' : 'unlocked'
+    return [{ kind: 'completion', call, lock: number, outcome }]
+  })
+  return [{ kind: 'moving', doubts }, ...ends]
 }
 
 /**
- * The locks whose unlock has ended for certain: the client has heard of their end, or of that of their parent. A lock that
- * was to become an orphan goes, too, because the last node may hold that orphan already.
+ * The locks whose unlock has ended for certain, because their request has. A lock that was to become an orphan goes, too,
+ * because the last node may hold that orphan already.
  */
-function locksThatGo(
-  { held, unanswered }: Ledger,
-  unlocks: readonly Extract<LockCall, { kind: 'unlock' }>[],
-): ReadonlySet<number> {
-  const asked = new Map<number, number | undefined>()
-  for (const call of unanswered.each()) if ('resource' in call) asked.set(call.lock, call.parent)
-  const parentOf = (lock: number): number | undefined =>
-    held.get(lock)?.rare?.parent ?? asked.get(lock)
-  const isKnown = (lock: number): boolean => held.has(lock) || asked.has(lock)
-  const isRooted = (lock: number | undefined): boolean =>
-    lock === undefined || (isKnown(lock) && isRooted(parentOf(lock)))
-  const hasOrphans = unlocks.some(({ orphan }) => orphan === true)
-  const parents = new Set(hasOrphans ? [...held.keys(), ...asked.keys()].map(parentOf) : [])
-  const isLeft = (lock: number): boolean =>
-    !parents.has(lock) && (held.has(lock) || isAdopting(unanswered, lock))
-  const going = unlocks.filter(
-    ({ lock, orphan }) => !isRooted(lock) || (orphan === true && isLeft(lock)),
-  )
-  return new Set(going.map(({ lock }) => lock))
+function locksThatGo({ locks }: Ledger, calls: readonly OpenCall[]): ReadonlySet<SessionLock> {
+  const going = new Set<SessionLock>()
+  for (const { asked, lock } of calls) {
+    if (asked.call.kind !== 'unlock' || lock === undefined) continue
+    if (lock.state === 'gone' || asked.call.orphan === true) going.add(lock)
+  }
+  // A node refuses the unlock of a parent.
+  for (const lock of going.size === 0 ? [] : locks.each())
+    if (isGranted(lock)) going.delete(parentOf(lock) as SessionLock)
+  return going
 }
 
-function isAdopting(unanswered: Ledger['unanswered'], lock: number): boolean {
-  return unanswered.each().some((call) => call.kind === 'adopt' && call.lock === lock)
-}
-
-/** The ledger may change only by the answers to these very calls. */
+/** The ledger's granted locks and sent calls may change only by the answers to these very calls. */
 export function* replay(ledger: Ledger, now: Instant): Generator<SessionCall, void> {
-  const [isEmpty, calls] = [ledger.size === 0, ledger.unanswered.values()]
+  const [{ isEmpty }, calls] = [ledger, ledger.sentCalls()]
   for (const [space, terms] of ledger.spaces)
     yield { kind: 'open-space', call: OWN_CALL, space, ...terms, again: true }
   yield* entries(ledger, now)
-  yield* calls
-  const places = calls.flatMap((call): LedgerPlace[] => {
-    const known = ledger.places.get(call.call)
+  for (const { asked, state } of calls) if (state !== 'ended') yield asked.call
+  const places = calls.flatMap(({ asked: { call }, place: known }): LedgerPlace[] => {
     if (known === undefined || !('lock' in call)) return []
-    return [
-      {
-        call: call.call,
-        lock: call.lock,
-        place: known.place,
-        waitedMs: Math.max(0, Math.floor(now - known.since)),
-      },
-    ]
+    const waitedMs = Math.max(0, Math.floor(now - known.since))
+    return [{ call: call.call, lock: call.lock, place: known.place, waitedMs }]
   })
   for (let at = 0; at < places.length; at += RECLAIMS_MAX) {
     yield {
@@ -100,12 +70,12 @@ export function* replay(ledger: Ledger, now: Instant): Generator<SessionCall, vo
 }
 
 /** A lock has a higher number than its parent, so parents come first. */
-function* entries({ held }: Ledger, now: Instant): Generator<SessionCall, void> {
+function* entries({ locks }: Ledger, now: Instant): Generator<SessionCall, void> {
   let some: LedgerEntry[] = []
   let bytes = 0
-  for (const number of held.keys()) {
-    const lock = held.get(number)
-    if (lock === undefined) continue
+  for (const number of locks.keys()) {
+    const lock = locks.get(number)
+    if (lock === undefined || !isGranted(lock)) continue
     const entry = entryOf(number, lock, now)
     const { resource, value } = entry
     bytes += ENTRY_BYTES + 2 * (resource.space.length + resource.name.length)

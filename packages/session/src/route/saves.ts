@@ -6,18 +6,18 @@ import type { Instant } from '@holdfast/primitives'
 import type { Event } from '../machine/session-words.ts'
 import type { Line } from './line.ts'
 import type { NextNode } from './next-node.ts'
-import { OWN_SAVE, type Put } from './words.ts'
+import { OWN_SAVE, type Owner } from './words.ts'
 
 export class Saves {
   /** True once the program has asked. */
   isWanted = false
-  readonly #put: Put
+  readonly #owner: Owner
   /** The calls that wait for the node's disk, with the time of their sending. */
   readonly #atNode = new Map<number, Instant>()
   #forSpare: number[] = []
 
-  constructor(put: Put) {
-    this.#put = put
+  constructor(owner: Owner) {
+    this.#owner = owner
   }
 
   get wantsSpare(): boolean {
@@ -27,7 +27,7 @@ export class Saves {
   ask(call: number, line: Line, next: NextNode, now: Instant): void {
     const { outliveMs, mayBreak } = line.terms
     if (line.attached === undefined || (outliveMs === 0 && mayBreak)) {
-      this.#refuse(call, 'the session ends with its connection')
+      this.#refuse(call, 'the session ends with its connection', now)
       return
     }
     this.isWanted = true
@@ -44,36 +44,36 @@ export class Saves {
   }
 
   /** Returns false for the answer to another call. */
-  onAnswer(answer: Event<'saved' | 'refused'>, line: Line): boolean {
+  onAnswer(answer: Event<'saved' | 'refused'>, line: Line, now: Instant): boolean {
     const at = this.#atNode.get(answer.call)
     if (at === undefined) return answer.call === OWN_SAVE
     this.#atNode.delete(answer.call)
     // Other nodes may have joined.
     if (answer.kind === 'refused') this.#forSpare.push(answer.call)
     else {
-      line.onPromise(at, answer.keptMs)
-      this.#put({ kind: 'news', news: { kind: 'answered', at, authorityMs: answer.keptMs } })
-      this.#put({ kind: 'event', event: answer })
+      line.trust.extend(at, answer.keptMs)
+      this.#owner.onNews?.({ kind: 'answered', at, authorityMs: answer.keptMs })
+      this.#owner.hear(answer, now)
     }
     return true
   }
 
-  onMoved(): void {
-    for (const call of this.#atNode.keys()) this.#refuse(call, 'the session has moved')
+  onMoved(now: Instant): void {
+    for (const call of this.#atNode.keys()) this.#refuse(call, 'the session has moved', now)
     this.#atNode.clear()
   }
 
   /** Call this after each step of the search. */
-  watch({ hasSpare, isInVain }: NextNode): void {
+  watch({ hasSpare, isInVain }: NextNode, now: Instant): void {
     if (!this.wantsSpare || !(hasSpare || isInVain)) return
     for (const call of this.#forSpare) {
-      if (hasSpare) this.#put({ kind: 'event', event: { kind: 'saved', call, keptMs: 0 } })
-      else this.#refuse(call, 'no other node takes this program')
+      if (hasSpare) this.#owner.hear({ kind: 'saved', call, keptMs: 0 }, now)
+      else this.#refuse(call, 'no other node takes this program', now)
     }
     this.#forSpare = []
   }
 
-  #refuse(call: number, reason: string): void {
-    this.#put({ kind: 'event', event: { kind: 'refused', call, reason } })
+  #refuse(call: number, reason: string, now: Instant): void {
+    this.#owner.hear({ kind: 'refused', call, reason }, now)
   }
 }

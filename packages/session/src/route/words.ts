@@ -1,8 +1,10 @@
-/** The inputs and outputs of a lasting session. */
-import type { Machine, Millis } from '@holdfast/primitives'
+/** The inputs and outputs of the connections of a session, and of a lasting session. */
+import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { ClientLimits } from '../limits.ts'
+import type { SessionOutput } from '../machine/inputs-outputs.ts'
 import type { StandInNews } from '../machine/session-words.ts'
 import type { SessionCall, SessionEvent } from '../messages.ts'
+import type { Offer } from '../ticket.ts'
 
 /** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */
 export interface Connection {
@@ -58,8 +60,30 @@ export type LastingOutput =
 /** Moves one session from connection to connection. To its session machine it is a port that does not break. */
 export type LastingSession = Machine<LastingInput, LastingOutput>
 
-export type Put = (output: LastingOutput) => void
+/** What the connections and the clock tell a session, and what the session wants of its connections. */
+export type LineInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
+export type LineOutput = Extract<LastingOutput, { readonly kind: 'send' | 'hang-up' | 'dial' }>
+export type Put = (output: LineOutput) => void
 
-/** The numbers of the calls that a lasting session makes by itself. No session machine counts so far. */
+export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
+  /** Absent when the port makes the offer, and moves the session by itself. */
+  readonly offer?: Offer | undefined
+}
+
+/** The machine that has a mover. */
+export interface Owner {
+  readonly put: Put
+  /** Takes what the ledger has for the program. */
+  readonly tell: (output: SessionOutput) => void
+  /** Takes an event of the session. Gives it to the ledger as soon as the program may hear it. */
+  hear(event: SessionEvent, now: Instant): void
+  /** Many calls have been sent, so a ping is due. */
+  ping(now: Instant): void
+  onNews?(news: StandInNews): void
+  /** The session can go on at no node. The owner ends the mover. */
+  onBroken(reason: string): void
+}
+
+/** The numbers of the calls that a mover makes by itself. No session machine counts so far. */
 export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
 export const OWN_SAVE: number = OWN_CALL - 1

@@ -1,7 +1,7 @@
 import type { Membership } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 
-/** Every client assumes that no clock drifts by more than this: see `machine/trust.ts` in `@holdfast/session`. */
+/** Every client assumes that no clock drifts by more than this: see `route/trust.ts` in `@holdfast/session`. */
 const CLIENT_RHO = 0.01
 
 /**

@@ -13,8 +13,6 @@ import {
   isForStandIn,
   type SessionCall,
   type SessionEvent,
-  type SessionPort,
-  type SessionPortEvents,
   StandIn,
   type StandInNews,
 } from '@holdfast/session'
@@ -25,9 +23,11 @@ import {
   sharedNow,
   timeOfDay,
 } from '@holdfast/transport/timers'
+import type { CountingClock } from '../../base/deprecated.ts'
 import { ConnectError } from '../../base/errors.ts'
 import { createPortOpener, type DialOptions, dialOnce } from '../dial.ts'
-import { LastingPort, type LastingPortOptions } from '../lasting-port.ts'
+import type { DialNext } from '../driver.ts'
+import { LastingDriver, type LastingReceiver } from './lasting-driver.ts'
 import type { DialOrder, DialResult, FromThread, ToThread } from './thread-messages.ts'
 
 /** The thread waits for so many pauses after a ping of the program, because the next one may be a little late. */
@@ -42,7 +42,7 @@ const JUMP_MS = 50
  */
 let leadMs = 0
 
-function createClock(): LastingPortOptions['clock'] {
+function createClock(): CountingClock {
   let [offset, jumps] = [timeOfDay() - sharedNow(), 0]
   return {
     now: sharedNow,
@@ -90,13 +90,8 @@ async function connect(order: DialOrder): Promise<void> {
     const token = order.asksForToken ? createTokenSource(order) : dialing.token
     const openPort = createPortOpener(given, defined<DialOptions>({ ...dialing, token }))
     const others = new Map(dialing.tokens)
-    const dial: LastingPortOptions['dial'] = (signal, onFailed) =>
-      openPort(signal, others, onFailed, true)
-    serve(
-      new LastingPort({ first, dial, limits, clock: createClock(), lasts: limits.lasts }),
-      others,
-      order,
-    )
+    const dial: DialNext = (signal, onFailed) => openPort(signal, others, onFailed, true)
+    serve(new LastingDriver({ port: first, dial, clock: createClock() }, limits), others, order)
   } catch (error) {
     if (ConnectError.is(error)) tell({ kind: 'not-dialed', attempts: error.attempts })
     else tell({ kind: 'failed', error })
@@ -104,7 +99,7 @@ async function connect(order: DialOrder): Promise<void> {
 }
 
 function serve(
-  node: SessionPort,
+  node: LastingDriver,
   others: Map<string, string>,
   { port, news, limits, done }: DialOrder,
 ): void {
@@ -140,7 +135,7 @@ function serve(
   }
   const end = (): void => {
     clearTimeout(timer)
-    node.close('closed by the program')
+    node.close()
     Atomics.store(done, 0, 1)
     Atomics.notify(done, 0)
   }
@@ -159,10 +154,8 @@ function serve(
     if (event.kind === 'opened') pingAfter(1)
     if (events.push(event) === 1) queueMicrotask(flush)
   }
-  const receiver: SessionPortEvents = {
-    onEvents(heard) {
-      for (const event of heard) hear(event)
-    },
+  const receiver: LastingReceiver = {
+    onEvent: hear,
     onNews: tellNews,
     onClose(reason) {
       clearTimeout(timer)

@@ -1,13 +1,9 @@
-/**
- * How calls end: which locks an unlock ends, which event answers a call, and how calls end without the
- * node.
- */
+/** How calls end: which event answers a call, and how calls end without the node. */
 
 import { callFault } from '../check-call.ts'
 import type { SessionEnd } from '../ends.ts'
 import type { ClientLimits } from '../limits.ts'
-import { type LockCall, type PlainCall, refusalOf, type SessionEvent } from '../messages.ts'
-import type { SessionOutput } from './inputs-outputs.ts'
+import type { SessionOutput } from '../machine/inputs-outputs.ts'
 import type {
   Answer,
   AnswerKinds,
@@ -15,9 +11,8 @@ import type {
   AskedOfNode,
   CompletionEvent,
   Event,
-} from './session-words.ts'
-
-const NONE: readonly number[] = []
+} from '../machine/session-words.ts'
+import { type LockCall, type PlainCall, refusalOf } from '../messages.ts'
 
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }
@@ -31,15 +26,6 @@ export function whyRefused(
 ): string | undefined {
   if (pending < pendingCallsMax || call.kind === 'unlock') return callFault(call)
   return `more than ${pendingCallsMax} calls wait in this session; let some of them end`
-}
-
-/** The locks that the session no longer has after this completion. */
-export function unlockedBy(call: LockCall, { outcome, also }: CompletionEvent): readonly number[] {
-  if (outcome !== 'unlocked' || call.kind === 'cancel') return NONE
-  // An unlock may end a conversion before the unlock itself has ended.
-  if (call.kind !== 'unlock') return [call.lock]
-  if (call.subtree === 'below') return also ?? NONE
-  return also === undefined ? [call.lock] : [call.lock, ...also]
 }
 
 const answerKinds: AnswerKinds = {
@@ -58,10 +44,6 @@ const answerKinds: AnswerKinds = {
  */
 export function answersTo(call: PlainCall, { kind }: Answer): boolean {
   return kind === 'refused' || kind === answerKinds[call.kind]
-}
-
-export function isGranted(event: SessionEvent): event is CompletionEvent & { outcome: 'granted' } {
-  return event.kind === 'completion' && event.outcome === 'granted'
 }
 
 export function isOfLock(asked: AskedOfLock | AskedOfNode): asked is AskedOfLock {
@@ -92,6 +74,9 @@ export function endedWithSession(asked: AskedOfLock | AskedOfNode): SessionOutpu
   return { ...lost, completion: { ...lost.completion, outcome: 'unknown' } }
 }
 
-export function endsTree(call: LockCall): boolean {
-  return call.kind === 'unlock' && call.subtree !== undefined
+/** Only the ledger needs `noted`. */
+export function withoutNoted(completion: CompletionEvent): CompletionEvent {
+  if (completion.noted === undefined) return completion
+  const { noted: _, ...plain } = completion
+  return plain
 }

@@ -1,0 +1,141 @@
+/**
+ * Runs a machine of a session on real connections and a clock. The driver gives the machine what the ports and the clock
+ * have, sends its calls, dials, hangs up, and sets its timer. A subclass handles the other outputs, in order.
+ */
+import type { Instant, Machine } from '@holdfast/primitives'
+import type { SessionEvent, SessionPort, SessionPortEvents } from '@holdfast/session'
+import type { Connection, LineInput, LineOutput } from '@holdfast/session/internal'
+import { type Alarm, createAlarm } from '../base/alarm.ts'
+import type { CountingClock } from '../base/deprecated.ts'
+
+/** Opens a port to the next node. Calls `onFailed` after each round in vain, if it tries again by itself. */
+export type DialNext = (signal: AbortSignal, onFailed: () => void) => Promise<SessionPort>
+
+export interface DriverOptions {
+  /** The first connection. */
+  readonly port: SessionPort
+  readonly clock: CountingClock
+  /** Absent for a session that does not move. */
+  readonly dial?: DialNext | undefined
+}
+
+const FIRST = 1
+
+/** How a machine knows a port. */
+export function connectionOf(
+  { outliveMs = 0, mayBreak = true }: SessionPort,
+  connection: number = FIRST,
+): Connection {
+  return { connection, outliveMs, mayBreak }
+}
+
+export abstract class Driver<Input, Output extends { readonly kind: string }> {
+  protected readonly clock: CountingClock
+  /** The number of clock jumps that the machine has been told. */
+  protected jumps: number
+  readonly #machine: Machine<Input | LineInput, Output | LineOutput>
+  readonly #dial: DialNext | undefined
+  readonly #ports = new Map<number, SessionPort>()
+  readonly #closing = new AbortController()
+  readonly #alarm: Alarm
+  #lastConnection = FIRST
+  #isExecuting = false
+
+  constructor(
+    machine: Machine<Input | LineInput, Output | LineOutput>,
+    { port, clock, dial }: DriverOptions,
+  ) {
+    this.#machine = machine
+    this.#dial = dial
+    this.#ports.set(FIRST, port)
+    this.clock = clock
+    this.jumps = clock.jumps()
+    this.#alarm = createAlarm(
+      () => clock.now(),
+      () => this.tick(),
+    )
+  }
+
+  protected abstract execute(output: Output): void
+
+  protected tick(): void {
+    this.put({ kind: 'tick' })
+  }
+
+  /** Tells the machine what has happened unheard. Call this before each input that may rest on trust. */
+  protected catchUp(now: Instant): void {
+    const jumps = this.clock.jumps()
+    if (jumps === this.jumps) return
+    this.jumps = jumps
+    this.#machine.handle({ kind: 'clock-jumped' }, now)
+  }
+
+  protected put(input: Input | LineInput): void {
+    const now = this.clock.now()
+    this.catchUp(now)
+    this.#machine.handle(input, now)
+    this.executeAll()
+  }
+
+  /** The receiver of an output may give the machine another input. The outer loop then goes on. */
+  protected executeAll(): void {
+    if (this.#isExecuting) return
+    this.#isExecuting = true
+    for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
+      for (const output of outputs) this.#carryOut(output as LineOutput)
+    this.#isExecuting = false
+    // Between two connections nothing else keeps the process alive.
+    this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
+  }
+
+  #carryOut(output: LineOutput): void {
+    if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
+    else if (output.kind === 'hang-up') this.#hangUp(output.connection)
+    else if (output.kind === 'dial') void this.#dialNext()
+    else this.execute(output)
+  }
+
+  #hangUp(connection: number): void {
+    this.#ports.get(connection)?.close('the client needs this connection no more')
+    this.#ports.delete(connection)
+  }
+
+  /** Call this when the machine has ended. */
+  protected stop(): void {
+    this.#closing.abort()
+    for (const connection of [...this.#ports.keys()]) this.#hangUp(connection)
+  }
+
+  protected listen(connection: number = FIRST, more: Pick<SessionPortEvents, 'onNews'> = {}): void {
+    const onEvents = (events: readonly SessionEvent[]): void => {
+      // One reading of the clock serves all events, because no code of the program runs between them.
+      const now = this.clock.now()
+      this.catchUp(now)
+      for (const event of events) this.#machine.handle({ kind: 'event', connection, event }, now)
+      this.executeAll()
+    }
+    this.#ports.get(connection)?.receive({
+      ...more,
+      onEvents,
+      onEvent: (event: SessionEvent) => onEvents([event]),
+      onClose: (reason, isOwn = false) => {
+        this.#hangUp(connection)
+        this.put({ kind: 'disconnected', connection, reason, isOwn })
+      },
+    })
+  }
+
+  async #dialNext(): Promise<void> {
+    const onFailed = (): void => this.put({ kind: 'not-dialed', goesOn: true })
+    const port = await this.#dial?.(this.#closing.signal, onFailed).catch(() => undefined)
+    if (port === undefined) {
+      this.put({ kind: 'not-dialed', goesOn: false })
+      return
+    }
+    this.#lastConnection += 1
+    const connection = this.#lastConnection
+    this.#ports.set(connection, port)
+    this.put({ kind: 'dialed', ...connectionOf(port, connection) })
+    this.listen(connection)
+  }
+}

@@ -1,0 +1,52 @@
+/** Runs the moves of a session in the thread of the connections. */
+import { randomBytes } from 'node:crypto'
+import {
+  createLastingSession,
+  type LastingInput,
+  type LastingOutput,
+  type SessionCall,
+  type SessionEvent,
+  type StandInNews,
+} from '@holdfast/session'
+import { connectionOf, Driver, type DriverOptions } from '../driver.ts'
+import type { ThreadLimits } from './thread-messages.ts'
+
+export interface LastingReceiver {
+  onEvent(event: SessionEvent): void
+  onNews(news: StandInNews): void
+  /** The session can go on at no node. */
+  onClose(reason: string): void
+}
+
+export class LastingDriver extends Driver<LastingInput, LastingOutput> {
+  #receiver: LastingReceiver | undefined
+
+  constructor(options: DriverOptions, limits: ThreadLimits) {
+    const [secret, first] = [randomBytes(24).toString('hex'), connectionOf(options.port)]
+    super(createLastingSession({ secret, limits, first, lasts: limits.lasts }), options)
+  }
+
+  receive(receiver: LastingReceiver): void {
+    this.#receiver = receiver
+    this.listen()
+  }
+
+  send(call: SessionCall): void {
+    this.put({ kind: 'call', call })
+  }
+
+  close(): void {
+    this.#receiver = undefined
+    this.put({ kind: 'close' })
+    this.stop()
+  }
+
+  protected execute(output: LastingOutput): void {
+    if (output.kind === 'event') this.#receiver?.onEvent(output.event)
+    else if (output.kind === 'news') this.#receiver?.onNews(output.news)
+    else if (output.kind === 'ended') {
+      this.stop()
+      this.#receiver?.onClose(output.reason)
+    }
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * The one table of a session: its locks, its open lockspaces, and its calls without an answer. The program hears from it
+ * how calls and locks end, and the next node gets from it all that the session needs to go on.
+ */
+import { type Instant, NumberMap } from '@holdfast/primitives'
+import type { LockEnd, SessionEnd } from '../ends.ts'
+import type { SessionOutput } from '../machine/inputs-outputs.ts'
+import type {
+  Answer,
+  Asked,
+  AskedOfLock,
+  CompletionEvent,
+  Event,
+  LockListener,
+} from '../machine/session-words.ts'
+import type { LockCall, PlainCall, SessionEvent } from '../messages.ts'
+import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './call-ends.ts'
+import {
+  aroundOf,
+  isFirstCall,
+  isGranted,
+  newLock,
+  noteConverted,
+  noteGranted,
+  parentOf,
+  type SessionLock,
+  takeTerms,
+} from './session-lock.ts'
+
+export type OpenSpace = Extract<PlainCall, { readonly kind: 'open-space' }>
+
+/** A call of the program that has not ended. */
+export interface OpenCall {
+  readonly asked: Asked
+  /** Absent when the call names no lock of the session, or asks for a number that is taken. */
+  readonly lock: SessionLock | undefined
+  /** `queued`: the call has a place in a queue of its master. */
+  state: 'unsent' | 'sent' | 'queued' | 'ended'
+  place: { readonly place: number; readonly since: Instant } | undefined
+}
+
+export interface LedgerContext {
+  put(output: SessionOutput): void
+  /** A call on this lock has got an answer or a place, so the next one may have its turn. */
+  onSettled(lock: SessionLock): void
+}
+
+export const LEFT: LockEnd = { reason: 'lockspace-left' }
+const NO_NAME = { space: '', name: '' }
+
+export class Ledger {
+  readonly locks: NumberMap<SessionLock> = new NumberMap()
+  readonly calls: NumberMap<OpenCall> = new NumberMap()
+  readonly spaces: Map<string, Pick<OpenSpace, 'attributes' | 'lifecycle'>> = new Map()
+  /** How many locks the program holds. */
+  heldCount = 0
+  /** The same with those that are `unlocking`. */
+  grantedCount = 0
+  readonly #context: LedgerContext
+  #sentCount = 0
+
+  constructor(context: LedgerContext) {
+    this.#context = context
+  }
+
+  /** True when no master can have anything that the client needs: it has no lock, and no call on one is under way. */
+  get isEmpty(): boolean {
+    return this.grantedCount + this.#sentCount === 0
+  }
+
+  /** The calls that a node may have got, oldest first. */
+  sentCalls(): readonly OpenCall[] {
+    return this.calls.values().filter(({ state }) => state !== 'unsent')
+  }
+
+  // --- calls ---------------------------------------------------------------------------------------
+
+  add(asked: Asked): OpenCall {
+    const lock = isOfLock(asked) ? this.#lockOf(asked) : undefined
+    const open: OpenCall = { asked, lock, state: 'unsent', place: undefined }
+    this.calls.set(asked.call.call, open)
+    return open
+  }
+
+  #lockOf({ call, listener }: AskedOfLock): SessionLock | undefined {
+    const known = this.locks.get(call.lock)
+    if (!isFirstCall(call)) return known
+    if (known !== undefined) return undefined
+    const parent = call.parent === undefined ? undefined : this.locks.get(call.parent)
+    const lock = newLock(call.resource, listener, parent)
+    this.locks.set(call.lock, lock)
+    return lock
+  }
+
+  /** Only this changes the state of a call, so the counts of the locks follow from the states. */
+  setState(open: OpenCall, state: OpenCall['state']): void {
+    this.#count(open, -1)
+    open.state = state
+    this.#count(open, 1)
+    if (state === 'ended') this.calls.delete(open.asked.call.call)
+    if (state !== 'sent' && open.lock !== undefined) this.#context.onSettled(open.lock)
+  }
+
+  #count({ asked: { call }, lock, state }: OpenCall, change: 1 | -1): void {
+    if (lock === undefined || state === 'unsent' || state === 'ended') return
+    this.#sentCount += change
+    if (call.kind === 'unlock' && call.subtree !== undefined) aroundOf(lock).treeUnlocks += change
+    if (state === 'queued') aroundOf(lock).queued = change > 0 ? (call as LockCall) : undefined
+    else lock.inFlight += change
+    for (let above = parentOf(lock); above !== undefined; above = parentOf(above)) {
+      if (state === 'queued') aroundOf(above).queuedBelow += change
+      else above.inFlight += change
+    }
+  }
+
+  // --- events --------------------------------------------------------------------------------------
+
+  onEvent(event: SessionEvent, now: Instant): void {
+    if (event.kind === 'completion') this.#onCompletion(event, now)
+    else if (event.kind === 'queued') this.#onQueued(event, now)
+    else if (event.kind === 'blocking') this.#onBlocking(event)
+    else if (event.kind === 'lost') this.#lose(event.lock, LEFT)
+    else if (event.kind === 'moving') for (const call of event.doubts ?? []) this.#doubt(call)
+    else if ('call' in event && event.kind !== 'pong') this.#onAnswer(event as Answer)
+  }
+
+  #onCompletion(end: CompletionEvent, now: Instant): void {
+    const open = this.calls.get(end.call)
+    if (open === undefined || !isOfLock(open.asked)) return
+    const { asked, lock } = open
+    this.setState(open, 'ended')
+    if (lock !== undefined && lock.state !== 'gone') this.#apply(lock, asked.call, end, now)
+    if (asked.call.kind === 'unlock' && end.also !== undefined)
+      for (const below of end.also) this.#unlock(below)
+    this.#context.put({ kind: 'completed', asked, completion: withoutNoted(end) })
+  }
+
+  #apply(lock: SessionLock, call: LockCall, end: CompletionEvent, now: Instant): void {
+    const { outcome } = end
+    if (isFirstCall(call)) {
+      if (outcome === 'granted') noteGranted(lock, call, end, now)
+      this.#setLockState(call.lock, lock, outcome === 'granted' ? 'held' : 'gone')
+    } else if (call.kind === 'cancel' || !isGranted(lock)) return
+    else if (outcome === 'lost') this.#lose(call.lock, LEFT)
+    else if (call.kind === 'unlock') {
+      if (outcome === 'unlocked' && call.subtree !== 'below') this.#unlock(call.lock)
+    } else if (outcome === 'unlocked') this.#unlock(call.lock, 'unlocking')
+    else noteConverted(lock, call, end, now)
+  }
+
+  #onQueued({ call: number, place }: Event<'queued'>, now: Instant): void {
+    const open = this.calls.get(number)
+    if (open?.lock === undefined) return
+    this.setState(open, 'queued')
+    if (place !== undefined) open.place = { place, since: open.place?.since ?? now }
+    if (open.asked.call.kind === 'convert') takeTerms(open.lock, open.asked.call)
+  }
+
+  #onBlocking({ lock, mode }: Event<'blocking'>): void {
+    const { state, listener } = this.locks.get(lock) ?? {}
+    if (state === 'held') this.#context.put({ kind: 'blocking', lock, mode, listener })
+  }
+
+  #onAnswer(answer: Answer): void {
+    const open = this.calls.get(answer.call)
+    if (open === undefined) return
+    const { asked } = open
+    if (isOfLock(asked) || !answersTo(asked.call, answer)) return
+    this.setState(open, 'ended')
+    if (answer.kind === 'space') this.#onSpace(asked.call, answer)
+    this.#context.put({ kind: 'answered', asked, answer })
+  }
+
+  #onSpace(call: PlainCall, { space, attributes }: Event<'space'>): void {
+    if (call.kind === 'leave-space') this.spaces.delete(space)
+    if (call.kind !== 'open-space' || attributes === undefined) return
+    const lifecycle = call.lifecycle === true || this.spaces.get(space)?.lifecycle === true
+    this.spaces.set(space, { attributes, lifecycle })
+  }
+
+  #doubt(call: number): void {
+    const open = this.calls.get(call)
+    if (open !== undefined) this.#abandon(open, endedLost(open.asked))
+  }
+
+  #abandon(open: OpenCall, output: SessionOutput): void {
+    this.setState(open, 'ended')
+    this.#context.put(output)
+  }
+
+  // --- locks ---------------------------------------------------------------------------------------
+
+  /** Adds a lock that the node has granted without a call. */
+  hold(number: number, listener: LockListener): void {
+    const { resource = NO_NAME, parentNumber } = listener
+    const parent = parentNumber === undefined ? undefined : this.locks.get(parentNumber)
+    const lock = newLock(resource, listener, parent)
+    this.locks.set(number, lock)
+    this.#setLockState(number, lock, 'held')
+  }
+
+  /** Removes a lock, and does not tell the program. */
+  letGo(number: number): void {
+    const lock = this.locks.get(number)
+    if (lock !== undefined) this.#setLockState(number, lock, 'gone')
+  }
+
+  #setLockState(number: number, lock: SessionLock, state: SessionLock['state']): void {
+    this.heldCount += Number(state === 'held') - Number(lock.state === 'held')
+    this.grantedCount -= Number(isGranted(lock))
+    lock.state = state
+    this.grantedCount += Number(isGranted(lock))
+    if (state === 'gone') this.locks.delete(number)
+  }
+
+  #unlock(number: number, state: 'unlocking' | 'gone' = 'gone'): void {
+    const lock = this.locks.get(number)
+    if (lock === undefined || !isGranted(lock)) return
+    const { listener } = lock
+    if (lock.state === 'held') this.#context.put({ kind: 'unlocked', lock: number, listener })
+    this.#setLockState(number, lock, state)
+  }
+
+  #lose(number: number, end: LockEnd): void {
+    const lock = this.locks.get(number)
+    if (lock === undefined || !isGranted(lock)) return
+    const { listener } = lock
+    if (lock.state === 'held') this.#context.put({ kind: 'lost', lock: number, end, listener })
+    this.#setLockState(number, lock, 'gone')
+  }
+
+  /** An operator takes these locks. Their calls end at once, so their later events find nothing here. */
+  strike(numbers: ReadonlySet<number>, detail: string): void {
+    for (const number of numbers) this.#lose(number, { reason: 'revoked', detail })
+    for (const open of this.calls.values()) {
+      const { asked } = open
+      if (isOfLock(asked) && numbers.has(asked.call.lock))
+        this.#abandon(open, endedLost(asked, detail))
+    }
+    for (const number of numbers) this.letGo(number)
+  }
+
+  /** The session has ended. The program hears of each lost lock before anything else. */
+  endAll(end: SessionEnd): void {
+    for (const number of this.locks.keys()) this.#lose(number, end)
+    for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
+    this.locks.clear()
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * The calls that have not been sent. All wait in order while the session moves, or while the node has much to read.
+ *
+ * A call that waits for its turn (`turns.ts`) steps aside, with all later calls on the same tree. So the calls on one name
+ * keep their order, and a master that does not answer holds up no other name.
+ */
+import { Fifo, type Instant } from '@holdfast/primitives'
+import type { CompletionEvent } from '../machine/session-words.ts'
+import type { LockCall } from '../messages.ts'
+import type { OpenCall } from './ledger.ts'
+import { parentOf, type SessionLock } from './session-lock.ts'
+import { turnOf } from './turns.ts'
+
+/** The way of calls to the node. */
+export interface Way {
+  readonly isOpen: boolean
+  readonly canMove: boolean
+  send(open: OpenCall, now: Instant): void
+  /** Ends a call that was never sent. */
+  complete(completion: CompletionEvent, now: Instant): void
+}
+
+export class Outgoing {
+  readonly #way: Way
+  readonly #waiting = new Fifo<OpenCall>()
+  /** By the name of the tree. */
+  readonly #aside = new Map<string, Fifo<OpenCall>>()
+  /** The trees whose first call may have its turn. */
+  readonly #due = new Set<string>()
+
+  constructor(way: Way) {
+    this.#way = way
+  }
+
+  get length(): number {
+    return this.#waiting.length
+  }
+
+  put(open: OpenCall, now: Instant): void {
+    const isTaken = this.#waiting.length === 0 && this.#way.isOpen && this.#take(open, now)
+    if (!isTaken) this.#waiting.push(open)
+  }
+
+  onSettled(lock: SessionLock): void {
+    if (this.#aside.size > 0) this.#due.add(treeOf(lock))
+  }
+
+  /** Sends what may be sent. Call this after each input. */
+  flush(now: Instant): void {
+    if (this.#due.size > 0) for (const tree of this.#due) this.#flushTree(tree, now)
+    while (this.#waiting.first !== undefined && this.#way.isOpen) {
+      if (!this.#take(this.#waiting.first, now)) return
+      this.#waiting.drop(1)
+    }
+  }
+
+  #flushTree(tree: string, now: Instant): void {
+    const calls = this.#aside.get(tree)
+    while (calls?.first !== undefined) {
+      if (!this.#way.isOpen) return
+      if (!this.#takeInTurn(calls.first, now)) break
+      calls.drop(1)
+    }
+    if (calls?.length === 0) this.#aside.delete(tree)
+    this.#due.delete(tree)
+  }
+
+  /** Returns false for a call that has to wait for all that are aside. */
+  #take(open: OpenCall, now: Instant): boolean {
+    const { lock, asked } = open
+    if (asked.call.kind === 'leave-space' && this.#aside.size > 0) return false
+    const earlier = lock && this.#aside.size > 0 ? this.#aside.get(treeOf(lock)) : undefined
+    if (earlier === undefined && this.#takeInTurn(open, now)) return true
+    const calls = earlier ?? new Fifo()
+    calls.push(open)
+    if (lock !== undefined) this.#aside.set(treeOf(lock), calls)
+    return true
+  }
+
+  /** Returns false when the turn of the call has not come. */
+  #takeInTurn(open: OpenCall, now: Instant): boolean {
+    const { lock, asked, state } = open
+    if (state !== 'unsent') return true
+    const turn = lock ? turnOf(asked.call as LockCall, lock, this.#way.canMove) : 'now'
+    if (turn === 'later') return false
+    if (turn === 'now') this.#way.send(open, now)
+    else this.#way.complete(turn, now)
+    return true
+  }
+
+  /** Returns all calls, whatever their turn. Call this when the session ends, and so will repeat none of them. */
+  takeAll(): readonly OpenCall[] {
+    const all = [...this.#aside.values(), this.#waiting].flatMap((one) => one.slice(0, one.length))
+    return all.filter(({ state }) => state === 'unsent')
+  }
+}
+
+function treeOf(lock: SessionLock): string {
+  const parent = parentOf(lock)
+  return parent === undefined ? `${lock.resource.space}/${lock.resource.name}` : treeOf(parent)
+}

@@ -1,0 +1,160 @@
+/** A lock in the ledger, from its request until its end. A program may have a million, so a plain one is one small object. */
+import { type LedgerEntry, lockModes, type Noted } from '@holdfast/lock-engine/messages'
+import { valueMove } from '@holdfast/lock-engine/rules'
+import { type Draft, defined, type Instant } from '@holdfast/primitives'
+import type { CompletionEvent, LockListener } from '../machine/session-words.ts'
+import type { LockCall, LockMode, ResourceName } from '../messages.ts'
+
+export type FirstCall = Extract<LockCall, { readonly kind: 'request' | 'adopt' }>
+export type Convert = Extract<LockCall, { readonly kind: 'convert' }>
+type Rare = { -readonly [Field in keyof LedgerEntry]?: LedgerEntry[Field] | undefined }
+
+const NOTIFY = 8
+const ALONE = 16
+
+export interface SessionLock {
+  readonly resource: ResourceName
+  readonly listener: LockListener | undefined
+  /**
+   * `unlocking`: the program has heard that the lock is unlocked, because its conversion has ended so. The unlock itself
+   * has no answer yet, so a replay still needs the lock.
+   */
+  state: 'asked' | 'held' | 'unlocking' | 'gone'
+  /** The rank of the mode, `NOTIFY` and `ALONE`. */
+  bits: number
+  token: bigint | undefined
+  /** In whole ms. */
+  since: Instant
+  rare: Rare | undefined
+  /** How many calls on this lock and below it have been sent, and have neither an answer nor a place in a queue. */
+  inFlight: number
+  around: Around | undefined
+}
+
+/** What only a lock in a tree needs, or one that has had to wait. */
+interface Around {
+  readonly parent: SessionLock | undefined
+  /** Its request or conversion that has a place in a queue. */
+  queued: LockCall | undefined
+  /** How many calls below it have such a place. */
+  queuedBelow: number
+  /** How many unlocks of its subtree have no answer. */
+  treeUnlocks: number
+}
+
+export function newLock(
+  resource: ResourceName,
+  listener: LockListener | undefined,
+  parent?: SessionLock,
+): SessionLock {
+  return {
+    resource,
+    listener,
+    state: 'asked',
+    bits: 0,
+    token: undefined,
+    since: 0,
+    rare: undefined,
+    inFlight: 0,
+    around: parent && newAround(parent),
+  }
+}
+
+function newAround(parent: SessionLock | undefined): Around {
+  return { parent, queued: undefined, queuedBelow: 0, treeUnlocks: 0 }
+}
+
+export function aroundOf(lock: SessionLock): Around {
+  lock.around ??= newAround(undefined)
+  return lock.around
+}
+
+export function parentOf(lock: SessionLock): SessionLock | undefined {
+  return lock.around?.parent
+}
+
+export function isFirstCall(call: { readonly kind: string }): call is FirstCall {
+  return call.kind === 'request' || call.kind === 'adopt'
+}
+
+export function isGranted({ state }: SessionLock): boolean {
+  return state === 'held' || state === 'unlocking'
+}
+
+export function noteGranted(
+  lock: SessionLock,
+  call: FirstCall,
+  grant: CompletionEvent,
+  now: Instant,
+): void {
+  const { notify, parent, owner, persistent } = call
+  const request: Partial<Extract<FirstCall, { kind: 'request' }>> =
+    call.kind === 'request' ? call : {}
+  const { alone, keep, label, priority, noDeadlockBlock } = request
+  const { mode = call.mode, token, range, noted, value } = grant
+  lock.bits = lockModes.indexOf(mode) | (notify ? NOTIFY : 0) | (alone ? ALONE : 0)
+  lock.token = token
+  lock.since = Math.floor(now)
+  const term = parent ?? owner ?? persistent ?? keep ?? label ?? priority ?? noDeadlockBlock
+  if ((term ?? range ?? noted) === undefined) return
+  lock.rare = { parent, owner, persistent, keep, label, priority, noDeadlockBlock, range }
+  if (call.kind === 'adopt')
+    Object.assign(lock.rare, { adopted: true, owner: noted?.owner, priority: noted?.priority })
+  noteValue(lock.rare, noted, value)
+}
+
+export function modeOf({ bits }: SessionLock): LockMode {
+  return lockModes[bits % NOTIFY] ?? 'NL'
+}
+
+/** A conversion changes these terms when it is queued or granted. */
+export function takeTerms(
+  lock: SessionLock,
+  { persistent, noDeadlockBlock, priority }: Convert,
+): void {
+  lock.rare = {
+    ...lock.rare,
+    ...defined<Partial<LedgerEntry>>({ persistent, noDeadlockBlock, priority }),
+  }
+}
+
+/** A conversion that has failed may have changed the lock, too. */
+export function noteConverted(
+  lock: SessionLock,
+  call: Convert,
+  end: CompletionEvent,
+  now: Instant,
+): void {
+  const { mode, range, token, value, noted, demoted } = end
+  if (mode === undefined) return
+  const isGranted = end.outcome === 'granted'
+  // Otherwise the completion has bytes that the lock may not have protected since it read them.
+  const isCurrent = valueMove(demoted === true ? 'NL' : modeOf(lock), mode) !== 'nothing'
+  if (isGranted) takeTerms(lock, call)
+  if (isGranted) lock.since = Math.floor(now)
+  lock.bits += lockModes.indexOf(mode) - (lock.bits % NOTIFY)
+  lock.token = token
+  lock.rare = { ...lock.rare, range, ...(isGranted && { call: call.call }) }
+  noteValue(lock.rare, noted, isCurrent ? value : undefined)
+}
+
+function noteValue(rare: Rare, noted: Noted | undefined, value: LedgerEntry['value']): void {
+  if (noted !== undefined) rare.noted = { sequence: noted.sequence, valid: noted.valid }
+  // The program gets the bytes of the completion, and may change them.
+  if (value !== undefined) rare.value = { ...value, bytes: new Uint8Array(value.bytes) }
+}
+
+export function entryOf(number: number, lock: SessionLock, now: Instant): LedgerEntry {
+  const { resource, bits, token, since, rare } = lock
+  const heldMs = Math.max(0, Math.floor(now) - since)
+  const entry: Draft<LedgerEntry> = {
+    lock: number,
+    resource,
+    mode: modeOf(lock),
+    notify: (bits & NOTIFY) !== 0,
+    heldMs,
+  }
+  if ((bits & ALONE) !== 0) entry.alone = true
+  if (token !== undefined) entry.token = token
+  return rare === undefined ? entry : defined<LedgerEntry>({ ...rare, ...entry })
+}

@@ -1,0 +1,91 @@
+/**
+ * When a call on a lock may go to the node.
+ *
+ * After a move the next node judges each unanswered call again, by the ledger. The last node may have judged it by what an
+ * earlier call had made of the lock meanwhile. So a call is sent only when no unanswered call can change its verdict (R5):
+ *
+ * - It waits until each earlier call on its lock, and below it, has an answer or a place in a queue.
+ * - A request waits for the grant of its parent in the same way. Each call waits for the unlock of a subtree above it.
+ * - A queued call may end at any moment. So the session itself refuses what that call forbids while it is queued.
+ * - A cancel, and the unlock of a lock that is not granted yet, are right however the earlier call ends. They overtake it.
+ */
+import { valueMove, whileConverting } from '@holdfast/lock-engine/rules'
+import { defined } from '@holdfast/primitives'
+import type { CompletionEvent } from '../machine/session-words.ts'
+import type { LockCall, RefusalCode } from '../messages.ts'
+import {
+  type Convert,
+  type FirstCall,
+  isFirstCall,
+  isGranted,
+  modeOf,
+  parentOf,
+  type SessionLock,
+} from './session-lock.ts'
+
+type Unlock = Extract<LockCall, { readonly kind: 'unlock' }>
+/** A completion: the call ends so, and is never sent. */
+export type Turn = 'now' | 'later' | CompletionEvent
+
+/** A session that cannot move hears of no places, and repeats no call. Its calls wait only for the unlock of a subtree. */
+export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Turn {
+  if (call.kind === 'cancel') return 'now'
+  if (isBelowUnlock(lock)) return 'later'
+  // A forced unlock joins the unlock for which it has waited.
+  if (lock.state === 'gone' && call.kind === 'unlock' && call.force === true)
+    return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
+  if (!canMove) return 'now'
+  if (isFirstCall(call)) return turnOfRequest(call, lock)
+  if (call.kind === 'unlock' && !isGranted(lock) && call.orphan !== true) return 'now'
+  if (lock.inFlight > 0) return 'later'
+  if (lock.around === undefined) return 'now'
+  return call.kind === 'unlock' ? turnOfUnlock(call, lock) : turnOfConversion(call, lock)
+}
+
+function isBelowUnlock(lock: SessionLock): boolean {
+  const parent = parentOf(lock)
+  if (parent === undefined) return false
+  return (parent.around?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)
+}
+
+function turnOfRequest(call: FirstCall, lock: SessionLock): Turn {
+  const parent = parentOf(lock)
+  if (parent?.state !== 'asked') return 'now'
+  if (parent.inFlight > 0) return 'later'
+  return refusal(call, lock, `parent: lock ${call.parent} is not granted`)
+}
+
+function turnOfConversion(call: Convert, lock: SessionLock): Turn {
+  if (lock.around?.queued === undefined) return 'now'
+  return refusal(call, lock, 'the lock waits for something else: cancel that first')
+}
+
+function turnOfUnlock(call: Unlock, lock: SessionLock): Turn {
+  const { queued, queuedBelow = 0 } = lock.around ?? {}
+  if (queuedBelow > 0 && call.subtree === undefined) {
+    const reason = 'there are locks below this one: unlock them first, or the subtree'
+    return refusal(call, lock, reason, 'children')
+  }
+  if (queued === undefined) return 'now'
+  if (queued.kind !== 'convert') {
+    const reason = 'orphan: the lock is not granted: wait for the grant, or unlock without the flag'
+    return refusal(call, lock, reason)
+  }
+  const { mode } = whileConverting({ mode: modeOf(lock) }, queued)
+  const writes = call.value !== undefined || call.invalidate === true
+  if (!writes || valueMove(mode, 'NL') === 'write') return 'now'
+  const reason = `a lock on its way from ${modeOf(lock)} to ${queued.mode} cannot write the value block or invalidate it: wait for the conversion, or cancel it`
+  return refusal(call, lock, reason)
+}
+
+/** Like the refusal of a node, it tells what the lock has. */
+function refusal(
+  { call, lock: number }: LockCall,
+  lock: SessionLock,
+  reason: string,
+  code?: RefusalCode,
+): CompletionEvent {
+  const has = isGranted(lock) && { mode: modeOf(lock), range: lock.rare?.range, token: lock.token }
+  const ending = { outcome: 'refused', reason, code } as const
+  return defined<CompletionEvent>({ kind: 'completion', call, lock: number, ...has, ...ending })
+}

@@ -1,0 +1,362 @@
+/**
+ * Carries the calls and events of a session, and moves it when its connection or its node fails. A node is only the present
+ * *route* of the session. `../../docs/moves.md` has the rules and the proof.
+ *
+ *   serving ── the connection ends, the node leaves or stalls ──► attach elsewhere ──► confirm ──► replay ──► serving
+ *
+ * Invariants:
+ *   R1  The promises follow each other without a gap. After a gap, only a session without locks and calls on them moves.
+ *   R2  The session confirms only its newest attach. From then on it trusts only that node, and ignores the earlier ones.
+ *   R3  The client closes no connection on whose promise it relies, and says `close` only when the session has ended.
+ *   R4  Calls keep their order: those of the ledger first, and then those that came during the move.
+ */
+
+import { earliestOf, type Instant } from '@holdfast/primitives'
+import type { SessionEnd } from '../ends.ts'
+import { toEnd } from '../ledger/call-ends.ts'
+import { Ledger, type OpenCall } from '../ledger/ledger.ts'
+import { Outgoing, type Way } from '../ledger/outgoing.ts'
+import type { Asked, CompletionEvent, Event } from '../machine/session-words.ts'
+import type { SessionCall, SessionEvent } from '../messages.ts'
+import { ticketOf } from '../ticket.ts'
+import { AHEAD_MAX, Line } from './line.ts'
+import { NextNode, type Wish } from './next-node.ts'
+import { replay, settle, weightOf } from './replay.ts'
+import { Saves } from './saves.ts'
+import { type LineInput, type MoverOptions, OWN_CALL, type Owner } from './words.ts'
+
+/** A session that only waits gives its node up after so many pings in vain. */
+const PINGS_IN_VAIN_MAX = 3
+const MOVES_ON: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
+
+export class Mover implements Way {
+  readonly ledger: Ledger
+  /** The connection of the present route. */
+  line: Line
+  readonly #options: MoverOptions
+  readonly #owner: Owner
+  readonly #outgoing = new Outgoing(this)
+  readonly #saves: Saves
+  readonly #next: NextNode
+  #earlier: readonly Line[] = []
+  #route = 0
+  #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
+  #introduction: SessionCall | undefined
+  #replay: Iterator<SessionCall> | undefined
+  /** Since when the ledger has not been empty at any ping. */
+  #busySince: Instant | undefined
+  /** The event with which the present node has ended the session. */
+  #lastEvent: Event<'closed'> | undefined
+  #wantsSpare = false
+  #watchedAt: Instant = 0
+
+  constructor(options: MoverOptions, owner: Owner) {
+    const { limits, first } = options
+    this.#options = options
+    this.#owner = owner
+    this.ledger = new Ledger({
+      put: owner.tell,
+      onSettled: (lock) => this.#outgoing.onSettled(lock),
+    })
+    this.line = new Line(first, limits.guardMs, owner.put)
+    this.#saves = new Saves(owner)
+    this.#next = new NextNode({
+      limits,
+      put: owner.put,
+      present: () => this.line,
+      attach: (line, now) => this.#attach(line, now),
+    })
+  }
+
+  /** Sends the first calls of the session, once. */
+  begin(introduction: SessionCall | undefined): void {
+    if (this.#route > 0) return
+    const { line } = this
+    const { offer } = this.#options
+    this.#route = 1
+    this.#introduction = introduction
+    if (introduction !== undefined) line.send(introduction)
+    if (offer === undefined) return
+    const { outliveMs } = line.terms
+    line.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: ticketOf(offer) })
+  }
+
+  deadline(): Instant | undefined {
+    const { attached, end, trust } = this.line
+    if (this.#phase === 'over' || attached === undefined) return undefined
+    const due = end === undefined ? trust.stalledAt : trust.until
+    const own = due !== undefined && due > this.#watchedAt ? due : undefined
+    return earliestOf(this.#next.deadline(), own)
+  }
+
+  // --- calls ---------------------------------------------------------------------------------------
+
+  call(asked: Asked, now: Instant): void {
+    const { call } = asked
+    const open = this.ledger.add(asked)
+    if (call.kind === 'save' && this.#options.offer !== undefined) {
+      this.#saves.ask(call.call, this.line, this.#next, now)
+      this.#watch(now)
+    }
+    // A program asks for the status when its calls wait.
+    else if (call.kind === 'query' && call.what === 'status' && this.line.end === undefined)
+      this.send(open, now)
+    else this.#outgoing.put(open, now) // R4
+  }
+
+  ping(call: number, now: Instant): void {
+    this.line.ping(now, call)
+    this.#next.onPing(now)
+    this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
+    const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs
+    this.#wantsSpare ||= isBusy && this.line.attached?.hasOthers === true
+  }
+
+  get isServing(): boolean {
+    return this.#phase === 'serving' && this.#replay === undefined && this.line.end === undefined
+  }
+
+  get isOpen(): boolean {
+    return this.isServing && this.line.unread < AHEAD_MAX
+  }
+
+  get canMove(): boolean {
+    return this.line.attached !== undefined
+  }
+
+  /** True when the program should ask for no new locks. Half of the room is reserved for calls on its present locks. */
+  get isCrowded(): boolean {
+    return this.line.unread + this.#outgoing.length >= AHEAD_MAX / 2
+  }
+
+  send(open: OpenCall, now: Instant): void {
+    this.ledger.setState(open, 'sent')
+    this.line.send(open.asked.call, 1)
+    if (this.line.wantsPing) this.#owner.ping(now)
+  }
+
+  complete(completion: CompletionEvent, now: Instant): void {
+    this.#owner.hear(completion, now)
+  }
+
+  /** Sends what has had to wait. Call this after each input that is no call. */
+  flush(now: Instant): void {
+    while (this.#replay !== undefined && this.line.unread < AHEAD_MAX) {
+      const next = this.#replay.next()
+      if (next.done === true) this.#replay = undefined
+      else this.line.send(next.value, weightOf(next.value))
+      if (this.line.wantsPing) this.#owner.ping(now)
+    }
+    this.#outgoing.flush(now)
+  }
+
+  // --- events --------------------------------------------------------------------------------------
+
+  take(input: LineInput, now: Instant): void {
+    if (this.#phase === 'over') {
+      if (input.kind === 'dialed')
+        this.#owner.put({ kind: 'hang-up', connection: input.connection })
+      return
+    }
+    if (input.kind === 'event') this.#onEvent(input.connection, input.event, now)
+    else if (input.kind === 'disconnected') this.#onDisconnected(input, now)
+    else if (input.kind === 'dialed') this.#next.onDialed(input)
+    else if (input.kind === 'not-dialed') this.#next.onNotDialed(input.goesOn, now)
+    else if (input.kind === 'clock-jumped')
+      for (const line of [this.line, this.#next.line]) line?.trust.forget(now)
+    if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
+  }
+
+  #onEvent(connection: number, event: SessionEvent, now: Instant): void {
+    const next = this.#next.line
+    if (connection === this.line.terms.connection) {
+      if (this.line.end === undefined) this.#onOwnEvent(event, now)
+    } else if (connection !== next?.terms.connection) {
+      if (event.kind === 'closed') this.#takeEarlier(connection)?.hangUp({ close: false }) // R2
+    } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
+    else if (this.#next.onEvent(next, event, now)) this.#confirm(next, now)
+  }
+
+  #takeEarlier(connection: number): Line | undefined {
+    const line = this.#earlier.find(({ terms }) => terms.connection === connection)
+    this.#earlier = this.#earlier.filter((one) => one !== line)
+    return line
+  }
+
+  #onOwnEvent(event: SessionEvent, now: Instant): void {
+    const { kind } = event
+    if (kind === 'pong') this.#onPong(event, now)
+    else if (kind === 'replay' || kind === 'resumed') this.#onStep(kind, now)
+    else if (kind === 'closed') this.#onClosed(event, now)
+    else if (kind === 'queued') this.ledger.onEvent(event, now)
+    else if (kind === 'saved' || kind === 'refused') this.#onAnswer(event, now)
+    else this.#passOn(event, now)
+  }
+
+  #passOn(event: SessionEvent, now: Instant): void {
+    const { line } = this
+    if (event.kind === 'opened' && line.opened === undefined) line.open(event, now)
+    else if (event.kind === 'attached' && this.#options.offer !== undefined) line.attached = event
+    else if (event.kind === 'leaving') line.isLeaving = true
+    else if (event.kind === 'space' && event.call === OWN_CALL) return
+    this.#owner.hear(event, now)
+  }
+
+  #onAnswer(answer: Event<'saved' | 'refused'>, now: Instant): void {
+    if (this.#saves.onAnswer(answer, this.line, now)) return
+    if (answer.call !== OWN_CALL) this.#owner.hear(answer, now)
+    else if (answer.kind === 'refused')
+      this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
+  }
+
+  #onPong(pong: Event<'pong'>, now: Instant): void {
+    const at = this.line.onPong(pong, now)
+    if (at === undefined) return
+    this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
+    this.#owner.hear(pong, now)
+  }
+
+  #onClosed(event: Event<'closed'>, now: Instant): void {
+    const { line } = this
+    const { trust } = line
+    if (line.attached === undefined || !MOVES_ON.includes(event.reason)) {
+      // The program must stop using its locks before the node hears `close`.
+      this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
+      line.attached = undefined
+      this.#owner.hear(event, now)
+      return
+    }
+    const { keptMs } = event
+    if (keptMs !== undefined && trust.heardAt < trust.until) {
+      // The next start begins after each ping that this one has answered.
+      trust.extend(trust.heardAt, keptMs)
+      this.#owner.onNews?.({ kind: 'answered', at: trust.heardAt, authorityMs: keptMs })
+    }
+    line.hangUp({ close: false })
+    this.#lastEvent = event
+    this.#onLineEnded(toEnd(event), now)
+  }
+
+  #onDisconnected(
+    { connection, reason, isOwn }: Extract<LineInput, { kind: 'disconnected' }>,
+    now: Instant,
+  ): void {
+    const line = [this.line, this.#next.line].find((one) => one?.terms.connection === connection)
+    this.#takeEarlier(connection)
+    if (line === undefined || line.end !== undefined) return
+    line.end = reason
+    // With `outliveMs` 0 a living node may have freed the locks. So the end of the connection must prove the node's death.
+    const mayBeFreed = line.terms.outliveMs === 0 && (isOwn || line.terms.mayBreak)
+    if (line !== this.line) this.#next.drop(now)
+    else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
+    else this.#onLineEnded({ reason: 'connection-lost', detail: reason }, now)
+  }
+
+  #onLineEnded(end: SessionEnd, now: Instant): void {
+    this.line.trust.end = end
+    this.#owner.onNews?.({ kind: 'ended', end })
+    this.#owner.hear({ kind: 'moving' }, now)
+  }
+
+  // --- moving --------------------------------------------------------------------------------------
+
+  #mayMove(now: Instant): boolean {
+    return this.canMove && (now < this.line.trust.until || this.ledger.isEmpty) // R1
+  }
+
+  #watch(now: Instant): void {
+    if (this.#phase === 'over') return
+    this.#watchedAt = now
+    const { end, trust } = this.line
+    const isStalled = now >= (trust.stalledAt ?? Number.POSITIVE_INFINITY)
+    const mayMove = this.#mayMove(now)
+    // The next start of a node that is alone would wait for a session that is on its disk.
+    const isNeeded = now < trust.until && (!this.ledger.isEmpty || this.#saves.isWanted)
+    if (end !== undefined && (!mayMove || (!isNeeded && this.#next.isInVain)))
+      this.#giveUp(end, now)
+    else if (!mayMove && this.canMove && isStalled && trust.pingsInVain > PINGS_IN_VAIN_MAX)
+      this.#giveUp('the node answers no more', now)
+    else this.#search(mayMove, isStalled, now)
+  }
+
+  #search(mayMove: boolean, isStalled: boolean, now: Instant): void {
+    const { end, isLeaving } = this.line
+    const isInTrouble = end !== undefined || isLeaving || isStalled
+    this.#wantsSpare ||= this.#saves.wantsSpare
+    const spare: Wish = this.#wantsSpare && this.canMove ? 'spare' : undefined
+    this.#next.watch(mayMove && isInTrouble ? 'move' : spare, now)
+    this.#saves.watch(this.#next, now)
+  }
+
+  #attach(line: Line, now: Instant): void {
+    this.#route += 1
+    if (this.#introduction !== undefined) line.send(this.#introduction)
+    line.send({
+      kind: 'attach',
+      call: OWN_CALL,
+      secret: this.#options.offer?.secret ?? '',
+      route: this.#route,
+      locks: this.ledger.locks.size,
+      outliveMs: line.terms.outliveMs,
+    })
+    this.#saves.onAttach(line, this.line)
+    line.ping(now)
+  }
+
+  #confirm(next: Line, now: Instant): void {
+    const last = this.line
+    const { promise } = next.trust
+    if (promise === undefined || !this.#mayMove(now) || !next.isBetterThan(last, now)) {
+      this.#next.drop(now)
+      return
+    }
+    this.#owner.onNews?.({ kind: 'moved', ...promise }) // R2
+    this.#next.take(now)
+    this.line = next
+    this.#phase = 'moving'
+    this.#replay = undefined
+    this.#lastEvent = undefined
+    this.#leave(last)
+    this.#saves.onMoved(now)
+    for (const event of settle(this.ledger)) this.#owner.hear(event, now)
+    const { isEmpty, grantedCount } = this.ledger
+    next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
+  }
+
+  /** With `outliveMs` 0 a node of 290adb28 frees the locks at the end of the connection. So that one stays until `closed`. */
+  #leave(line: Line): void {
+    if (line.terms.outliveMs > 0) line.hangUp({ close: false })
+    else if (line.end === undefined) this.#earlier = [...this.#earlier, line]
+  }
+
+  #onStep(step: 'replay' | 'resumed', now: Instant): void {
+    const { opened } = this.line
+    if (step === 'replay' && this.#phase === 'moving') {
+      this.#phase = 'replaying'
+      this.#replay = replay(this.ledger, now)
+    } else if (step === 'resumed' && this.#phase === 'replaying' && opened !== undefined) {
+      this.#phase = 'serving'
+      const { session, leaseMs, node } = opened
+      this.#owner.hear({ kind: 'moved', session, leaseMs, node }, now)
+    }
+  }
+
+  // --- the end -------------------------------------------------------------------------------------
+
+  #giveUp(reason: string, now: Instant): void {
+    if (this.#lastEvent !== undefined) this.#owner.hear(this.#lastEvent, now)
+    this.#owner.onBroken(reason)
+  }
+
+  /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
+  sendLastCalls(): void {
+    if (this.#phase !== 'serving') return
+    for (const { asked } of this.#outgoing.takeAll()) this.line.send(asked.call)
+  }
+
+  /** `close`: the program has heard of the end, so the nodes may free its locks (R3). */
+  end(how: { readonly close: boolean }): void {
+    this.#phase = 'over'
+    for (const line of [this.line, this.#next.line, ...this.#earlier]) line?.hangUp(how)
+  }
+}

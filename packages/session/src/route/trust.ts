@@ -1,0 +1,174 @@
+/**
+ * Until when a program may trust its locks by the word of one node. Each pong extends that time. The session counts from the
+ * sending of the ping, so a late pong cannot make the program trust longer than the node keeps the locks.
+ */
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { SessionEnd } from '../ends.ts'
+import type { Event, StandInNews } from '../machine/session-words.ts'
+
+/**
+ * How much the rate of each clock may differ from real time: one second in a hundred. Quartz clocks are better by more
+ * than a factor of ten. The rest is for time daemons that slew a clock.
+ */
+const RHO = 0.01
+/** A promise that has not grown for this part of its length belongs to a node in trouble. The rest is the time to move. */
+const PATIENCE_PART = 1 / 3
+/** Two pongs that rest on the same lease differ by less than this part of their length. */
+const GROWTH_PART = 1 / 20
+const NEVER: Instant = Number.NEGATIVE_INFINITY
+
+/** A ping without an answer. */
+interface Ping {
+  readonly call: number
+  /** When it was sent. */
+  at: Instant
+  /** How many calls were sent before it. */
+  readonly after: number
+}
+
+/**
+ * The instant until which a client may trust its locks after a pong, by its own clock.
+ *
+ * The node read the ping no earlier than the client sent it. From then on it held the session open for
+ * `leaseMs`, and had the right to act for `authorityMs`, both by its own clock. The node's clock may be the
+ * fastest allowed and the client's the slowest. So the client trusts only that part of the shorter length which ends in
+ * time even then (the lease inequality).
+ */
+export function trustUntil(sent: Instant, authorityMs: Millis, leaseMs: Millis): Instant {
+  return sent + (Math.min(authorityMs, leaseMs) * (1 - RHO)) / (1 + RHO)
+}
+
+export class Trust {
+  until: Instant = NEVER
+  /** The last promise that was clearly longer than all before it, and when the node was asked for it. */
+  promise: { readonly at: Instant; readonly authorityMs: Millis } | undefined
+  /** When the ping was sent that the node has answered last. */
+  heardAt: Instant = NEVER
+  roundTripMs: Millis = 0
+  /** Why the promise grows no more. */
+  end: SessionEnd | undefined
+  /** How many pings were sent since the promise has last grown. */
+  pingsInVain = 0
+  readonly #guardMs: Millis
+  #leaseMs: Millis = 0
+  /** One ping may pass another while the connection is full. */
+  #pings: Ping[] = []
+  #inVainSince: Instant = 0
+  #grownTo: Instant = NEVER
+  /** When the node last showed that it knows this session. */
+  #knownAt: Instant = 0
+  /** When the last ping was sent, by the program or its stand-in. */
+  #askedAt: Instant = 0
+  /** When the ping was sent whose answer gave the present trust, and the longest pause between two pings since. */
+  #confirmed = { at: 0, pauseMs: 0 }
+  /** When the clock last lost time. */
+  #jumpedAt: Instant = NEVER
+
+  /** `guardMs`: as in `ClientLimits`. */
+  constructor(guardMs: Millis) {
+    this.#guardMs = guardMs
+  }
+
+  begin(leaseMs: Millis, now: Instant): void {
+    this.#leaseMs = leaseMs
+    this.#knownAt = now
+    this.#confirmed.at = now
+    this.#askedAt = now
+  }
+
+  /** When the session ends, unless the node says something before. */
+  get leaseUntil(): Instant {
+    return this.#knownAt + this.#leaseMs
+  }
+
+  asked(ping: Ping): void {
+    this.#noteAsked(ping.at)
+    this.#pings.push(ping)
+    if (this.pingsInVain === 0) this.#inVainSince = ping.at
+    this.pingsInVain += 1
+  }
+
+  #noteAsked(at: Instant): void {
+    this.#confirmed.pauseMs = Math.max(this.#confirmed.pauseMs, at - this.#askedAt)
+    this.#askedAt = at
+  }
+
+  /** Returns the ping that the node has answered. The session uses its own note of the time, and not the node's `sent`. */
+  answered({ call, authorityMs }: Event<'pong'>, now: Instant): Ping | undefined {
+    const index = this.#pings.findIndex((one) => one.call === call)
+    const [ping] = index < 0 ? [] : this.#pings.splice(index, 1)
+    if (ping === undefined) return undefined
+    this.#knownAt = now
+    this.heardAt = ping.at
+    this.roundTripMs = now - ping.at
+    this.extend(ping.at, authorityMs)
+    return ping
+  }
+
+  extend(askedAt: Instant, authorityMs: Millis): void {
+    const until = trustUntil(askedAt, authorityMs, this.#leaseMs) - this.#guardMs
+    if (authorityMs === 0 || until <= this.until) return
+    this.until = until
+    this.#confirmed = { at: askedAt, pauseMs: 0 }
+    if (until <= this.#grownTo + authorityMs * GROWTH_PART) return
+    this.promise = { at: askedAt, authorityMs }
+    this.#grownTo = until
+    this.pingsInVain = 0
+  }
+
+  /** Takes the news of a port that moves the session by itself. */
+  heard(news: StandInNews): void {
+    if (news.kind === 'moved') this.withdraw()
+    if (news.kind === 'ended') this.end ??= news.end
+    else if (news.kind === 'asked') this.#noteAsked(news.at)
+    else if (news.at > this.#jumpedAt) {
+      this.#knownAt = Math.max(this.#knownAt, news.at)
+      this.extend(news.at, news.authorityMs)
+    }
+  }
+
+  /** The promises so far count no more: they were those of another node, or were made to a spare. */
+  withdraw(): void {
+    this.until = NEVER
+    this.#grownTo = NEVER
+    this.promise = undefined
+    this.end = undefined
+  }
+
+  /** The pings so far will get no answer, because the port has left their node. */
+  dropPings(): void {
+    this.#pings = []
+  }
+
+  /** The clock has lost time, so no promise and no earlier ping counts. */
+  forget(now: Instant): void {
+    this.until = NEVER
+    this.#grownTo = NEVER
+    this.#jumpedAt = now
+    for (const ping of this.#pings) ping.at = NEVER
+  }
+
+  /** True when this node promises clearly more than that one. */
+  outlasts(other: Trust): boolean {
+    return this.until > other.until + (this.promise?.authorityMs ?? 0) * GROWTH_PART
+  }
+
+  /** From then on the node counts as hung or cut off. A program that sends no pings never gets there. */
+  get stalledAt(): Instant | undefined {
+    if (this.promise === undefined || this.pingsInVain === 0) return undefined
+    return this.#inVainSince + this.promise.authorityMs * PATIENCE_PART
+  }
+
+  /** Why the trust is over. The program is to blame if it sent no ping for most of the time since the last good one. */
+  whyOver(now: Instant, usualPauseMs: Millis): SessionEnd {
+    // A session expires because its program sends nothing, so the program is to blame.
+    if (this.end !== undefined && this.end.reason !== 'session-expired') return this.end
+    const silentMs = Math.max(this.#confirmed.pauseMs, now - this.#askedAt)
+    if (silentMs <= Math.max((now - this.#confirmed.at) / 2, 1.25 * usualPauseMs)) {
+      return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
+    }
+    const seconds = (silentMs / 1_000).toFixed(1)
+    const detail = `this program stood still, and sent no sign of life for ${seconds} s`
+    return { reason: 'stalled', detail }
+  }
+}

@@ -5,6 +5,7 @@ import type { Checker } from './checker.ts'
 import { createCompatibleGrants } from './compatible-grants.ts'
 import { createDeadlocks } from './deadlocks.ts'
 import { createFairOrder } from './fair-order.ts'
+import { createFirstOutcome } from './first-outcome.ts'
 import { createKeptPlaces } from './kept-places.ts'
 import type { KnownLocks } from './known-locks.ts'
 import { createLockspaces } from './lockspaces.ts'
@@ -49,6 +50,7 @@ export function createCheckers(
     createTokensRise(),
     createValueBlock(),
     createOneCompletion(),
+    createFirstOutcome(),
     createTrees(),
 
     createDeadlocks(world),

@@ -65,11 +65,15 @@ class VirtualClient implements Client {
   }
 
   get node(): string | undefined {
-    return this.#session?.thread.connection?.node
+    return this.#session?.wires.connection?.node
+  }
+
+  get isMoving(): boolean {
+    return this.#session?.wires.isMoving === true
   }
 
   get #incarnation(): string {
-    return this.#session?.thread.connection?.incarnation ?? ''
+    return this.#session?.wires.connection?.incarnation ?? ''
   }
 
   open(): boolean {
@@ -83,7 +87,7 @@ class VirtualClient implements Client {
       onExpired: () => this.#session === session && !session.isTrusted && this.#endBook(),
       onMoved: () => this.#book.moved(),
     })
-    if (session.thread.connection === undefined) session.cut(undefined)
+    if (session.wires.connection === undefined) session.cut(undefined)
     else this.#session = session
     return this.connected
   }
@@ -204,7 +208,12 @@ class VirtualClient implements Client {
   }
 
   cut(): void {
-    this.#session?.thread.cutRoute()
+    this.#session?.wires.cutRoute()
+  }
+
+  breakMoves(isOn: boolean): void {
+    if (this.#session !== undefined) this.#session.wires.breaksMoves = isOn
+    this.cut()
   }
 
   crash(tellAfterMs: number | undefined): void {
@@ -213,6 +222,10 @@ class VirtualClient implements Client {
   }
 
   block(lengthMs: Millis): void {
+    if (!this.#setup.hasThread) {
+      this.hang(lengthMs)
+      return
+    }
     this.#process.block(lengthMs)
     this.#session?.block()
   }
@@ -294,7 +307,7 @@ class VirtualClient implements Client {
     const { call, lock, outcome } = completion
     // `ended` reports the calls that end with the session.
     if (this.openCalls.has(call) && !session.hasEnded) {
-      if (!session.thread.isMoving) this.#book.orphans.onCompletion(completion, this.#incarnation)
+      if (!session.wires.isMoving) this.#book.orphans.onCompletion(completion, this.#incarnation)
       this.#setup.tell.onCompleted(completion)
       this.#onCompletion(completion)
       this.#closeWhenIdle()
@@ -382,7 +395,7 @@ class VirtualClient implements Client {
   }
 
   #endBook(): void {
-    this.#book.end(this.#incarnation, this.#session?.thread.isMoving === true)
+    this.#book.end(this.#incarnation, this.isMoving)
     this.openCalls.clear()
   }
 

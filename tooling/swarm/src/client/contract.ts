@@ -64,6 +64,8 @@ export interface ClientSetup {
   readonly limits: ClientLimits
   /** For how long the locks outlive a broken connection. `undefined`: the sessions of the client cannot move. */
   readonly outliveMs?: Millis | undefined
+  /** True when a thread has the connections, so that the program may block. */
+  readonly hasThread: boolean
   /** The average life of a connection that is cut at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when no fault of the world may cost the locks of a session that can move. */
@@ -125,6 +127,8 @@ export interface Client {
   /** True when the client requests no new locks here, because the node leaves. */
   readonly retired: boolean
   readonly node: string | undefined
+  /** True from a `confirm` until the session goes on. */
+  readonly isMoving: boolean
   readonly locks: ReadonlyMap<number, ClientLock>
   /** By their numbers. */
   readonly openCalls: ReadonlyMap<number, OpenCall>
@@ -150,9 +154,11 @@ export interface Client {
   close(): void
   /** Breaks the connection of the present route. Call this only for a session that outlives its connection. */
   cut(): void
+  /** Like `cut`. With true a proxy also ends each further connection of this session, as soon as a move needs it. */
+  breakMoves(isOn: boolean): void
   /** The process dies. The node hears of it after this time, or never. */
   crash(tellAfterMs: number | undefined): void
-  /** The main thread of the program stands still for this long, while the thread of its connection runs. */
+  /** The main thread of the program stands still for this long, while the thread of its connection runs, if it has one. */
   block(lengthMs: Millis): void
   /** The process stands still for this long, while its clock goes on. */
   hang(lengthMs: Millis): void

@@ -1,22 +1,24 @@
 /**
  * One session of a virtual client. It runs the real session machine with the clock of the client's process. In the
- * client library, `SessionDriver` has this role.
+ * client library, `SessionDriver` has this role. The machine has the connections itself, or a thread has them.
  */
 import type { Instant } from '@holdfast/primitives'
+import { createSessionMachine, type LockEnd, type SessionOutput } from '@holdfast/session'
 import {
-  createSessionMachine,
-  type LockEnd,
-  type SessionInput,
-  type SessionMachine,
-  type SessionOutput,
-} from '@holdfast/session'
+  createRoutedSession,
+  type LineOutput,
+  type RoutedInput,
+  type RoutedOutput,
+  type RoutedSession,
+} from '@holdfast/session/internal'
 import type { Trust } from '../base/facts.ts'
 import { Violation } from '../checkers/checker.ts'
 import { HeardOfSession } from '../checkers/client-session.ts'
-import { ConnectionThread, type ConnectionThreadSetup } from './connection-thread.ts'
+import { ConnectionThread } from './connection-thread.ts'
 import { createAlarm, ROUNDING_MS } from './process.ts'
+import { Wires, type WiresSetup } from './wires.ts'
 
-export interface SessionSetup extends Omit<ConnectionThreadSetup, 'tellProgram' | 'onRoute'> {
+export interface SessionSetup extends Omit<WiresSetup, 'whenRunning' | 'put' | 'onRoute'> {
   /** Takes the outputs of the machine, in order. The session itself sends the messages for the node. */
   readonly hear: (output: SessionOutput) => void
 }
@@ -26,9 +28,10 @@ const TOLD_WITHIN_MS = 1
 
 export class VirtualSession {
   readonly trust: Trust
-  readonly thread: ConnectionThread
+  readonly wires: Wires
+  readonly #thread: ConnectionThread | undefined
   readonly #setup: SessionSetup
-  readonly #machine: SessionMachine
+  readonly #machine: RoutedSession
   readonly #heard: HeardOfSession
   readonly #setAlarm: (deadline: Instant | undefined) => void
   #jumps: number
@@ -38,25 +41,37 @@ export class VirtualSession {
   #isOver = false
 
   constructor(setup: SessionSetup) {
-    const { name, limits, process } = setup
-    const machine = createSessionMachine(limits)
+    const { name, limits, process, hasThread, outliveMs } = setup
+    const until = (): Instant => {
+      this.#catchUp()
+      return process.virtual(this.#machine.trustedUntil)
+    }
     this.#setup = setup
-    this.#machine = machine
     this.#heard = new HeardOfSession(name)
     this.#jumps = process.jumps
     this.#setAlarm = createAlarm(setup, () => process.whenRunning(() => this.put({ kind: 'tick' })))
-    const catchUp = (): void => this.#catchUp()
     this.trust = {
       get until(): Instant {
-        catchUp()
-        return process.virtual(machine.trustedUntil)
+        return until()
       },
     }
-    this.thread = new ConnectionThread({
+    const wires = new Wires({
       ...setup,
-      tellProgram: (input) => this.put(input),
+      whenRunning: (action) =>
+        hasThread ? process.whenThreadRuns(action) : process.whenRunning(action),
+      put: (input) => (this.#thread ?? this).put(input),
       onRoute: ({ session }) => setup.tell.onRoute({ trust: this.trust, session }),
     })
+    const introduction = { kind: 'introduce', call: 0, name } as const
+    const offer = { secret: wires.secret, lasts: outliveMs !== undefined }
+    this.wires = wires
+    this.#machine = hasThread
+      ? (createSessionMachine(limits) as RoutedSession)
+      : createRoutedSession({ limits, first: wires.first, introduction, offer })
+    if (hasThread)
+      this.#thread = new ConnectionThread({ ...setup, wires, tellProgram: (one) => this.put(one) })
+    this.#thread?.send(introduction)
+    this.#executeAll()
     this.#awaitOpening()
   }
 
@@ -71,7 +86,7 @@ export class VirtualSession {
 
   /** The program blocks its main thread. It asks for its locks at the moment at which it may have lost them. */
   block(): void {
-    this.thread.standIn()
+    this.#thread?.standIn()
     const { at, now, process } = this.#setup
     const look = (): void =>
       at(Math.max(this.trust.until + ROUNDING_MS, now()), () => {
@@ -84,9 +99,9 @@ export class VirtualSession {
 
   /** The program may ask at any moment whether it has its locks, also while it blocks its main thread. */
   #catchUp(): void {
-    for (const news of this.thread.readNews())
+    for (const news of this.#thread?.readNews() ?? [])
       this.#machine.handle({ kind: 'heard', news }, this.#setup.process.now())
-    this.thread.moves.assertPromised(this.#machine.trustedUntil)
+    this.wires.moves.assertPromised(this.#machine.trustedUntil)
   }
 
   /** Whether the node can grant new locks to this session. */
@@ -101,7 +116,6 @@ export class VirtualSession {
   /** Gives up on a node that opens no session, as the client library does. */
   #awaitOpening(): void {
     const { at, now, process, limits } = this.#setup
-    this.thread.send({ kind: 'introduce', call: 0, name: this.#setup.name })
     at(now() + limits.openMs, () =>
       process.whenRunning(() => {
         if (!this.#isReady) this.put({ kind: 'disconnected', reason: 'not opened' })
@@ -121,10 +135,10 @@ export class VirtualSession {
   /** The process slept for too long, so the session must end as soon as the process runs again. */
   expectEnd(): void {
     this.#mustEnd = true
-    this.thread.freeze()
+    this.wires.isFrozen = true
   }
 
-  put(input: SessionInput): void {
+  put(input: RoutedInput): void {
     if (this.#isOver) return
     this.#assertToldInTime()
     const { name, process } = this.#setup
@@ -133,16 +147,23 @@ export class VirtualSession {
       this.#jumps = process.jumps
       this.#machine.handle({ kind: 'clock-jumped' }, now)
     }
-    if (input.kind === 'event' && input.event.kind === 'closed' && this.isTrusted)
-      this.thread.moves.assertKept(input.event.detail)
+    const isOfRoute = !('connection' in input) || this.wires.isRoute(input.connection)
+    if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
+      this.wires.moves.assertKept(input.event.detail)
     this.#machine.handle(input, now)
     if (this.#mustEnd && !this.hasEnded && input.kind !== 'call') {
       throw new Violation('client-session', `${name} slept, and went on to trust its locks`)
     }
+    this.#executeAll()
+  }
+
+  #executeAll(): void {
     if (this.#executing) return
     this.#executing = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
-      for (const output of outputs) this.#execute(output)
+      // The checkers must know the new route before the program hears anything of the move.
+      for (const output of outputs) if (isForWires(output)) this.wires.carryOut(output)
+      for (const output of outputs) if (!isForWires(output)) this.#execute(output)
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())
@@ -151,7 +172,7 @@ export class VirtualSession {
   /** Ends the connections. The nodes hear of it after this time, or never. */
   cut(tellAfterMs: number | undefined): void {
     this.#isOver = true
-    this.thread.end(tellAfterMs)
+    this.wires.end(tellAfterMs)
   }
 
   #assertToldInTime(): void {
@@ -173,10 +194,15 @@ export class VirtualSession {
     if (this.#isOver) return
     if (output.kind === 'ready') this.#isReady = true
     if (output.kind === 'lost') this.#assertMayLose(output.end)
-    if (output.kind === 'send') this.thread.send(output.call)
+    if (output.kind === 'rerouted' && this.#thread === undefined) this.wires.isMoving = false
+    if (output.kind === 'send') this.#thread?.send(output.call)
     else {
       this.#heard.hear(output, this)
       this.#setup.hear(output)
     }
   }
+}
+
+function isForWires(output: RoutedOutput): output is LineOutput {
+  return output.kind === 'dial' || 'connection' in output
 }

@@ -1,7 +1,8 @@
 import type { Bug } from './plant.ts'
 
 const machine = 'packages/session/src/machine/session-machine.ts'
-const trust = 'packages/session/src/machine/trust.ts'
+const ledger = 'packages/session/src/ledger/ledger.ts'
+const trust = 'packages/session/src/route/trust.ts'
 
 /** Bugs of the session machine, with which a client keeps its locks. */
 export const clientPlants: readonly Bug[] = [
@@ -25,8 +26,8 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'late-pong-counts-in-full',
     file: trust,
-    find: 'trustUntil(ping.at,',
-    replace: 'trustUntil(now,',
+    find: 'this.extend(ping.at,',
+    replace: 'this.extend(now,',
     note: 'the trust counts from the arrival of a pong, not from the sending of its ping',
     schedule: 'sleepy-clients',
   },
@@ -43,37 +44,32 @@ export const clientPlants: readonly Bug[] = [
     name: 'clock-jump-ignored',
     seed: 92,
     file: machine,
-    find: "input.kind === 'clock-jumped') this.#onClockJumped(now)",
-    replace: "input.kind === 'clock-jumped') this.#ping(now)",
+    find: "kind === 'clock-jumped') this.#onClockJumped(now)",
+    replace: "kind === 'clock-jumped') this.#ping(now)",
     note: 'a client goes on with its locks after its machine was suspended',
   },
   {
     name: 'pong-from-before-the-jump',
     file: trust,
-    find: 'news.at > this.#jumpedAt',
-    replace: 'true',
-    also: [
-      {
-        file: 'packages/session/src/route/lasting-session.ts',
-        find: 'line?.forget()',
-        replace: 'void line',
-      },
-    ],
+    find: `    this.#jumpedAt = now
+    for (const ping of this.#pings) ping.at = NEVER
+`,
+    replace: '',
     note: 'a client trusts an answer to a ping from before its machine was suspended',
     schedule: 'sleepy-clients',
   },
   {
     name: 'stand-in-trusts-a-whole-lease',
     file: trust,
-    find: 'trustUntil(news.at, news.authorityMs,',
-    replace: 'trustUntil(news.at, this.#leaseMs,',
+    find: 'this.extend(news.at, news.authorityMs)',
+    replace: 'this.extend(news.at, this.#leaseMs)',
     note: 'a program that has blocked trusts its locks for a whole lease, although the node may act for a shorter time',
     schedule: 'sleepy-clients',
   },
   {
     name: 'grant-without-trust',
     file: machine,
-    find: 'isGranted(event) && now >= this.#trust.until',
+    find: 'isGrant && now >= this.trustedUntil',
     replace: 'false',
     note: 'a grant that waited in the socket of a process that hung is passed on',
     schedule: 'sleepy-clients',
@@ -82,26 +78,27 @@ export const clientPlants: readonly Bug[] = [
     name: 'deadline-not-watched',
     seed: 2,
     file: machine,
-    find: 'return this.#held.size > 0 ? Math.min(next, this.#trust.until) : next',
-    replace: 'return next',
+    find: 'this.#ledger.heldCount > 0 ? Math.min(next, until) : next',
+    replace: 'next',
     note: 'a program is told of its lost locks when the next ping is due',
   },
   {
     name: 'loss-told-last',
-    file: machine,
-    find: `    for (const lock of this.#held.keys()) this.#lose(lock, end)
-    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
+    file: ledger,
+    find: `    for (const number of this.locks.keys()) this.#lose(number, end)
+    for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
 `,
-    replace: `    for (const asked of this.#pending.values()) this.#outputs.push(endedWithSession(asked))
-    for (const lock of this.#held.keys()) this.#lose(lock, end)
+    replace: `    for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
+    for (const number of this.locks.keys()) this.#lose(number, end)
 `,
     note: 'a program hears how its calls end before it hears that its locks are lost',
   },
   {
     name: 'call-ends-twice',
-    file: 'packages/session/src/machine/completions.ts',
-    find: '    pending.delete(completion.call)\n',
-    replace: '',
+    file: ledger,
+    find: "    this.setState(open, 'ended')\n    if (lock !== undefined && lock.state",
+    replace:
+      "    this.setState(open, 'ended')\n    this.calls.set(end.call, open)\n    if (lock !== undefined && lock.state",
     note: 'a call that had its completion ends once more with its session',
   },
   {

@@ -170,14 +170,6 @@ export const freeingPlants: readonly Bug[] = [
     schedule: 'broken-moves',
   },
   {
-    name: 'last-connection-closed-early',
-    file: 'packages/session/src/route/lasting-session.ts',
-    find: 'this.#earlier.push(last)',
-    replace: 'last.hangUp({ close: false })',
-    note: 'a client closes its last connection at `confirm`, and that node takes this for the end of the program',
-    schedule: 'slow-moves',
-  },
-  {
     name: 'ban-forgotten',
     seed: 4,
     file: 'apps/node/src/machine/sessions/route-calls.ts',

@@ -1,12 +1,30 @@
 import type { Bug } from './plant.ts'
 
+const turns = 'packages/session/src/ledger/turns.ts'
+const callsOverlap = { file: turns, find: "if (!canMove) return 'now'", replace: "return 'now'" }
+
 const bugs: readonly Bug[] = [
+  {
+    name: 'calls-overlap',
+    ...callsOverlap,
+    note: 'R5: a client sends a call whose verdict an unanswered one may change, and loses its session in a move',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'repeated-call-judged-anew',
+    file: 'packages/lock-engine/src/reclaim/holder-reclaims.ts',
+    find: '!overlaps(lock, call)',
+    replace: 'true',
+    also: [callsOverlap],
+    note: 'the next node refuses a call that the last one has carried out',
+    schedule: 'broken-moves',
+  },
   {
     name: 'session-cannot-move',
     seed: 1,
-    file: 'packages/client/src/connection/lasting-port.ts',
-    find: 'lasts = true } = options',
-    replace: 'lasts = false } = { ...options, lasts: undefined }',
+    file: 'packages/client/src/session/session-driver.ts',
+    find: 'lasts: !!dial',
+    replace: 'lasts: false',
     note: 'the library opens sessions that end with their first connection',
     schedule: 'rolling-restarts',
   },
@@ -27,9 +45,9 @@ const bugs: readonly Bug[] = [
   {
     name: 'child-freed-before-its-tree',
     seed: 2,
-    file: 'packages/session/src/machine/completions.ts',
-    find: "completion.outcome === 'refused' ?",
-    replace: 'false ?',
+    file: turns,
+    find: "if (isBelowUnlock(lock)) return 'later'",
+    replace: '',
     note: 'the unlock of a lock fails, because the unlock of its subtree has freed it and has not ended yet',
   },
   {
@@ -43,7 +61,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'discarded-lock-hears-late',
     seed: 147,
-    file: 'packages/session/src/machine/completions.ts',
+    file: 'packages/session/src/machine/discards.ts',
     find: 'listener?.resource?.space === space',
     replace: 'false',
     note: 'a lock counts as held after its program has discarded the lockspace, and another program has it by then',
@@ -67,8 +85,9 @@ const bugs: readonly Bug[] = [
   {
     name: 'revoked-request-waits-on',
     file: 'packages/session/src/machine/revocation.ts',
-    find: 'if (!isOfLock(asked) || !gone.has(asked.call.lock)) continue',
-    replace: 'if (asked) continue',
+    find: 'ledger.strike(gone, detail)',
+    replace:
+      "ledger.strike(new Set([...gone].filter((one) => ledger.locks.get(one)?.state === 'held')), detail)",
     note: 'a program is granted a lock that it has given up for an operator',
     schedule: 'operator-revokes',
   },

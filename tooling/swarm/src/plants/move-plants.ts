@@ -1,6 +1,5 @@
 import type { Bug } from './plant.ts'
 
-const lasting = 'packages/session/src/route/lasting-session.ts'
 const routeCalls = 'apps/node/src/machine/sessions/route-calls.ts'
 const routes = 'apps/node/src/machine/routes/routes.ts'
 const holder = 'packages/lock-engine/src/reclaim/holder-reclaims.ts'
@@ -12,8 +11,8 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'reclaim-after-a-gap',
     seed: 3,
-    file: lasting,
-    find: 'now < this.#line.until || this.#ledger.size === 0',
+    file: 'packages/session/src/route/mover.ts',
+    find: 'now < this.line.trust.until || this.ledger.isEmpty',
     replace: 'true',
     note: 'a client reclaims although no node has promised anything for a while',
     schedule: 'next-node-lost',
@@ -29,11 +28,38 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'old-trust-kept',
     seed: 3,
-    file: 'packages/session/src/machine/trust.ts',
-    find: "if (news.kind === 'moved') this.#onMoved()",
+    file: 'packages/session/src/route/trust.ts',
+    find: "if (news.kind === 'moved') this.withdraw()",
     replace: '',
     note: 'after its `confirm` a client still trusts the longer promise of the last node',
     schedule: 'broken-moves',
+  },
+  {
+    name: 'hang-up-frees-a-route',
+    file: 'apps/node/src/machine/sessions/lifetimes.ts',
+    find: '    const until = outlives ? this.#promises.until(session) : now\n',
+    replace: `    const until = outlives ? this.#promises.until(session) : now
+    const route = this.#context.routes.table.get(session)
+    if (route !== undefined && !outlives) route.isGivenUp = true
+`,
+    note: 'a node that is left behind takes the end of a connection for the end of a program that has moved',
+    schedule: 'node-left-behind',
+  },
+  {
+    name: 'forgotten-route-awaited',
+    file: routes,
+    find: '    this.table.delete(route)\n    this.#onFinished(route)\n',
+    replace: '    this.table.delete(route)\n    this.#answerDue(route.id)\n',
+    note: 'a session that closes in its move keeps the names of a dead node closed',
+    schedule: 'clients-close-in-moves',
+  },
+  {
+    name: 'move-without-limit',
+    file: routes,
+    find: 'if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)',
+    replace: '',
+    note: 'a session that begins its move again and again keeps the names of a dead node closed',
+    schedule: 'move-never-ends',
   },
   {
     name: 'move-before-confirm',

@@ -99,6 +99,17 @@ export const recoveryPlants: readonly Bug[] = [
     note: 'R6: a call finds the tables halfway between two views',
   },
   {
+    name: 'calls-outrun-the-transfers',
+    file: 'apps/node/src/machine/lock-layer.ts',
+    find: ' && !hasTransfers',
+    replace: '',
+    also: [
+      { file: 'packages/lock-engine/src/services/present.ts', find: 'left -= 1', replace: '' },
+    ],
+    note: 'a program takes locks faster than its node reports them to their new masters',
+    schedule: 'busy-recovery',
+  },
+  {
     name: 'sessions-not-told',
     seed: 2,
     file: 'apps/node/src/machine/node-machine.ts',

@@ -40,6 +40,29 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
   cutLater()
 }
 
+/** In some worlds the first program sits behind a proxy that lets only a few calls through each connection. */
+export function addProxy({ simulation, options }: World, sockets: Sockets, until: Instant): void {
+  const random = simulation.random('proxy')
+  if (options.mayLose !== undefined || random.chance(2, 3)) return
+  sockets.proxied.set('p1', random.pick([300, 600, 2_000]))
+  simulation.at(until, () => sockets.proxied.clear())
+}
+
+/** Returns the function with which a job has its connections cut, once they have carried its last calls. */
+export function cutsOfJobs(
+  { simulation, options }: World,
+  sockets: Sockets,
+): (process: Process) => void {
+  const random = simulation.random('cuts of jobs')
+  return (process) => {
+    if (options.mayLose !== undefined || random.chance(1, 2)) return
+    process.after(options.clientLatencyMs / 4, () => {
+      const own = [...sockets.open].filter((one) => one.process.program === process.program)
+      for (const socket of own) if (!socket.isDirect) socket.cut(random.below(50))
+    })
+  }
+}
+
 /**
  * All connections of each program break at once. That must cost no lock, so it happens while no node leaves: the two together
  * could use up the time for a move.

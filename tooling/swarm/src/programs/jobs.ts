@@ -24,6 +24,8 @@ export interface Desk {
   readonly random: Random
   /** Takes an error that the job does not throw. */
   judge(error: unknown): void
+  /** In a world that allows it, the connections may break now. The node gets the last calls, and its answers are lost. */
+  mayCut(): void
 }
 
 export type Job = (desk: Desk) => Promise<unknown>

@@ -9,10 +9,11 @@ import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
-import { cutConnections, cutOffPrograms } from './cuts.ts'
+import { addProxy, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
+import { pruner, undecided } from './overlapping-jobs.ts'
 import { type After, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
@@ -44,6 +45,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
 
   const endFaults = runFaults(world)
   cutConnections(world, sockets, simulation.now + options.faultMs)
+  addProxy(world, sockets, simulation.now + options.faultMs)
   await loop.run(simulation.now + options.faultMs)
   endFaults()
   for (const node of world.nodes) node.start()
@@ -90,10 +92,12 @@ function createPrograms(
   const members = membersOf(world)
   const all = members.map(sockets.addressOf)
   const shared = world.simulation.random('programs')
-  const { mayLose } = world.options
+  const { mayLose, crashesAlone, sessions } = world.options
   const rare = [...rareJobs, heir]
-  const menu = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
-  const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'killed']
+  const usual = shared.chance(1, 3) ? [rare, rare, jobs].map((some) => shared.pick(some)) : jobs
+  const menu = shared.chance(1, 3) ? [...usual.slice(0, 2), undecided, undecided, pruner] : usual
+  const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
+  const mayCut = cutsOfJobs(world, sockets)
   // A program that stands still for long loses its locks.
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
@@ -102,7 +106,7 @@ function createPrograms(
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
     const addresses = random.chance(1, 4) ? [random.pick(all)] : all
-    const isNear = world.options.crashesAlone === 'near' || random.chance(1, 4)
+    const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 4)
     const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
     const setup: ProgramSetup = {
       name,
@@ -115,6 +119,7 @@ function createPrograms(
       start: () => new Process(name, neighbours, after),
       connect: (options) => connectTo(addresses, options),
       kill: sockets.kill,
+      mayCut,
     }
     if (habit === 'none' || habits.chance(1, 3)) return new Program(setup)
     if (habit === 'threads') return new Program(withThread(setup, world, habits))

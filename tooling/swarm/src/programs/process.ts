@@ -24,6 +24,8 @@ export class Process {
   readonly host: WorldNode | undefined
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
+  /** Resolves when the program has confirmed a move for the first time. */
+  move: PromiseWithResolvers<void> = Promise.withResolvers()
   /** For how long the process has stood still in all, ms. */
   stoodMs: Millis = 0
   /** True for the thread of the connections, which goes on while its program blocks. */
@@ -48,6 +50,7 @@ export class Process {
   get thread(): Process {
     this.#thread ??= new Process(this.program, this.neighbours, this.#after)
     this.#thread.isThread = true
+    this.#thread.move = this.move
     return this.#thread
   }
 

@@ -12,8 +12,8 @@ const CONFLICTS = ['LockDeniedError', 'LockTimeoutError', 'LockDeadlockError']
 /** The errors that a fault may cause. Any other error is a bug. */
 const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError']
 
-/** What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early, is killed, or stands still. */
-export type Fate = 'stays' | 'finishes' | 'closes' | 'killed' | 'stands-still'
+/** What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early or in a move, is killed, or stands still. */
+export type Fate = 'stays' | 'finishes' | 'closes' | 'closes-in-move' | 'killed' | 'stands-still'
 
 export interface ProgramSetup {
   readonly name: string
@@ -26,6 +26,7 @@ export interface ProgramSetup {
   start(): Process
   connect(options: ConnectOptions): Promise<Cluster>
   kill(process: Process): void
+  mayCut(process: Process): void
 }
 
 export class Program {
@@ -62,7 +63,8 @@ export class Program {
       name: process.program,
       onCallbackError: this.#judge,
     })
-    const desk = { process, cluster, ledger, random, judge: this.#judge }
+    const mayCut = (): void => this.#setup.mayCut(process)
+    const desk = { process, cluster, ledger, random, judge: this.#judge, mayCut }
     if (this.#setup.bequeaths) {
       const name = `${ledger.bequests.length} of ${process.program}`
       await cluster.lockspace('bequests').acquire(name, { persistent: true })
@@ -74,13 +76,19 @@ export class Program {
       Array.from({ length: 1 + random.below(3) }, () => this.#work(desk, until)),
     )
     if (fate === 'stands-still') void this.#standStill(process)
-    const isCutShort = fate === 'closes' || fate === 'killed'
-    await (isCutShort ? Promise.race([work, delay(random.below(10_000), 0, { ref: false })]) : work)
+    await Promise.race([work, ...this.#earlyEnd(process)])
     ledger.note(process.program, fate)
     if (fate === 'killed') return this.#setup.kill(process)
     process.isClosed = true
     await cluster.close()
     await work
+  }
+
+  #earlyEnd(process: Process): readonly Promise<unknown>[] {
+    const { fate, random } = this.#setup
+    const within = (ms: number): Promise<unknown> => delay(random.below(ms), 0, { ref: false })
+    if (fate === 'closes-in-move') return [process.move.promise.then(() => within(10))]
+    return fate === 'closes' || fate === 'killed' ? [within(10_000)] : []
   }
 
   async #standStill(process: Process): Promise<void> {

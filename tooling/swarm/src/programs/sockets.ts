@@ -28,6 +28,8 @@ export class Sockets {
   readonly open = new Set<Socket>()
   /** The next connections of a process that break during their moves. Each gets so many frames after its `attach`. */
   readonly fragile = new Map<Process, number[]>()
+  /** The programs behind a proxy that ends each connection after so many bytes. */
+  readonly proxied = new Map<string, number>()
   readonly #world: World
   readonly #random: Random
   readonly #domain: string
@@ -85,6 +87,7 @@ export class Socket implements Channel {
   #events: ChannelEvents | undefined
   /** How many more frames the program gets before this connection breaks. */
   #framesLeft: number | undefined
+  #sentBytes = 0
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -107,7 +110,11 @@ export class Socket implements Channel {
   send(frame: Uint8Array): 'sent' {
     const read = this.#reader.decode(frame)
     if (!read.ok) throw new Violation('programs', `a node refuses a frame: ${read.reason}`)
+    this.#sentBytes += frame.length
+    const bytesMax = this.#sockets.proxied.get(this.process.program) ?? Number.POSITIVE_INFINITY
+    if (!this.isDirect && this.#sentBytes > bytesMax) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
+    if (read.items.some(({ kind }) => kind === 'confirm')) this.process.move.resolve()
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&

@@ -16,6 +16,8 @@ const SCRIPTS = [
   'operator-revokes',
   'killed-alone',
   'all-crash-in-grace',
+  'node-left-behind',
+  'clients-close-in-moves',
 ]
 
 export function scriptForPrograms(seed: number): string | undefined {

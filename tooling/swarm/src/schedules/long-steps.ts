@@ -1,4 +1,4 @@
-/** Each step of recovery takes long, as with millions of locks. Busy clients meanwhile use the trees that it leaves untouched. */
+/** Each step of recovery takes long, as with millions of locks. The calls of busy clients meet these steps. */
 import type { SwarmOptions } from '../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from './schedule.ts'
 import { inRounds } from './stage.ts'
@@ -10,8 +10,6 @@ function withLongSteps(options: SwarmOptions): SwarmOptions {
     ...options,
     portion: 1,
     timerLateMs: 5,
-    // A recovery takes about as long as a busy name needs for 20 tokens, so it would never rest.
-    tokensPerView: Math.max(options.tokensPerView, 2_000),
     workload: { ...workload, coldNames, thinkMs: 20, holdMs: Math.min(workload.holdMs, 50) },
   }
 }

@@ -236,7 +236,7 @@ function withWorkers(options: SwarmOptions, change: Partial<WorkloadOptions>): S
 }
 
 /** Eight clients hold their locks for long, and each connection lasts about as long as a promise. */
-function withRestlessClients(options: SwarmOptions): SwarmOptions {
+export function withRestlessClients(options: SwarmOptions): SwarmOptions {
   const world = withMovingClients(options)
   const clients = world.clients.flatMap((client) => [client, client, client, client])
   const more = clients.slice(world.clients.length, 8).map((client, at) => {

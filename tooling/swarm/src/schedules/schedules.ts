@@ -1,5 +1,6 @@
 import { acceptorRestarts } from './acceptor-restarts.ts'
 import { busyOperator } from './busy-operator.ts'
+import { busyRecovery } from './busy-recovery.ts'
 import { commitToWitnessLost } from './commit-to-witness-lost.ts'
 import { deafToViews } from './deaf-to-views.ts'
 import {
@@ -76,6 +77,7 @@ import { supportComesLate } from './support-comes-late.ts'
 import { supportGoesAstray } from './support-goes-astray.ts'
 import { tieBreakerMoves } from './tie-breaker-moves.ts'
 import { triedAlone } from './tried-alone.ts'
+import { clientsCloseInMoves, moveNeverEnds, nodeLeftBehind } from './troubled-moves.ts'
 import { votePassesOn } from './vote-passes-on.ts'
 import { witnessRestarts } from './witness-restarts.ts'
 
@@ -162,6 +164,10 @@ export const schedules: readonly Schedule[] = [
   ...storeRaces,
   longSteps,
   longStepsInFaults,
+  nodeLeftBehind,
+  clientsCloseInMoves,
+  moveNeverEnds,
+  busyRecovery,
 ]
 
 export function findSchedule(name: string): Schedule {

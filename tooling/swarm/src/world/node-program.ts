@@ -60,7 +60,7 @@ export function createNodeProgram(
     },
     tick: () => ({ kind: 'tick' }),
     // So views, calls and crashes come in the middle of a step of recovery, as they do with millions of locks.
-    portionMs: ({ recovery }) => (recovery.isBusy() ? options.timerLateMs : 0),
+    portionMs: ({ recovery }) => (recovery.deadline() !== undefined ? options.timerLateMs : 0),
     lanes: nodeLanes,
     received(from, carried, node) {
       addresses.heard(node, from)

@@ -101,8 +101,8 @@ export interface SwarmOptions {
   readonly clientLatencyMs: Millis
   /** As in `ClientSetup`. */
   readonly connectionMs?: Millis
-  /** Whether all sessions of virtual clients outlive a broken connection, or none can move. Default: each client draws that. */
-  readonly sessions?: 'outlive' | 'fixed'
+  /** Whether all sessions of virtual clients outlive a broken connection, stay within a machine, or cannot move. Default: each client draws that. */
+  readonly sessions?: 'outlive' | 'near' | 'fixed'
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis
   readonly pingMs: Millis

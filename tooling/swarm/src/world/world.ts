@@ -259,6 +259,7 @@ export class World {
         backUpAfterMs: this.options.pingMs / 20,
       },
       outliveMs: this.#drawOutliveMs(options.name),
+      hasThread: this.simulation.random(`thread of ${options.name}`).chance(1, 2),
       connectionMs: this.options.connectionMs,
       keepsLocks: this.#keepsLocks,
       tunnelMs: this.options.tunnelMs,
@@ -284,7 +285,7 @@ export class World {
   /** Uses its own random stream, so that the rest of a world does not depend on it. */
   #drawOutliveMs(client: string): Millis | undefined {
     const { sessions } = this.options
-    if (sessions !== undefined) return sessions === 'outlive' ? 10_000 : undefined
+    if (sessions !== undefined) return { outlive: 10_000, near: 0, fixed: undefined }[sessions]
     // The connections of such a client are cut at random, and in a calm world nothing fails.
     const long = this.options.calm || this.options.crashesAlone === 'near' ? 0 : 10_000
     return this.simulation.random(`survival of ${client}`).pick([undefined, 0, long, long])

@@ -1,0 +1,46 @@
+import type { SessionCall } from '@holdfast/session'
+import { Records } from '../base/records.ts'
+import { type Checker, Violation } from './checker.ts'
+import { KnownRoutes } from './known-routes.ts'
+
+const NAME = 'first-outcome'
+
+/**
+ * A call has one outcome, wherever its session moves. No node refuses a repeated conversion or unlock that an earlier route
+ * has carried out. No client repeats calls whose first outcome the next node cannot tell.
+ */
+export function createFirstOutcome(): Checker {
+  const routes = new KnownRoutes()
+  /** By the secret of the session: its conversions and unlocks, and whether a node has carried each out. */
+  const changes = new Records<string, Map<number, boolean>>(() => new Map())
+  const changesOf = (session: number): Map<number, boolean> | undefined => {
+    const route = routes.get(session)
+    return route && changes.of(route.secret)
+  }
+  return {
+    name: NAME,
+    onCall(fact) {
+      routes.onCall(fact)
+      const known = isChange(fact.call) ? changesOf(fact.session) : undefined
+      if (known?.has(fact.call.call) === false) known.set(fact.call.call, false)
+    },
+    onEvent({ process, session, event }) {
+      const who = `session ${session} of ${process.node}`
+      if (event.kind === 'closed' && event.detail?.includes('overlapped') === true)
+        throw new Violation(NAME, `${who} has ended: ${event.detail}`)
+      if (event.kind !== 'completion') return
+      const known = changesOf(session)
+      const { call, outcome, reason = '' } = event
+      if (known?.has(call) !== true) return
+      if (outcome === 'granted' || outcome === 'unlocked') known.set(call, true)
+      // The next node may have no room for a repeated request. Its lock is gone then, as the unlock has asked.
+      if (outcome !== 'refused' || known.get(call) !== true || /^there is no lock/.test(reason))
+        return
+      throw new Violation(NAME, `${who} refused call ${call}, which has had its effect: ${reason}`)
+    },
+  }
+}
+
+function isChange(call: SessionCall): boolean {
+  return call.kind === 'convert' || (call.kind === 'unlock' && call.orphan !== true)
+}

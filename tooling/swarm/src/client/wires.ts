@@ -1,0 +1,158 @@
+/** The connections of one session of a virtual client. In the client library, `Driver` has this role. */
+import type { SessionCall } from '@holdfast/session'
+import type { LineInput, LineOutput, Connection as Terms } from '@holdfast/session/internal'
+import { drawExponential } from '@holdfast/simulator'
+import { Moves } from '../checkers/moves.ts'
+import type { Connection } from './connection.ts'
+import type { ClientSetup } from './contract.ts'
+import type { ClientProcess } from './process.ts'
+
+export interface WiresSetup extends ClientSetup {
+  readonly process: ClientProcess
+  /** The number of the session among those of its client. */
+  readonly life: number
+  /** Runs the action as soon as the thread of the connections runs. */
+  readonly whenRunning: (action: () => void) => void
+  /** Gives the machine an input. */
+  readonly put: (input: LineInput) => void
+  /** As in `ConnectionEvents`. */
+  readonly onExpired: () => void
+  /** The session has confirmed a new route. */
+  readonly onMoved: () => void
+  /** The trust of the session rests on this connection from now on. */
+  readonly onRoute: (connection: Connection) => void
+}
+
+export class Wires {
+  /** The connection of the present route. Absent when no node has accepted the first one. */
+  connection: Connection | undefined
+  /** True from a `confirm` until the session goes on. */
+  isMoving = false
+  /** True behind a proxy that lets no move end. */
+  breaksMoves = false
+  /** From then on the wires only send the last calls of their program. */
+  isFrozen = false
+  readonly moves: Moves
+  readonly secret: string
+  readonly first: Terms
+  readonly #setup: WiresSetup
+  readonly #connections = new Map<number, Connection>()
+  #lastConnection = 0
+  #route = 0
+
+  constructor(setup: WiresSetup) {
+    const { name, life } = setup
+    this.#setup = setup
+    this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
+    this.moves = new Moves(name)
+    this.first = this.#terms(1)
+    this.#takeRoute(this.#connect())
+  }
+
+  isRoute(connection: number): boolean {
+    return connection === this.#route
+  }
+
+  #takeRoute(number: number): void {
+    this.#route = number
+    this.connection = this.#connections.get(number)
+    if (this.connection !== undefined) this.#setup.onRoute(this.connection)
+  }
+
+  /** A connection with `outliveMs` 0 stays within one machine. */
+  #terms(connection: number): Terms {
+    const { outliveMs = 0 } = this.#setup
+    return { connection, outliveMs, mayBreak: outliveMs > 0 }
+  }
+
+  #connect(): number {
+    const { name, life, connect, outliveMs, onExpired } = this.#setup
+    this.#lastConnection += 1
+    const number = this.#lastConnection
+    const connection = connect(`${name}.${life}`, {
+      onEvent: (event) => this.hear({ kind: 'event', connection: number, event }),
+      onExpired: () => this.connection === connection && onExpired(),
+      onCut: () =>
+        this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
+    })
+    if (connection !== undefined) this.#connections.set(number, connection)
+    if (outliveMs !== undefined && outliveMs > 0) this.#cutLater(number)
+    return number
+  }
+
+  #cutLater(number: number): void {
+    const { random, now, at, connectionMs = 4_000 } = this.#setup
+    if (Number.isFinite(connectionMs))
+      at(now() + drawExponential(random, connectionMs), () => this.#cut(number))
+  }
+
+  cutRoute(): void {
+    this.#cut(this.#route)
+  }
+
+  /** The node may hear of the cut, or not. Behind a tunnel both sides hear late. */
+  #cut(number: number): void {
+    const { random, now, at, tunnelMs, isClosing } = this.#setup
+    const connection = this.#connections.get(number)
+    if (connection === undefined || isClosing()) return
+    connection.cut(random.chance(1, 2) ? random.below(tunnelMs ?? 50) : undefined)
+    const input = { kind: 'disconnected', connection: number, reason: 'cut', isOwn: false } as const
+    at(now() + (tunnelMs === undefined ? 0 : random.below(tunnelMs)), () => this.hear(input))
+  }
+
+  #dial(): void {
+    const { random, now, at, whenRunning, put, latencyMs } = this.#setup
+    at(now() + 1 + random.below(1 + 2 * latencyMs), () =>
+      whenRunning(() => {
+        if (this.isFrozen) return
+        const number = this.#connect()
+        put(
+          this.#connections.has(number)
+            ? { kind: 'dialed', ...this.#terms(number) }
+            : { kind: 'not-dialed', goesOn: false },
+        )
+      }),
+    )
+  }
+
+  /** Ends all connections. Their nodes hear of it after this time, or never. */
+  end(tellAfterMs: number | undefined): void {
+    this.isFrozen = true
+    for (const connection of this.#connections.values()) connection.cut(tellAfterMs)
+    this.#connections.clear()
+  }
+
+  hear(input: LineInput): void {
+    const { process, whenRunning, put } = this.#setup
+    whenRunning(() => {
+      if (this.isFrozen) return
+      if (input.kind === 'event') this.moves.onEvent(input.connection, input.event, process.now())
+      if (input.kind === 'disconnected') this.#connections.delete(input.connection)
+      put(input)
+    })
+  }
+
+  carryOut(output: LineOutput): void {
+    if (output.kind === 'send') this.#send(output.connection, output.call)
+    else if (output.kind === 'dial') this.#dial()
+    else this.#hangUp(output.connection)
+  }
+
+  #hangUp(connection: number): void {
+    this.#connections.get(connection)?.cut(0)
+    this.#connections.delete(connection)
+  }
+
+  #send(connection: number, call: SessionCall): void {
+    const { process, random, onMoved } = this.#setup
+    this.#connections.get(connection)?.call(call)
+    if (call.kind !== 'confirm') return
+    this.moves.onConfirm(connection, call, process.now())
+    // A client of 290adb28 closes its last connection, whether or not that node has heard of the move.
+    if (random.chance(1, 2)) this.#hangUp(this.#route)
+    this.#takeRoute(connection)
+    this.isMoving = true
+    onMoved()
+    if (this.breaksMoves) this.cutRoute()
+  }
+}

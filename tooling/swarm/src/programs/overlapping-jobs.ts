@@ -1,0 +1,68 @@
+/** Jobs whose calls overlap, as when a callback gives way while its lock converts. Often the answers get lost. */
+import type { LockHandle } from '@holdfast/client'
+import { type Desk, drawHoldMs, type Job } from './jobs.ts'
+import type { Entry } from './ledger.ts'
+import { delay } from './virtual-system.ts'
+
+const NAMES = ['a', 'b']
+
+/** Requests a lock, which is in the ledger from its grant on. */
+function enqueue(
+  { cluster, ledger, process }: Desk,
+  key: string,
+  options: { readonly mode: 'CR' | 'PR' | 'EX'; readonly parent?: LockHandle },
+): Entry<LockHandle> {
+  const lock: LockHandle = cluster.lockspace('overlap').enqueue({
+    name: key.slice(key.lastIndexOf('/') + 1),
+    alone: true,
+    useValue: true,
+    ...options,
+    onCompletion({ of, outcome }) {
+      ledger.note(process.program, 'hears', { key, of, outcome })
+      if (outcome !== 'granted' || !lock.held) return
+      if (of === 'request') ledger.enter(entry)
+      else ledger.granted(entry)
+    },
+  })
+  const entry = { process, key, lock }
+  return entry
+}
+
+/** Converts up, and gives the lock up again before the answer. */
+export const undecided: Job = async (desk) => {
+  const { ledger, random } = desk
+  const entry = enqueue(desk, `overlap/${random.pick(NAMES)}`, { mode: 'PR' })
+  const { lock } = entry
+  if ((await lock.completion).outcome !== 'granted') return
+  await delay(drawHoldMs(random) / 10)
+  const up = lock.convert('EX', { timeoutMs: 1 + random.below(1_000) })
+  const isUnlock = random.chance(1, 2)
+  if (isUnlock) ledger.leave(entry)
+  const down = isUnlock ? lock.unlock({ value: Uint8Array.of(1) }) : lock.convert('NL')
+  desk.mayCut()
+  await Promise.all([up, down])
+  // A refused call leaves the lock to its program.
+  if (isUnlock && lock.held) ledger.enter(entry)
+  await delay(drawHoldMs(random) / 10)
+  ledger.leave(entry)
+  await lock.unlock()
+}
+
+/** Unlocks all below a lock, and takes a new lock there before the answer. */
+export const pruner: Job = async (desk) => {
+  const { ledger, random } = desk
+  const top = enqueue(desk, 'overlap/top', { mode: 'CR' })
+  const below = (): Entry<LockHandle> =>
+    enqueue(desk, `overlap/top/${random.pick(NAMES)}`, { mode: 'EX', parent: top.lock })
+  if ((await top.lock.completion).outcome !== 'granted' || !top.lock.held) return
+  const old = below()
+  await delay(drawHoldMs(random) / 10)
+  if (!top.lock.held) return
+  const pruning = top.lock.unlock({ subtree: 'below' })
+  const young = below()
+  desk.mayCut()
+  await Promise.all([pruning, old.lock.completion, young.lock.completion])
+  await delay(drawHoldMs(random) / 10)
+  ledger.leave(top)
+  await top.lock.unlock({ subtree: 'with' })
+}

@@ -1,0 +1,100 @@
+/** No load holds up a recovery. Rounds without and with a client that saturates a survivor take turns. */
+import type { Millis } from '@holdfast/primitives'
+import type { WorldNode } from '../base/world-node.ts'
+import { Violation } from '../checkers/checker.ts'
+import { missingRecovery } from '../world/conditions.ts'
+import { NO_CUTS_MS } from '../world/options.ts'
+import type { World } from '../world/world.ts'
+import { type Schedule, staged, voters } from './schedule.ts'
+import { hasMember, inRounds, type Stage } from './stage.ts'
+
+const HELD = 50
+/** Each portion of a step takes so long, and the client makes `CALLS_PER_PORTION` calls meanwhile. */
+const PORTION_MS = 1
+const CALLS_PER_PORTION = 4
+const SLOWER_MAX = 3
+
+/** How long the survivor has needed for its transfers in the last round, if that one had no load. */
+const quietMsOf = new WeakMap<World, Millis>()
+
+export const busyRecovery: Schedule = inRounds({
+  name: 'busy-recovery',
+  prepare: (options) => ({
+    ...staged(options, voters(3)),
+    clients: options.clients.slice(0, 2),
+    portion: 1,
+    timerLateMs: PORTION_MS,
+    tokensPerView: 2 ** 27,
+    connectionMs: NO_CUTS_MS,
+    faultMs: 2 * (5 * options.timing.promiseMs + options.boundMs),
+  }),
+  promises: 5,
+  round(stage) {
+    const [survivor, dying] = [stage.node('n1'), stage.node('n3')]
+    const client = openClient(stage, survivor)
+    client.take(HELD)
+    stage.when(
+      () => client.granted() === HELD && missingRecovery(stage.others()) === undefined,
+      () => {
+        dying.crash()
+        stage.when(
+          () => !hasMember(survivor, dying),
+          () => measure(stage, survivor, client.take),
+        )
+      },
+    )
+  },
+})
+
+function measure(stage: Stage, survivor: WorldNode, take: (count: number) => void): void {
+  const { world } = stage
+  const [since, quietMs] = [world.simulation.now, quietMsOf.get(world)]
+  quietMsOf.delete(world)
+  const look = (): void => {
+    const tookMs = world.simulation.now - since
+    if (survivor.machine?.recovery.deadline() === undefined) {
+      if (quietMs === undefined) quietMsOf.set(world, tookMs)
+      return
+    }
+    if (quietMs !== undefined && tookMs > SLOWER_MAX * quietMs) {
+      const times = `${Math.round(tookMs)} ms under load, and ${Math.round(quietMs)} ms without`
+      throw new Violation('progress', `the recovery of ${survivor.name} takes more than ${times}`)
+    }
+    if (quietMs !== undefined) take(CALLS_PER_PORTION)
+    stage.after(PORTION_MS, look)
+  }
+  look()
+}
+
+/** A client that takes locks with value blocks, each on a new name, and keeps them until the end of the round. */
+function openClient(
+  stage: Stage,
+  node: WorldNode,
+): { take(count: number): void; granted(): number } {
+  const { world, random, promiseMs } = stage
+  const [space = 'a'] = world.options.workload.spaces
+  const terms = { mode: 'EX', noQueue: false, useValue: true, notify: false } as const
+  let [last, granted] = [0, 0]
+  const connection = world.connect(node, 'busy', random, {
+    onEvent(event) {
+      if (event.kind === 'completion' && event.outcome === 'granted') granted += 1
+    },
+    onExpired: () => undefined,
+    onCut: () => undefined,
+  })
+  const ping = (): void => {
+    connection.call({ kind: 'ping', call: 0, sent: 0 })
+    stage.after(promiseMs / 8, ping)
+  }
+  ping()
+  stage.atEnd(() => connection.cut(0))
+  return {
+    granted: () => granted,
+    take(count) {
+      for (const end = last + count; last < end; last += 1) {
+        const resource = { space, name: `busy-${connection.session}-${last}` }
+        connection.call({ kind: 'request', call: last + 1, lock: last + 1, resource, ...terms })
+      }
+    },
+  }
+}

@@ -4,9 +4,12 @@ import type { Member } from '../processes/crew.ts'
 import type { Fault } from './fault.ts'
 import { LASTING_MS, prove, type Stage, weatherFor } from './stage.ts'
 
+/** Cuts nodes off from each other. The clients on their machines still reach all nodes. */
+const PEERS_LOST = { net: 'peers', lossPercent: 100 } as const
+
 const isolate: Fault = {
   name: 'isolate',
-  about: 'one node is cut off from everybody, clients too',
+  about: 'the machine of one node is cut off from all others, with its own clients',
   async play(stage) {
     const { name, port } = stage.random.pick(stage.crew.members)
     const isHit = (from: Port, to: Port): boolean => from === port || to === port
@@ -23,7 +26,7 @@ const halves: Fault = {
     const all = portsOf(members)
     const isHit = (from: Port, to: Port): boolean =>
       all.has(from) && all.has(to) && fewer.has(from) !== fewer.has(to)
-    const spell = await weatherFor(LASTING_MS, stage, { isHit, lossPercent: 100 })
+    const spell = await weatherFor(LASTING_MS, stage, { isHit, ...PEERS_LOST })
     return cut(spell, `between ${fewer.size} and ${all.size - fewer.size} nodes`)
   },
 }
@@ -34,9 +37,12 @@ const oneWay: Fault = {
   async play(stage) {
     const { name, port } = stage.random.pick(stage.crew.members)
     const nodes = portsOf(stage.crew.members)
-    const back = stage.network.begin({ isHit: (from, to) => to === port && nodes.has(from) })
+    const back = stage.network.begin({
+      net: 'peers',
+      isHit: (from, to) => to === port && nodes.has(from),
+    })
     const isHit = (from: Port, to: Port): boolean => from === port && nodes.has(to)
-    const spell = await weatherFor(LASTING_MS, stage, { isHit, lossPercent: 100 })
+    const spell = await weatherFor(LASTING_MS, stage, { isHit, ...PEERS_LOST })
     back.end()
     prove(back.passed > 0, `nothing came back to ${name}`)
     return `${cut(spell, `from ${name}`)}, ${back.passed} passed the other way`
@@ -49,7 +55,7 @@ const link: Fault = {
   async play(stage) {
     const [one, other] = shuffled(stage)
     const isHit = between(one, other)
-    const spell = await weatherFor(LASTING_MS, stage, { isHit, lossPercent: 100 })
+    const spell = await weatherFor(LASTING_MS, stage, { isHit, ...PEERS_LOST })
     return cut(spell, `between ${one?.name} and ${other?.name}`)
   },
 }
@@ -57,7 +63,7 @@ const link: Fault = {
 const FLAPS = 4
 const flapping: Fault = {
   name: 'flapping',
-  about: 'a node is cut off for a second, and back for a second, again and again',
+  about: 'the machine of a node is cut off for a second, and back for a second, again and again',
   async play(stage) {
     const { name, port } = stage.random.pick(stage.crew.members)
     const isHit = (from: Port, to: Port): boolean => from === port || to === port

@@ -1,8 +1,11 @@
 import { command } from './command.ts'
-import type { Port } from './switch.ts'
+import { NETS, type Net, type Port } from './switch.ts'
 
-/** Returns the address of the host with this port. */
-export const addressOf = (port: Port): string => `10.77.0.${port}`
+/** Returns the address of the host with this port, in one of the two nets. */
+export const addressOf = (port: Port, net: Net): string => `10.${NETS[net]}.0.${port}`
+
+/** The address at which a program reaches its own host. These frames never pass the switch. */
+export const LOOPBACK = '127.0.0.1'
 
 /** The address of the switch, and the address from which the interfaces of all hosts send. */
 export const cabling = { own: '10.99.0.1', cables: '10.99.0.2' } as const
@@ -54,5 +57,7 @@ async function plugIn(
   await command('ip', '-n', CABLES, 'link', 'add', device, 'address', hardware, ...kind)
   await command('ip', '-n', CABLES, 'link', 'set', device, ...place)
   await command('ip', ...inPlace, 'link', 'set', device, 'mtu', '1500', 'up')
-  await command('ip', ...inPlace, 'address', 'add', `${addressOf(port)}/24`, 'dev', device)
+  for (const net of ['peers', 'clients'] as const) {
+    await command('ip', ...inPlace, 'address', 'add', `${addressOf(port, net)}/24`, 'dev', device)
+  }
 }

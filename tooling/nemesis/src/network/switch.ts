@@ -4,9 +4,18 @@ import type { Random } from '@holdfast/primitives'
 /** The port of a host at the switch, 1 to 254. The address of the host ends with the same number. */
 export type Port = number
 
+/**
+ * Each host has an address in two nets, 10.77.0.0/24 and 10.78.0.0/24. Nodes dial each other in the first, and
+ * clients dial nodes in the second. So the switch can tell a node from a client on the same host.
+ */
+export const NETS = { peers: 77, clients: 78 } as const
+export type Net = keyof typeof NETS
+
 /** A disturbance of the frames between some hosts. */
 export interface Weather {
   readonly isHit: (from: Port, to: Port) => boolean
+  /** Only the frames of this net are hit. Default: all frames. */
+  readonly net?: Net
   /** The percentage of frames that are lost. Default 0. */
   readonly lossPercent?: number
   /** The delay of the other frames, ms. Default 0. */
@@ -35,6 +44,12 @@ const UDP_PORT = 4789
 /** A header of 8 bytes comes before the frame. Its bytes 4 to 6 are the number of the network. */
 const NETWORK_AT = 4
 const TARGET_AT = 8
+const TYPE_AT = TARGET_AT + 12
+/** Where the sender's IP address begins, by the type of the frame: IPv4 or ARP. */
+const SENDER_AT: ReadonlyMap<number, number> = new Map([
+  [0x08_00, TARGET_AT + 26],
+  [0x08_06, TARGET_AT + 28],
+])
 
 interface OpenSpell {
   readonly weather: Weather
@@ -56,9 +71,10 @@ export async function openSwitch(
   socket.on('message', (datagram) => {
     const from = datagram.readUIntBE(NETWORK_AT, 3)
     ports.add(from)
+    const net = netOf(datagram)
     for (const to of targetsOf(datagram, ports)) {
       if (to === from) continue
-      const lateMs = passWeather(spells, { from, to }, random)
+      const lateMs = passWeather(spells, { from, to, net }, random)
       if (lateMs === undefined) continue
       const copy = Buffer.from(datagram)
       copy.writeUIntBE(to, NETWORK_AT, 3)
@@ -83,14 +99,21 @@ function targetsOf(datagram: Buffer, ports: ReadonlySet<Port>): Iterable<Port> {
   return isForMany ? ports : [datagram[TARGET_AT + 5] ?? 0]
 }
 
+/** Returns the second number of the sender's IP address, if the frame has one. */
+function netOf(datagram: Buffer): number | undefined {
+  const at = SENDER_AT.get(datagram.readUInt16BE(TYPE_AT))
+  return at === undefined ? undefined : datagram[at + 1]
+}
+
 /** Returns the delay of the frame in ms, or `undefined` when the frame is lost. */
 function passWeather(
   spells: ReadonlySet<OpenSpell>,
-  way: { readonly from: Port; readonly to: Port },
+  way: { readonly from: Port; readonly to: Port; readonly net: number | undefined },
   random: Random,
 ): number | undefined {
   let lateMs = 0
   for (const { weather, counts } of spells) {
+    if (weather.net !== undefined && NETS[weather.net] !== way.net) continue
     if (!weather.isHit(way.from, way.to)) continue
     const { lossPercent = 0, delayMs = 0 } = weather
     if (random.chance(lossPercent, 100)) {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { command } from '../network/command.ts'
-import { addHost, addressOf } from '../network/hosts.ts'
+import { addHost, addressOf, LOOPBACK } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
 import { askNode, type Status } from './ask-node.ts'
 import type { Certificate } from './certificate.ts'
@@ -45,6 +45,7 @@ export class Crew {
     return [...this.#members.values()]
   }
 
+  /** The addresses at which clients on other hosts reach the nodes. */
   get addresses(): readonly string[] {
     return this.members.map(urlOf)
   }
@@ -103,10 +104,13 @@ export class Crew {
     return this.#lastPort
   }
 
-  #flagsOf({ name, port, joins, dataDir }: Member): readonly string[] {
+  #flagsOf(member: Member): readonly string[] {
+    const { name, joins, dataDir } = member
     const others = this.members.filter((other) => other.name !== name)
-    const peers = others.map((other) => `${other.name}=${urlOf(other)}`).join()
-    const place = ['--host', addressOf(port), '--port', String(NODE_PORT), '--data-dir', dataDir]
+    const peers = others.map((other) => `${other.name}=${peerUrlOf(other)}`).join()
+    // The node listens in both nets and on loopback. Its namespace has no other interface.
+    const listen = ['--host', '0.0.0.0', '--port', String(NODE_PORT)]
+    const place = [...listen, '--advertise', peerUrlOf(member), '--data-dir', dataDir]
     const { cert, key } = this.#certificate
     const tls = ['--tls-cert', cert, '--tls-key', key, '--tls-ca', cert]
     const join = joins ? ['--join'] : []
@@ -114,5 +118,10 @@ export class Crew {
   }
 }
 
-const hostOf = (port: Port): string => `host${port}`
-const urlOf = ({ port }: Member): string => `wss://${addressOf(port)}:${NODE_PORT}`
+/** The address of a node for the programs on its own host. */
+export const LOOPBACK_URL: string = `wss://${LOOPBACK}:${NODE_PORT}`
+
+export const hostOf = (port: Port): string => `host${port}`
+export const urlOf = ({ port }: Member): string =>
+  `wss://${addressOf(port, 'clients')}:${NODE_PORT}`
+const peerUrlOf = ({ port }: Member): string => `wss://${addressOf(port, 'peers')}:${NODE_PORT}`

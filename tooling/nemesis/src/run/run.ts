@@ -7,18 +7,11 @@ import { menu } from '../faults/menu.ts'
 import { becomeWell, type Stage } from '../faults/stage.ts'
 import { now } from '../history/event.ts'
 import { openPen } from '../history/pen.ts'
-import { addressOf, cabling, joinNetwork, layCables } from '../network/hosts.ts'
-import { openSwitch } from '../network/switch.ts'
-import { makeCertificate } from '../processes/certificate.ts'
-import { Crew } from '../processes/crew.ts'
 import { openStore } from '../store/store.ts'
 import type { Arguments } from './args.ts'
+import { startCluster } from './start-cluster.ts'
 
 const CLIENTS = 4
-/** The port of this process at the switch. */
-const OWN_PORT = 250
-/** Nodes get the ports up to this one. Each new node and each move uses one more port. */
-const NODE_PORTS_MAX = 100
 /** A limit for a call that never ends, ms. Even a busy machine is done long before. */
 const REST_WITHIN_MS = 600_000
 
@@ -85,19 +78,12 @@ function* choose({ faults, forMs }: RunOptions, random: Random): Generator<Fault
 
 async function build(options: RunOptions, random: Random): Promise<Stage> {
   const { folder, seed } = options
-  await layCables()
-  const network = await openSwitch(cabling, random.fork('network'))
-  await joinNetwork(OWN_PORT)
-  const addresses = Array.from({ length: NODE_PORTS_MAX }, (_, index) => addressOf(index + 1))
-  const certificate = await makeCertificate(folder, addresses)
+  const { crew, network, certificate } = await startCluster(folder, options.nodes, random)
   const pen = openPen(join(folder, 'run.jsonl'))
   const socket = join(folder, 'store.socket')
   const store = await openStore(socket, pen)
-  const crew = new Crew(folder, certificate)
-  for (let count = 0; count < options.nodes; count += 1) await crew.hire({ joins: false })
-  for (const member of crew.members) await crew.start(member)
   const isDeaf = options.plant === 'deaf-client'
-  const orders = { certificate: certificate.cert, store: socket, seed, isDeaf }
+  const orders = { certificate, store: socket, seed, isDeaf }
   const clients = new Clients({ crew, count: CLIENTS, folder, pen, orders })
   return { crew, clients, network, store, random: random.fork('victims') }
 }

@@ -16,7 +16,15 @@ const others = ['desk-2', 'desk-3', 'desk-4', 'desk-5', 'desk-6'].flatMap((name)
   ),
 )
 
-const history = [...calm, ...others]
+const starts: readonly Event[] = [
+  { kind: 'started', at: 0, client: 'c1', isLocal: true, outliveMs: 0 },
+  { kind: 'started', at: 0, client: 'c2', isLocal: false, outliveMs: 10_000 },
+]
+const atHome = calm.map((event) =>
+  event.kind === 'granted' ? { ...event, isAtHome: true } : event,
+)
+
+const history = [...starts, ...atHome, ...others]
 const kill: Played = {
   fault: 'kill',
   proof: 'n1 ended by SIGKILL',
@@ -38,6 +46,24 @@ describe('the outcome of a run', () => {
     expect(judgeRun(history, [kill], 'no frame was lost').isGreen).toBe(false)
     expect(judgeRun(history, [], undefined).isGreen).toBe(false)
     expect(judgeRun([], [kill], undefined).isGreen).toBe(false)
+  })
+
+  test('tells how many clients were of which kind', () => {
+    expect(formatOutcome(judgeRun(history, [kill], undefined))).toContain(
+      '1 local clients (outliveMs 0, 201 grants over loopback), 1 remote clients',
+    )
+  })
+
+  test('is red when a local client was not really one, or never used its own node', () => {
+    const odd: Event = { kind: 'started', at: 0, client: 'c3', isLocal: true, outliveMs: 10_000 }
+    expect(judgeRun([...history, odd], [kill], undefined)).toMatchObject({
+      isGreen: false,
+      error: 'the local client c3 had outliveMs 10000',
+    })
+    expect(judgeRun([...starts, ...calm, ...others], [kill], undefined)).toMatchObject({
+      isGreen: false,
+      error: 'no lock was granted over loopback',
+    })
   })
 
   test('counts a violation and a failed call for the fault in which they happened', () => {

@@ -1,17 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { closeSync, openSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { onHost } from '../network/hosts.ts'
-
-const program = fileURLToPath(new URL('client.ts', import.meta.url))
+import type { Contact } from './contact.ts'
+import { type Program, startProgram } from './program.ts'
 
 /** The settings of a client program. */
-export interface ClientOrders {
-  readonly name: string
-  readonly addresses: readonly string[]
-  readonly token: string
-  readonly certificate: string
+export interface ClientOrders extends Contact {
+  /** The node on the client's own machine, which has the first address. Absent for a remote client. */
+  readonly home?: string
   /** The file for the history of the client. */
   readonly history: string
   /** The socket of the store. */
@@ -20,39 +13,19 @@ export interface ClientOrders {
   readonly isDeaf: boolean
 }
 
-/** A client program that runs. */
-export interface ClientProcess {
-  readonly name: string
-  readonly pid: number
-  readonly gone: Promise<unknown>
-  signal(signal: NodeJS.Signals): void
-  /** Makes the client finish its open calls and end. */
-  rest(): void
-}
+/**
+ * After `rest` the client finishes its open calls and ends. After `go-home` it makes its next calls at the node on
+ * its own machine, and answers.
+ */
+export type ClientOrder = 'rest' | 'go-home'
 
-export async function startClient(
+/** A client program that runs. */
+export type ClientProcess = Program<ClientOrder, 'done'>
+
+export function startClient(
   host: string,
   orders: ClientOrders,
   log: string,
 ): Promise<ClientProcess> {
-  const [enter = '', ...place] = onHost(host)
-  const output = openSync(log, 'a')
-  const child: ChildProcess = spawn(
-    enter,
-    [...place, process.execPath, ...process.execArgv, program],
-    {
-      env: { ...process.env, NEMESIS_CLIENT: JSON.stringify(orders) },
-      stdio: ['pipe', output, output],
-    },
-  )
-  closeSync(output)
-  await once(child, 'spawn')
-  child.stdin?.on('error', () => undefined)
-  return {
-    name: orders.name,
-    pid: child.pid ?? 0,
-    gone: once(child, 'exit'),
-    signal: (signal) => void child.kill(signal),
-    rest: () => void child.stdin?.write('rest\n'),
-  }
+  return startProgram({ file: new URL('client.ts', import.meta.url), host, settings: orders, log })
 }

@@ -1,37 +1,35 @@
 /** A client program of a run. It uses locks as real programs do, and writes down what it sees. */
-import { readFileSync } from 'node:fs'
-import { createInterface } from 'node:readline'
-import { connect } from '@holdfast/client'
 import { createRandom } from '@holdfast/primitives'
+import { now } from '../history/event.ts'
 import { openPen } from '../history/pen.ts'
 import { connectStore } from '../store/store-client.ts'
 import { Beliefs } from './beliefs.ts'
-import type { ClientOrders } from './client-process.ts'
+import type { ClientOrder, ClientOrders } from './client-process.ts'
+import { connectBy, findOutliveMs } from './contact.ts'
+import { Sessions } from './sessions.ts'
 import { use } from './use.ts'
 import { names, tasks } from './workload.ts'
 
 async function main(orders: ClientOrders): Promise<void> {
-  const { name: client, addresses, token, certificate, isDeaf } = orders
+  const { name: client, home, isDeaf } = orders
   const pen = openPen(orders.history)
-  const cluster = await connect(addresses, {
-    name: client,
-    token,
-    tls: { ca: readFileSync(certificate) },
-    patienceMs: 60_000,
-  })
-  const space = cluster.lockspace('nemesis')
-  const context = { client, pen, space, store: connectStore(orders.store) }
+  const outliveMs = await findOutliveMs(orders)
+  pen({ kind: 'started', at: now(), client, isLocal: home !== undefined, outliveMs })
+  const sessions = new Sessions(orders, await connectBy(orders))
+  const over = new AbortController()
+  const context = { client, home, pen, store: connectStore(orders.store), over: over.signal }
   const beliefs = new Beliefs(context, isDeaf)
-  let isOver = false
-  createInterface({ input: process.stdin }).on('line', () => {
-    isOver = true
+  process.on('message', (order: ClientOrder) => {
+    if (order === 'rest') over.abort()
+    else void sessions.returnTo(home).then(() => process.send?.('done'))
   })
   let calls = 0
   const work = tasks.map(async (task, index) => {
     const random = createRandom(`${orders.seed}/${client}/${index}`)
-    while (!isOver) {
+    while (!over.signal.aborted) {
       calls += 1
-      await use({ ...context, beliefs, call: calls, random, task, name: random.pick(names[task]) })
+      const own = { beliefs, call: calls, random, task, name: random.pick(names[task]) }
+      await sessions.lend((cluster) => use({ ...context, ...own, cluster }))
     }
   })
   await Promise.all(work)

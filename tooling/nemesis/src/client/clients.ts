@@ -2,25 +2,21 @@ import { join } from 'node:path'
 import { now } from '../history/event.ts'
 import type { Pen } from '../history/pen.ts'
 import { addHost } from '../network/hosts.ts'
-import type { Port } from '../network/switch.ts'
-import type { Crew } from '../processes/crew.ts'
+import { type Crew, hostOf } from '../processes/crew.ts'
 import { type ClientOrders, type ClientProcess, startClient } from './client-process.ts'
+import { placeOf, type Seat, seats } from './seats.ts'
 
-/** The hosts of clients have higher ports than those of nodes. */
-const FIRST_PORT: Port = 101
-
-type CommonOrders = Omit<ClientOrders, 'name' | 'addresses' | 'token' | 'history'>
+type CommonOrders = Omit<ClientOrders, 'name' | 'addresses' | 'home' | 'token' | 'history'>
 
 export interface ClientsOptions {
   readonly crew: Crew
-  readonly count: number
   readonly folder: string
   /** Writes down what the run does to the clients. */
   readonly pen: Pen
   readonly orders: CommonOrders
 }
 
-/** The client programs of a run, each on a host of its own. */
+/** The client programs of a run: one for each seat. */
 export class Clients {
   readonly #options: ClientsOptions
   readonly #running: ClientProcess[] = []
@@ -37,51 +33,54 @@ export class Clients {
   }
 
   async start(): Promise<void> {
-    const { count } = this.#options
-    for (let seat = 0; seat < count; seat += 1) await addHost(hostOf(seat), FIRST_PORT + seat)
+    for (const seat of seats)
+      if (seat.kind === 'remote') await addHost(hostOf(seat.port), seat.port)
     await this.#startAll()
   }
 
-  /** Restarts all programs when the addresses of the nodes have changed. */
+  /**
+   * Brings the local clients back to their nodes. When the addresses of the nodes have changed, restarts all programs
+   * instead. Until then, a client whose node has left its machine goes on there, with the other nodes.
+   */
   async keepUpToDate(): Promise<void> {
-    if (this.#options.crew.addresses.join() === this.#addresses) return
+    if (this.#options.crew.addresses.join() === this.#addresses) {
+      await Promise.all(this.#running.map((client) => client.ask('go-home')))
+      return
+    }
     await this.rest()
     await this.#startAll()
   }
 
   /** Makes all programs finish their open calls. Resolves when they have ended. */
   async rest(): Promise<void> {
-    for (const client of this.#running) client.rest()
+    for (const client of this.#running) client.tell('rest')
     await Promise.all(this.#running.map(({ gone }) => gone))
     this.#running.length = 0
   }
 
   /** Kills a program by `kill -9`, and starts another one in its place. */
   async replace(client: ClientProcess): Promise<void> {
-    const seat = this.#running.indexOf(client)
+    const index = this.#running.indexOf(client)
+    const seat = seats[index]
+    if (seat === undefined) throw new Error(`${client.name} does not run`)
     client.signal('SIGKILL')
     await client.gone
     this.#options.pen({ kind: 'client-killed', at: now(), client: client.name })
-    this.#running[seat] = await this.#startOne(seat)
+    this.#running[index] = await this.#startOne(seat)
   }
 
   async #startAll(): Promise<void> {
-    const { count, crew } = this.#options
-    this.#addresses = crew.addresses.join()
-    for (let seat = 0; seat < count; seat += 1) this.#running.push(await this.#startOne(seat))
+    this.#addresses = this.#options.crew.addresses.join()
+    for (const seat of seats) this.#running.push(await this.#startOne(seat))
   }
 
-  #startOne(seat: number): Promise<ClientProcess> {
+  #startOne(seat: Seat): Promise<ClientProcess> {
     const { crew, folder, orders } = this.#options
     this.#started += 1
     const name = `c${this.#started}`
-    // Each program connects to a different node first.
-    const { addresses } = crew
-    const turned = [...addresses.slice(seat), ...addresses.slice(0, seat)]
-    const own = { name, addresses: turned, history: join(folder, `${name}.jsonl`) }
+    const { host, ...place } = placeOf(seat, crew.members)
+    const own = { name, ...place, history: join(folder, `${name}.jsonl`) }
     const full = { ...orders, ...own, token: crew.clientToken }
-    return startClient(hostOf(seat), full, join(folder, `${name}.log`))
+    return startClient(host, full, join(folder, `${name}.log`))
   }
 }
-
-const hostOf = (seat: number): string => `client-host${seat + 1}`

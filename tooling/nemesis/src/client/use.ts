@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Lock, Lockspace } from '@holdfast/client'
+import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { now } from '../history/event.ts'
 import type { Pen } from '../history/pen.ts'
@@ -12,7 +12,11 @@ export interface Use {
   readonly call: number
   readonly name: string
   readonly task: Task
-  readonly space: Lockspace
+  readonly cluster: Cluster
+  /** The node on the client's own machine, if there is one. */
+  readonly home: string | undefined
+  /** Aborts when the client is told to rest. A long use then goes on to its write at once. */
+  readonly over: AbortSignal
   readonly store: AskStore
   readonly beliefs: Beliefs
   readonly pen: Pen
@@ -21,14 +25,15 @@ export interface Use {
 
 /** Acquires a lock, adds one to a number in the store, releases the lock, and rests. */
 export async function use(given: Use): Promise<void> {
-  const { client, call, name, task, pen, random } = given
+  const { client, call, name, task, cluster, home, pen, random } = given
   const mode = task === 'short' && random.chance(1, 4) ? 'PR' : 'EX'
   pen({ kind: 'asked', at: now(), client, call, name, mode })
   let failure: string | undefined
   try {
-    const lock = await given.space.acquire(name, { mode })
+    const lock = await cluster.lockspace('nemesis').acquire(name, { mode })
     const token = lock.token === undefined ? {} : { token: String(lock.token) }
-    pen({ kind: 'granted', at: now(), client, call, ...token })
+    const isAtHome = home !== undefined && cluster.node === home
+    pen({ kind: 'granted', at: now(), client, call, ...token, isAtHome })
     await workUnder(lock, given)
     await lock.unlock()
   } catch (error) {
@@ -39,15 +44,15 @@ export async function use(given: Use): Promise<void> {
 }
 
 async function workUnder(lock: Lock, given: Use): Promise<void> {
-  const { client, call, name, beliefs, store, random } = given
+  const { client, call, name, beliefs, store } = given
   const belief = { lock, call }
   const end = beliefs.begin(belief)
   try {
     if (!beliefs.confirm(belief)) return
     const token = lock.token === undefined ? undefined : String(lock.token)
-    if (token === undefined) return void (await delay(between(usesMs[given.task], random)))
+    if (token === undefined) return await work(given)
     const read = await store({ kind: 'read', client, name, token })
-    await delay(between(usesMs[given.task], random))
+    await work(given)
     if (!beliefs.confirm(belief) || !read.isAccepted) return
     const { value: base } = read
     await store({ kind: 'write', client, name, token, base, value: base + 1 })
@@ -55,6 +60,10 @@ async function workUnder(lock: Lock, given: Use): Promise<void> {
   } finally {
     end()
   }
+}
+
+function work({ task, random, over }: Use): Promise<void> {
+  return delay(between(usesMs[task], random), undefined, { signal: over }).catch(() => undefined)
 }
 
 const between = ([from, more]: readonly [number, number], random: Random): number =>

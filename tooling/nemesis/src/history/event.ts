@@ -3,7 +3,8 @@
 /** An event of a client. `call` is the number of one use of a lock by this client. */
 type ClientEvent =
   | (Line<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
-  | (Line<'granted'> & { readonly token?: string })
+  /** `isAtHome`: the session was at the node on the client's own machine. */
+  | (Line<'granted'> & { readonly token?: string; readonly isAtHome?: boolean })
   /** The client asked its lock handle whether the lock is held, and the answer was yes. */
   | Line<'held'>
   /**
@@ -20,6 +21,17 @@ interface Line<Kind extends string> {
   readonly at: number
   readonly client: string
   readonly call: number
+}
+
+/** A client program has begun, and has tried out its first address. */
+interface StartEvent {
+  readonly kind: 'started'
+  readonly at: number
+  readonly client: string
+  /** True on the machine of a node. */
+  readonly isLocal: boolean
+  /** What the client library has chosen for that address. */
+  readonly outliveMs: number | undefined
 }
 
 /** A write that reached the store outside of the cluster. */
@@ -43,7 +55,7 @@ interface RunEvent {
   readonly client: string
 }
 
-export type Event = ClientEvent | StoreEvent | RunEvent
+export type Event = ClientEvent | StartEvent | StoreEvent | RunEvent
 
 /** The time in milliseconds, by the monotonic clock that all processes of this machine share. */
 export function now(): number {

@@ -1,6 +1,7 @@
 import { judge, type NamedViolation } from '../checkers/all.ts'
 import type { Event } from '../history/event.ts'
 import { readUses } from '../history/uses.ts'
+import { type Census, findMissingKind, takeCensus } from './census.ts'
 import { countFailures, longestStandstill } from './measures.ts'
 import type { Played } from './run.ts'
 
@@ -25,6 +26,7 @@ export interface FaultReport {
 export interface Outcome {
   readonly isGreen: boolean
   readonly faults: readonly FaultReport[]
+  readonly clients: Census
   readonly grants: number
   readonly failedCalls: number
   readonly violations: readonly NamedViolation[]
@@ -56,10 +58,12 @@ export function judgeRun(
     }
   })
   const idle = grants < GRANTS_MIN ? `only ${grants} locks were granted` : undefined
-  const fault = error ?? idle ?? (played.length === 0 ? 'no fault was played' : undefined)
+  const fault =
+    error ?? idle ?? (played.length === 0 ? 'no fault was played' : findMissingKind(history))
   return {
     isGreen: violations.length === 0 && fault === undefined,
     faults,
+    clients: takeCensus(history),
     grants,
     failedCalls: uses.filter(({ failure }) => failure !== undefined).length,
     violations,

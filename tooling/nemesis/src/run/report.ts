@@ -4,11 +4,11 @@ import type { FaultReport, Outcome } from './outcome.ts'
 /** The most violations that are printed in words. */
 const SHOWN_MAX = 20
 
-/** Formats the result for people: a table of the faults, and a sentence. */
+/** Formats the result for people: a table of the faults, and the totals. */
 export function formatOutcome(outcome: Outcome): string {
   const rows = outcome.faults.map(cellsOf)
   const titles = ['FAULT', 'STANDSTILL', 'WELL AFTER', 'FAILED', 'VIOLATIONS', 'PROOF']
-  const { violations, error } = outcome
+  const { clients, violations, error } = outcome
   const shown = violations.slice(0, SHOWN_MAX).map(({ checker, what }) => `${checker}: ${what}`)
   const more = violations.length - shown.length
   return [
@@ -17,6 +17,7 @@ export function formatOutcome(outcome: Outcome): string {
     ...shown,
     ...(more > 0 ? [`and ${more} more`] : []),
     ...(error === undefined ? [] : [`red, because ${error}`]),
+    `${clients.local} local clients (outliveMs 0, ${clients.loopbackGrants} grants over loopback), ${clients.remote} remote clients`,
     `${rows.length} faults, ${outcome.grants} grants, ${outcome.failedCalls} failed calls, ${violations.length} violations`,
   ].join('\n')
 }

@@ -11,7 +11,6 @@ import { openStore } from '../store/store.ts'
 import type { Arguments } from './args.ts'
 import { startCluster } from './start-cluster.ts'
 
-const CLIENTS = 4
 /** A limit for a call that never ends, ms. Even a busy machine is done long before. */
 const REST_WITHIN_MS = 600_000
 
@@ -45,7 +44,7 @@ export async function run(options: RunOptions): Promise<void> {
     await becomeWell(stage)
     await clients.start()
     await becomeWell(stage)
-    options.say(`${stage.crew.members.length} nodes serve ${CLIENTS} clients`)
+    options.say(`${stage.crew.members.length} nodes serve ${clients.running.length} clients`)
     for (const fault of choose(options, random.fork('faults'))) {
       if (fault.isPossible?.(stage) === false) continue
       options.onPlayed(await play(fault, stage))
@@ -84,6 +83,6 @@ async function build(options: RunOptions, random: Random): Promise<Stage> {
   const store = await openStore(socket, pen)
   const isDeaf = options.plant === 'deaf-client'
   const orders = { certificate, store: socket, seed, isDeaf }
-  const clients = new Clients({ crew, count: CLIENTS, folder, pen, orders })
+  const clients = new Clients({ crew, folder, pen, orders })
   return { crew, clients, network, store, random: random.fork('victims') }
 }

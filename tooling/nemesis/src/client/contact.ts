@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs'
+import { type Cluster, type ConnectOptions, connect, createPortOpener } from '@holdfast/client'
+
+/** What a program needs to reach the cluster. */
+export interface Contact {
+  readonly name: string
+  readonly addresses: readonly string[]
+  readonly token: string
+  readonly certificate: string
+}
+
+/** Connects with the default settings, and with the patience that a cluster under faults needs. */
+export function connectBy(contact: Contact): Promise<Cluster> {
+  return connect(contact.addresses, optionsOf(contact))
+}
+
+/** Dials the first address as `connectBy` does, and returns the `outliveMs` that the library has chosen. */
+export async function findOutliveMs(contact: Contact): Promise<number | undefined> {
+  const port = await createPortOpener(contact.addresses.slice(0, 1), optionsOf(contact))(undefined)
+  port.close('the address was only tried out')
+  return port.outliveMs
+}
+
+function optionsOf({ name, token, certificate }: Contact): ConnectOptions {
+  return { name, token, tls: { ca: readFileSync(certificate) }, patienceMs: 60_000 }
+}

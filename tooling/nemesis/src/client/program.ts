@@ -1,0 +1,55 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { onHost } from '../network/hosts.ts'
+
+/** A program that runs on a host, and takes orders from the run. */
+export interface Program<Order, Answer> {
+  readonly name: string
+  readonly pid: number
+  readonly gone: Promise<unknown>
+  signal(signal: NodeJS.Signals): void
+  tell(order: Order): void
+  /** Resolves with the next message of the program. Rejects when the program has ended. */
+  ask(order: Order): Promise<Answer>
+}
+
+export interface ProgramOptions {
+  readonly file: URL
+  readonly host: string
+  /** The program finds these in the variable `NEMESIS_CLIENT`. */
+  readonly settings: { readonly name: string }
+  readonly log: string
+}
+
+export async function startProgram<Order extends object | string, Answer>(
+  options: ProgramOptions,
+): Promise<Program<Order, Answer>> {
+  const { file, host, settings, log } = options
+  const [enter = '', ...place] = onHost(host)
+  const runtime = [process.execPath, ...process.execArgv, fileURLToPath(file)]
+  const output = openSync(log, 'a')
+  const child = spawn(enter, [...place, ...runtime], {
+    env: { ...process.env, NEMESIS_CLIENT: JSON.stringify(settings) },
+    stdio: ['ignore', output, output, 'ipc'],
+  })
+  closeSync(output)
+  await once(child, 'spawn')
+  const gone = once(child, 'exit')
+  // An order to a program that has ended fails, which `gone` reports.
+  const tell = (order: Order): void => void child.send(order, () => undefined)
+  return {
+    name: settings.name,
+    pid: child.pid ?? 0,
+    gone,
+    signal: (signal) => void child.kill(signal),
+    tell,
+    async ask(order) {
+      tell(order)
+      const message = await Promise.race([once(child, 'message'), gone.then(() => undefined)])
+      if (message === undefined) throw new Error(`${settings.name} has ended: see its log`)
+      return message[0] as Answer
+    },
+  }
+}

@@ -1,0 +1,39 @@
+import type { Port } from '../network/switch.ts'
+import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/crew.ts'
+
+/**
+ * Where a client runs. A local client runs on the machine of a node, given by its index among the members. A remote
+ * client has a host of its own, and dials that node first. A negative index counts from the last member.
+ */
+export type Seat =
+  | { readonly kind: 'local'; readonly node: number }
+  | { readonly kind: 'remote'; readonly node: number; readonly port: Port }
+
+/**
+ * Two clients share a machine, so that one can wait there for a lock of the other. Each of five nodes has a client.
+ * The hosts of remote clients have higher ports than those of nodes.
+ */
+export const seats: readonly Seat[] = [
+  { kind: 'local', node: 0 },
+  { kind: 'local', node: 0 },
+  { kind: 'local', node: 1 },
+  { kind: 'remote', node: -1, port: 101 },
+  { kind: 'remote', node: -2, port: 102 },
+  { kind: 'remote', node: -3, port: 103 },
+]
+
+export interface Place {
+  readonly host: string
+  readonly addresses: readonly string[]
+  readonly home?: string
+}
+
+/** A local client knows its own node only by loopback. So each of its sessions at that node has `outliveMs` 0. */
+export function placeOf(seat: Seat, members: readonly Member[]): Place {
+  const [first, ...rest] = [...members.slice(seat.node), ...members.slice(0, seat.node)]
+  if (first === undefined) throw new Error('the cluster has no nodes')
+  const others = rest.map(urlOf)
+  if (seat.kind === 'remote')
+    return { host: hostOf(seat.port), addresses: [urlOf(first), ...others] }
+  return { host: hostOf(first.port), addresses: [LOOPBACK_URL, ...others], home: first.name }
+}

@@ -1,0 +1,42 @@
+import type { Cluster } from '@holdfast/client'
+import { type Contact, connectBy } from './contact.ts'
+
+interface Session {
+  readonly cluster: Cluster
+  uses: number
+}
+
+/**
+ * The sessions of a client program. A session that has moved never moves back, so after a few faults no client would
+ * be on loopback any more. That is why a client opens a new session at home, while its open uses end in the old one.
+ */
+export class Sessions {
+  readonly #contact: Contact
+  #newest: Session
+
+  constructor(contact: Contact, first: Cluster) {
+    this.#contact = contact
+    this.#newest = { cluster: first, uses: 0 }
+  }
+
+  /** Runs one use of a lock in the newest session. */
+  async lend(use: (cluster: Cluster) => Promise<void>): Promise<void> {
+    const session = this.#newest
+    session.uses += 1
+    await use(session.cluster)
+    session.uses -= 1
+    await this.#closeIfDone(session)
+  }
+
+  /** Opens a new session unless the newest one is at this node. */
+  async returnTo(home: string | undefined): Promise<void> {
+    const old = this.#newest
+    if (home === undefined || old.cluster.node === home) return
+    this.#newest = { cluster: await connectBy(this.#contact), uses: 0 }
+    await this.#closeIfDone(old)
+  }
+
+  async #closeIfDone(session: Session): Promise<void> {
+    if (session !== this.#newest && session.uses === 0) await session.cluster.close()
+  }
+}

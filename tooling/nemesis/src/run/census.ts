@@ -1,0 +1,37 @@
+import type { Event } from '../history/event.ts'
+
+/** The client programs of a run, by kind. A program that replaces another one counts, too. */
+export interface Census {
+  /** Programs on the machine of a node, for which the library has chosen `outliveMs` 0. */
+  readonly local: number
+  /** Programs on a host of their own, for which it has chosen more. */
+  readonly remote: number
+  /** The grants that local programs got from their own node, over loopback. */
+  readonly loopbackGrants: number
+}
+
+type Started = Extract<Event, { readonly kind: 'started' }>
+
+const startsOf = (history: readonly Event[]): readonly Started[] =>
+  history.filter((event) => event.kind === 'started')
+
+const isAsMeant = ({ isLocal, outliveMs }: Started): boolean =>
+  isLocal ? outliveMs === 0 : (outliveMs ?? 0) > 0
+
+export function takeCensus(history: readonly Event[]): Census {
+  const starts = startsOf(history).filter(isAsMeant)
+  const local = starts.filter(({ isLocal }) => isLocal).length
+  const grants = history.filter((event) => event.kind === 'granted' && event.isAtHome === true)
+  return { local, remote: starts.length - local, loopbackGrants: grants.length }
+}
+
+/** Returns why the run has not tested both kinds of clients, or `undefined`. */
+export function findMissingKind(history: readonly Event[]): string | undefined {
+  const odd = startsOf(history).find((start) => !isAsMeant(start))
+  if (odd !== undefined) {
+    return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} had outliveMs ${odd.outliveMs}`
+  }
+  const { remote, loopbackGrants } = takeCensus(history)
+  if (loopbackGrants === 0) return 'no lock was granted over loopback'
+  return remote === 0 ? 'no client was remote' : undefined
+}

@@ -13,6 +13,8 @@ import { findObstacle, runInNamespaces } from './run/enter-namespaces.ts'
 import { judgeRun, type Outcome } from './run/outcome.ts'
 import { formatOutcome } from './run/report.ts'
 import { type Played, run } from './run/run.ts'
+import { runTrial } from './run/trial.ts'
+import { formatRound, formatTotals, judgeTrial, type Round, TITLES } from './run/trial-rounds.ts'
 
 const EXIT = { green: 0, red: 1, skipped: 77 } as const
 
@@ -23,7 +25,8 @@ async function main(argv: readonly string[]): Promise<number> {
     return EXIT.green
   }
   const { NEMESIS_FOLDER: folder } = process.env
-  return folder === undefined ? prepare(argv) : playIn(folder, options)
+  if (folder === undefined) return prepare(argv)
+  return options.trial === undefined ? playIn(folder, options) : tryIn(folder, options)
 }
 
 /**
@@ -55,6 +58,21 @@ async function playIn(folder: string, options: Arguments): Promise<number> {
   const error = await run({ ...options, folder, say, onPlayed }).then(() => undefined, String)
   const outcome: Outcome = judgeRun(readHistory(folder), played, error)
   console.log(options.json ? JSON.stringify(outcome) : formatOutcome(outcome))
+  return outcome.isGreen ? EXIT.green : EXIT.red
+}
+
+/** Runs inside the namespaces: plays the trial, and prints each round as it ends. */
+async function tryIn(folder: string, { rounds, json }: Arguments): Promise<number> {
+  const played: Round[] = []
+  const say = json ? console.error : console.log
+  const onRound = (round: Round): void => {
+    played.push(round)
+    say(formatRound(round))
+  }
+  say(TITLES)
+  const error = await runTrial({ folder, rounds, onRound }).then(() => undefined, String)
+  const outcome = judgeTrial(played, error)
+  console.log(json ? JSON.stringify(outcome) : formatTotals(outcome))
   return outcome.isGreen ? EXIT.green : EXIT.red
 }
 

@@ -68,7 +68,7 @@ export async function becomeWell(stage: Stage): Promise<readonly string[]> {
 }
 
 /** Whether one active view has exactly the nodes that should run. */
-async function isWhole({ members, ask }: Crew): Promise<boolean> {
+export async function isWhole({ members, ask }: Crew): Promise<boolean> {
   const names = members.map(({ name }) => name)
   const epochs = new Set<number>()
   // The nodes are asked one after the other, until one says no. Each question opens a connection, which costs

@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { menu } from '../faults/menu.ts'
+import { ROUNDS } from './trial-rounds.ts'
 
 export interface Arguments {
   /** For how long the run plays faults, ms; `undefined`: each fault once. */
@@ -9,6 +10,9 @@ export interface Arguments {
   readonly seed: number
   readonly nodes: number
   readonly plant: 'deaf-client' | undefined
+  /** A directed trial that runs in place of the faults. */
+  readonly trial: 'local-holder' | undefined
+  readonly rounds: number
   readonly json: boolean
   readonly list: boolean
 }
@@ -19,6 +23,13 @@ const known = menu.map(({ name }) => name)
 /** Ends the process after `--help`, and with 64 after a mistake. */
 export function readArguments(argv: readonly string[]): Arguments {
   const plant = new Option('--plant <name>', 'clients that ignore a lost lock: the run must be red')
+  const trial = new Option('--trial <name>', 'a directed trial in place of the faults')
+    .choices(['local-holder'])
+    .conflicts(['for', 'faults', 'nodes', 'seed', 'plant'])
+  const rounds = new Option('--rounds <n>', 'the rounds of the trial')
+    .argParser((text) => readNumber(text, 1))
+    .default(ROUNDS)
+    .implies({ trial: 'local-holder' })
   const {
     for: forMs,
     faults = known,
@@ -30,6 +41,8 @@ export function readArguments(argv: readonly string[]): Arguments {
     .option('--nodes <n>', 'the size of the cluster', (text) => readNumber(text, 3), 5)
     .option('--seed <n>', 'another order, and other victims', (text) => readNumber(text, 1), 1)
     .addOption(plant.choices(['deaf-client']))
+    .addOption(trial)
+    .addOption(rounds)
     .option('--json', 'the outcome as one object', false)
     .option('--list', 'show all faults', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))

@@ -1,0 +1,103 @@
+/** One of the two programs of the trial `local-holder`. It wants one lock in each round, and answers each order. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Cluster, Lock } from '@holdfast/client'
+import { now } from '../history/event.ts'
+import { type Contact, connectBy, findOutliveMs } from './contact.ts'
+
+export type RivalOrder =
+  /** Opens a new session and asks for the lock in EX. Does not wait for the grant. */
+  | { readonly kind: 'want'; readonly lock: string }
+  /** With `queue` the program also asks its node. */
+  | { readonly kind: 'look' | 'queue' | 'unlock' | 'close' }
+
+/** What the program has seen in this round. Times are by the shared clock. */
+export interface Seen {
+  readonly outliveMs: number | undefined
+  readonly node: string | undefined
+  /** The answer to `queue`: how many locks and requests the node of the session masters. */
+  readonly mastered?: number
+  readonly grantedAt?: number
+  /** The last moment at which `held` was true or the signal was silent. */
+  readonly trustedUntil?: number
+  /** True when the lock had been lost before the order to unlock. */
+  readonly isLost: boolean
+  /** The calls that have failed. The program asks for its lock again after each. */
+  readonly failures: readonly string[]
+}
+
+/** How often the program looks at its lock, ms. */
+const LOOK_MS = 2
+const RETRY_MS = 100
+
+class Attempt {
+  readonly #cluster: Cluster
+  readonly #failures: string[] = []
+  #seen: Omit<Seen, 'node' | 'failures'>
+  #lock: Lock | undefined
+  #isClosed = false
+
+  constructor(cluster: Cluster, outliveMs: number | undefined) {
+    this.#cluster = cluster
+    this.#seen = { outliveMs, isLost: false }
+  }
+
+  async want(name: string): Promise<void> {
+    const space = this.#cluster.lockspace('trial')
+    while (!this.#isClosed) {
+      this.#lock = await space.acquire(name, { mode: 'EX' }).catch(this.#onFailure)
+      if (this.#lock !== undefined) break
+      await delay(RETRY_MS)
+    }
+    if (this.#lock !== undefined) this.#seen = { ...this.#seen, grantedAt: now() }
+    while (this.#look()) await delay(LOOK_MS)
+  }
+
+  async obey({ kind }: RivalOrder): Promise<Seen> {
+    this.#look()
+    if (kind === 'unlock') await this.#unlock()
+    if (kind === 'close') await this.#close()
+    const queue = kind === 'queue' ? { mastered: (await this.#cluster.locks()).length } : {}
+    return { ...this.#seen, ...queue, node: this.#cluster.node, failures: this.#failures }
+  }
+
+  /** Returns whether the program trusts its lock, and notes the time if so. */
+  #look(): boolean {
+    const lock = this.#lock
+    if (lock === undefined) return false
+    // The time is read first: a lock that is still trusted afterwards was trusted at this time, too.
+    const at = now()
+    const isTrusted = lock.held || !lock.signal.aborted
+    this.#seen = { ...this.#seen, ...(isTrusted ? { trustedUntil: at } : { isLost: true }) }
+    return isTrusted
+  }
+
+  async #unlock(): Promise<void> {
+    const lock = this.#lock
+    this.#lock = undefined
+    await lock?.unlock().catch(this.#onFailure)
+  }
+
+  async #close(): Promise<void> {
+    this.#isClosed = true
+    await this.#unlock()
+    await this.#cluster.close()
+  }
+
+  readonly #onFailure = (error: unknown): undefined => void this.#failures.push(String(error))
+}
+
+async function main(contact: Contact): Promise<void> {
+  const outliveMs = await findOutliveMs(contact)
+  let attempt: Attempt | undefined
+  const obey = async (order: RivalOrder): Promise<void> => {
+    if (order.kind === 'want') {
+      attempt = new Attempt(await connectBy(contact), outliveMs)
+      void attempt.want(order.lock)
+    }
+    process.send?.((await attempt?.obey(order)) ?? {})
+  }
+  process.on('message', (order: RivalOrder) => void obey(order))
+}
+
+const { NEMESIS_CLIENT: contact } = process.env
+if (contact !== undefined) await main(JSON.parse(contact) as Contact)

@@ -1,0 +1,88 @@
+/** The moments, the verdict and the report of the trial `local-holder`. */
+import type { Seen } from '../client/rival.ts'
+
+/** So many rounds have different moments. */
+export const ROUNDS = 20
+/** The time between two heartbeats of a node, and between two pings of a client, with the default settings. */
+export const PERIODS_MS = { beat: 500, ping: 400 } as const
+
+/** How far into each period the cut comes, ms. The periods of heartbeats count from the zero of the shared clock. */
+export interface Moment {
+  readonly beatMs: number
+  readonly pingMs: number
+}
+
+/** Both strides are prime to `ROUNDS`. So each phase has its turn, and the first few rounds are far apart. */
+export function momentOf(index: number): Moment {
+  const phase = (stride: number, periodMs: number): number =>
+    (((index * stride) % ROUNDS) * periodMs) / ROUNDS
+  return { beatMs: phase(7, PERIODS_MS.beat), pingMs: phase(9, PERIODS_MS.ping) }
+}
+
+export interface Round {
+  readonly number: number
+  readonly moment: Moment
+  readonly cutAt: number
+  readonly lostFrames: number
+  /** What the holder had seen when it unlocked, and the waiter after that. */
+  readonly holder: Seen
+  readonly waiter: Seen
+}
+
+export interface TrialOutcome {
+  readonly isGreen: boolean
+  readonly rounds: readonly Round[]
+  /** Why the trial proves nothing, or did not reach its end. */
+  readonly error?: string
+}
+
+/** Returns what went wrong in a round, or `undefined`. */
+function findViolation({ holder, waiter }: Round): string | undefined {
+  if (waiter.grantedAt === undefined) return 'WAITER NOT SERVED'
+  const { trustedUntil = Number.POSITIVE_INFINITY } = holder
+  if (waiter.grantedAt > trustedUntil) return undefined
+  // A grant counts even when the waiter has lost it before its first look.
+  const bothUntil = Math.min(trustedUntil, waiter.trustedUntil ?? waiter.grantedAt)
+  return `TWO HOLDERS, ${Math.ceil(bothUntil - waiter.grantedAt)} ms`
+}
+
+export function judgeTrial(rounds: readonly Round[], error: string | undefined): TrialOutcome {
+  const fault = error ?? (rounds.length === 0 ? 'no round was played' : undefined)
+  const isGreen = fault === undefined && rounds.every((one) => findViolation(one) === undefined)
+  return { isGreen, rounds, ...(fault === undefined ? {} : { error: fault }) }
+}
+
+const COLUMNS = 80
+const WIDTHS: readonly number[] = [5, 4, 4, 6, 10, 7, 7]
+
+const lineOf = (cells: readonly (string | number)[]): string =>
+  cells.map((cell, at) => String(cell).padStart(WIDTHS[at] ?? 0)).join('  ')
+
+export const TITLES: string = lineOf([
+  'ROUND',
+  'BEAT',
+  'PING',
+  'FRAMES',
+  'HOLDER',
+  'TRUSTED',
+  'GRANTED',
+  'RESULT',
+])
+
+export function formatRound(round: Round): string {
+  const { number, moment, cutAt, lostFrames, holder, waiter } = round
+  const afterCut = (at: number | undefined): string =>
+    at === undefined ? 'never' : `${((at - cutAt) / 1_000).toFixed(2)} s`
+  const fate = holder.isLost ? 'lost it' : `kept at ${holder.node ?? '?'}`
+  const times = [afterCut(holder.trustedUntil), afterCut(waiter.grantedAt)]
+  const result = findViolation(round) ?? 'ok'
+  return lineOf([number, moment.beatMs, moment.pingMs, lostFrames, fate, ...times, result])
+}
+
+export function formatTotals({ isGreen, rounds, error }: TrialOutcome): string {
+  const kept = rounds.filter(({ holder }) => !holder.isLost).length
+  const violations = rounds.filter((round) => findViolation(round) !== undefined).length
+  const why = error?.match(new RegExp(`\\S.{0,${COLUMNS - 1}}(?=\\s|$)`, 'g')) ?? []
+  const totals = `${rounds.length} rounds, the holder kept its lock in ${kept}, ${violations} violations`
+  return ['', ...why, `${isGreen ? 'green' : 'red'}: ${totals}`].join('\n')
+}

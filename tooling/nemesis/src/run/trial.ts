@@ -1,0 +1,147 @@
+/**
+ * The trial `local-holder`. A holder and a waiter run on the machine of n1, which loses its peers. The holder moves to
+ * n2 while n1 still has its lease. So n1 must not take the end of the old connection for the end of the program.
+ */
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { createRandom } from '@holdfast/primitives'
+import { type Program, startProgram } from '../client/program.ts'
+import type { RivalOrder, Seen } from '../client/rival.ts'
+import { isWhole, LASTING_MS, prove } from '../faults/stage.ts'
+import { now } from '../history/event.ts'
+import type { Port } from '../network/switch.ts'
+import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/crew.ts'
+import { type StartedCluster, startCluster } from './start-cluster.ts'
+import { momentOf, PERIODS_MS, type Round } from './trial-rounds.ts'
+
+/** The time from the holder's first ping to the earliest cut, ms. Each program has its spare connection by then. */
+const SETTLE_MS = 3 * PERIODS_MS.ping
+/** A limit for each step of a round, ms. Even a busy machine is done long before. */
+const WITHIN_MS = 60_000
+const POLL_MS = { program: 10, cluster: 250 } as const
+
+type Rival = Program<RivalOrder, Seen>
+
+interface Scene extends StartedCluster {
+  readonly n1: Member
+  readonly n2: Member
+  readonly holder: Rival
+  readonly waiter: Rival
+}
+
+export interface TrialOptions {
+  readonly folder: string
+  readonly rounds: number
+  readonly onRound: (round: Round) => void
+}
+
+export async function runTrial({ folder, rounds, onRound }: TrialOptions): Promise<void> {
+  const scene = await build(folder)
+  for (let index = 0; index < rounds; index += 1) onRound(await play(scene, index))
+}
+
+async function build(folder: string): Promise<Scene> {
+  const cluster = await startCluster(folder, 3, createRandom(1))
+  const { crew, certificate } = cluster
+  const [n1, n2] = crew.members as readonly [Member, Member]
+  await awaitWhole(cluster)
+  const start = (name: string, addresses: readonly string[]): Promise<Rival> => {
+    const settings = { name, addresses, token: crew.clientToken, certificate }
+    const file = new URL('../client/rival.ts', import.meta.url)
+    return startProgram({ file, host: hostOf(n1.port), settings, log: join(folder, `${name}.log`) })
+  }
+  const holder = await start('holder', [LOOPBACK_URL, urlOf(n2)])
+  const waiter = await start('waiter', [LOOPBACK_URL])
+  // The first round must not lose its moment to the start of the programs.
+  await Promise.all([holder, waiter].map((rival) => ask(rival, { kind: 'look' })))
+  return { ...cluster, n1, n2, holder, waiter }
+}
+
+async function play(scene: Scene, index: number): Promise<Round> {
+  const { holder, waiter } = scene
+  const moment = momentOf(index)
+  // Heartbeats keep their own time, and the pings of a session begin with it. So the cut is set by the clock, and
+  // the holder connects at the right time before.
+  const leadMs = SETTLE_MS + moment.pingMs
+  const beats = Math.ceil((now() + leadMs - moment.beatMs) / PERIODS_MS.beat)
+  const planned = beats * PERIODS_MS.beat + moment.beatMs
+  await sleepUntil(planned - leadMs)
+  await lineUp(scene, `round-${index + 1}`)
+  await sleepUntil(planned)
+  const cutAt = now()
+  const lostFrames = await cutOff(scene)
+  await awaitWhole(scene)
+  const held = await ask(holder, { kind: 'unlock' })
+  await comesTrue(() => isGranted(waiter), POLL_MS.program)
+  const waited = await ask(waiter, { kind: 'look' })
+  await Promise.all([holder, waiter].map((rival) => ask(rival, { kind: 'close' })))
+  return { number: index + 1, moment, cutAt, lostFrames, holder: held, waiter: waited }
+}
+
+/** Lets the holder take the lock and the waiter ask for it, and proves that both are at n1 with `outliveMs` 0. */
+async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void> {
+  await ask(holder, { kind: 'want', lock })
+  prove(await comesTrue(() => isGranted(holder), POLL_MS.program), 'the holder got no lock')
+  await ask(waiter, { kind: 'want', lock })
+  // Only the master of the name can grant it again while it has no peers.
+  const isQueued = async (): Promise<boolean> =>
+    (await ask(waiter, { kind: 'queue' })).mastered === 2
+  prove(await comesTrue(isQueued, POLL_MS.program), `${n1.name} does not master both requests`)
+  for (const rival of [holder, waiter]) {
+    const { node, outliveMs, isLost } = await ask(rival, { kind: 'look' })
+    prove(node === n1.name, `the ${rival.name} was at ${node} before the cut`)
+    prove(outliveMs === 0, `the ${rival.name} had outliveMs ${outliveMs}`)
+    prove(!isLost, `the ${rival.name} lost its lock before the cut`)
+  }
+}
+
+/** Cuts n1 off from its peers for 5 s, and until they go on without it. Returns the number of lost frames. */
+async function cutOff({ crew, network, n1, n2 }: Scene): Promise<number> {
+  const isHit = (from: Port, to: Port): boolean => from === n1.port || to === n1.port
+  const cut = network.begin({ net: 'peers', isHit, lossPercent: 100 })
+  const open = network.begin({
+    net: 'clients',
+    isHit: (from, to) => from === n2.port && to === n1.port,
+  })
+  await delay(LASTING_MS)
+  const isLeftOut = async (): Promise<boolean> => {
+    const view = await crew.ask(n2)
+    return view?.active === true && view.members.every(({ node }) => node !== n1.name)
+  }
+  const wasLeftOut = await comesTrue(isLeftOut, POLL_MS.cluster)
+  cut.end()
+  open.end()
+  prove(cut.lost > 0, `no frame of ${n1.name} was lost`)
+  prove(wasLeftOut, `${n2.name} had no active view without ${n1.name}`)
+  prove(open.passed > 0, `${n2.name} sent nothing to the clients during the cut`)
+  return cut.lost
+}
+
+async function awaitWhole({ crew }: StartedCluster): Promise<void> {
+  const isWell = await comesTrue(() => isWhole(crew), POLL_MS.cluster)
+  if (!isWell) throw new Error(`the cluster was not whole after ${WITHIN_MS / 1_000} s`)
+}
+
+async function isGranted(rival: Rival): Promise<boolean> {
+  return (await ask(rival, { kind: 'look' })).grantedAt !== undefined
+}
+
+/** A call of the library that never ends must end the trial. */
+async function ask(rival: Rival, order: RivalOrder): Promise<Seen> {
+  const answered = new AbortController()
+  const limit = delay(WITHIN_MS, undefined, { signal: answered.signal })
+  const seen = await Promise.race([rival.ask(order), limit]).finally(() => answered.abort())
+  if (seen === undefined) throw new Error(`the ${rival.name} did not finish "${order.kind}"`)
+  return seen
+}
+
+async function comesTrue(isTrue: () => Promise<boolean>, pollMs: number): Promise<boolean> {
+  const endAt = now() + WITHIN_MS
+  while (now() < endAt) {
+    if (await isTrue()) return true
+    await delay(pollMs)
+  }
+  return false
+}
+
+const sleepUntil = (at: number): Promise<void> => delay(Math.max(0, at - now()))

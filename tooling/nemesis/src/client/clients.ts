@@ -43,10 +43,7 @@ export class Clients {
    * instead. Until then, a client whose node has left its machine goes on there, with the other nodes.
    */
   async keepUpToDate(): Promise<void> {
-    if (this.#options.crew.addresses.join() === this.#addresses) {
-      await Promise.all(this.#running.map((client) => client.ask('go-home')))
-      return
-    }
+    if (this.#options.crew.addresses.join() === this.#addresses) return this.#goHome()
     await this.rest()
     await this.#startAll()
   }
@@ -72,6 +69,13 @@ export class Clients {
   async #startAll(): Promise<void> {
     this.#addresses = this.#options.crew.addresses.join()
     for (const seat of seats) this.#running.push(await this.#startOne(seat))
+    // The next fault could take away the first address of a program that is still trying it out.
+    await this.#goHome()
+  }
+
+  /** Resolves when each program has connected, a local one to its own node. */
+  async #goHome(): Promise<void> {
+    await Promise.all(this.#running.map((client) => client.ask('go-home')))
   }
 
   #startOne(seat: Seat): Promise<ClientProcess> {

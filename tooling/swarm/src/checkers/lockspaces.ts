@@ -17,6 +17,13 @@ interface Opening {
   leaving: boolean
 }
 
+interface Asked {
+  readonly at: Instant
+  readonly call: OpenCall
+  /** True once `close` has followed. The node may still answer the call, but the session keeps nothing open. */
+  isClosing?: boolean
+}
+
 interface Heard {
   epoch: Epoch
   stopped: boolean
@@ -28,7 +35,7 @@ interface Heard {
  */
 export function createLockspaces(): Checker {
   const open = new Map<string, Opening>()
-  const calls = new Map<string, { readonly at: Instant; readonly call: OpenCall }>()
+  const calls = new Map<string, Asked>()
   const heard = new Map<string, Heard>()
   const actsUntil = new Map<Incarnation, Instant>()
 
@@ -37,7 +44,7 @@ export function createLockspaces(): Checker {
       for (const key of known.keys()) if (key.startsWith(prefix)) known.delete(key)
     }
   }
-  const judge = (at: Instant, opening: Opening, asked: { at: Instant; call: OpenCall }): void => {
+  const judge = (at: Instant, opening: Opening, asked: Asked): void => {
     judgeAsked(opening, asked.call)
     for (const other of open.values()) {
       if ((actsUntil.get(other.incarnation) ?? 0) <= at || other.leaving) continue
@@ -59,7 +66,11 @@ export function createLockspaces(): Checker {
     }
     const opening = { incarnation, session, space, since: at, attributes, leaving: false }
     judge(at, opening, asked)
-    if (!open.has(key)) open.set(key, opening)
+    if (!open.has(key) && asked.isClosing !== true) open.set(key, opening)
+  }
+  const onClose = (prefix: string): void => {
+    forgetSession(prefix, open) // It hears on until it is closed.
+    for (const [key, asked] of calls) if (key.startsWith(prefix)) asked.isClosing = true
   }
   return {
     name: NAME,
@@ -69,8 +80,7 @@ export function createLockspaces(): Checker {
     onCall({ at, process, session, call }) {
       const prefix = `${process.incarnation}/${session}/`
       if (call.kind === 'open-space') calls.set(`${prefix}${call.call} ${call.space}`, { at, call })
-      else if (call.kind === 'close')
-        forgetSession(prefix, open, calls) // It hears on until it is closed.
+      else if (call.kind === 'close') onClose(prefix)
       else if (call.kind === 'leave-space') {
         const opening = open.get(`${prefix}${call.space}`)
         if (opening !== undefined) opening.leaving = true
@@ -101,7 +111,7 @@ function judgeAsked({ space, attributes }: Opening, call: OpenCall): void {
   }
 }
 
-function judgePair(opening: Opening, other: Opening, asked: { at: Instant; call: OpenCall }): void {
+function judgePair(opening: Opening, other: Opening, asked: Asked): void {
   const [text, others] = [textOf(opening.attributes), textOf(other.attributes)]
   const { space } = opening
   if (text !== others) {

@@ -120,6 +120,29 @@ describe('lockspaces', () => {
     expect(() => open(checker, 3, 60)).toThrow(/is open with/)
   })
 
+  test('a call from before `close` may be answered until the session is closed', () => {
+    const checker = createLockspaces()
+    const opened = { kind: 'space', call: 1, space: 'a', outcome: 'opened', attributes } as const
+    call(checker, { kind: 'open-space', call: 1, space: 'a' })
+    call(checker, { kind: 'close', call: 2 })
+    hear(checker, opened)
+    hear(checker, { kind: 'closed', reason: 'asked' })
+    expect(() => hear(checker, opened)).toThrow(/unasked/)
+  })
+
+  test('an answer after `close` must have the attributes of the call, and binds nobody', () => {
+    const checker = createLockspaces()
+    const power = { at: 0, process: n1, epoch: 1, members: [], mayTakeOverUntil: 1_000 }
+    const opened = { kind: 'space', call: 1, space: 'a', outcome: 'opened', attributes } as const
+    checker.onPower?.({ ...power, mayContinueUntil: 1_000 })
+    call(checker, { kind: 'open-space', call: 1, space: 'a' })
+    call(checker, { kind: 'open-space', call: 2, space: 'a', attributes: { valueBytes: 8 } })
+    call(checker, { kind: 'close', call: 3 })
+    hear(checker, opened)
+    expect(() => hear(checker, { ...opened, call: 2 })).toThrow(/valueBytes was to be 8/)
+    open(checker, 2, 60)
+  })
+
   test('recovery that resumes without a stop is a violation', () => {
     const checker = createLockspaces()
     const told = { kind: 'recovery', space: 'a', members: [1], lost: [] } as const

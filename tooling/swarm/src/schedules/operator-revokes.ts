@@ -28,15 +28,19 @@ export const operatorRevokes: Schedule = inRounds({
   },
 })
 
-function revokeOne(stage: Stage, dies: boolean): void {
-  const { random } = stage
+export function revokeOne(stage: Stage, dies: boolean): void {
+  const { random, world } = stage
   const node = random.pick(stage.others())
   // Session 0 keeps the lockspaces open.
   const held = node.machine?.engine.held().filter(({ session }) => session > 0) ?? []
   if (held.length === 0) return
   const converting = held.filter(({ granted, wanted }) => granted && wanted)
-  const { session, lock } = random.pick(converting.length > 0 ? converting : held)
-  const target = `${node.name}/${session}${random.chance(2, 3) ? `#${lock}` : ''}`
+  const { session, lock, resource } = random.pick(converting.length > 0 ? converting : held)
+  const takesLock = random.chance(2, 3)
+  const target = `${node.name}/${session}${takesLock ? `#${lock}` : ''}`
+  const engine = node.machine?.engine
+  const isOrphan = (): boolean => engine?.isOrphan(session, lock) === true
+  if (takesLock && isOrphan()) stage.when(() => !isOrphan(), world.revokesOrphan(pathKey(resource)))
   callAsOperator(random.pick(stage.others()), drawSession(random), {
     kind: 'revoke',
     call: 1,

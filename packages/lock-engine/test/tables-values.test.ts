@@ -55,9 +55,24 @@ describe.each([atTheMaster, awayFromIt])('$where', (place) => {
     bench.convert(writer, 'NL', { useValue: true, value: bytesOf('after') })
     const end = bench.convert(lock, to, { useValue: true })
     const { text, valid } = { text: valueInWords(end).split(' ')[0], valid: end?.value?.valid }
-    expect([inWords(end), valid]).toEqual([`granted ${to}`, true])
-    expect(text).toBe(valueCell(from, to) === 'R' ? 'after' : 'before')
+    const reads = valueCell(from, to) === 'R'
+    // The master does not answer a down conversion, so that one knows of no later write.
+    const isSideways = from === 'PR' && to === 'CW'
+    expect([inWords(end), valid]).toEqual([`granted ${to}`, !isSideways])
+    expect(text).toBe(reads ? 'after' : 'before')
     expect(bench.valueNow()).toBe('after #2')
+  })
+
+  test('bytes that were not valid do not become valid by the write of another lock', () => {
+    const bench = new Bench(place)
+    bench.writeBefore()
+    bench.convert(bench.requestBeside('EX', range(10, 19)), 'NL', { invalidate: true })
+    const lock = bench.request('PR', { useValue: true, ...range(0, 9) })
+    expect(valueInWords(lock.completions[0])).toBe('before #2, not valid')
+    const writer = bench.requestBeside('EX', range(10, 19))
+    bench.convert(writer, 'NL', { useValue: true, value: bytesOf('after') })
+    expect(valueInWords(bench.convert(lock, 'CW', { useValue: true }))).toBe('before #3, not valid')
+    expect(valueInWords(bench.convert(lock, 'CW', { useValue: true }))).toBe('after #3')
   })
 
   test.each(modePairs)('%s to %s moves nothing for who does not use the value', (from, to) => {

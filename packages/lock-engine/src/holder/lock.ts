@@ -183,7 +183,9 @@ export interface KnownTree {
 /** The value block for the session. The session gets bytes of its own, because it may change them. */
 export function seenValue({ value }: HeldLock): ValueBlock {
   const { block = emptyValue, valid, sequence } = value
-  return { bytes: ownBytes(block.bytes), valid, sequence }
+  // Another lock may have written since these bytes were read.
+  const isCurrent = block.valid && block.sequence === sequence
+  return { bytes: ownBytes(block.bytes), valid: valid && isCurrent, sequence }
 }
 
 /**

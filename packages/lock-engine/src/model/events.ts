@@ -61,8 +61,8 @@ export function refusalOf(
 export interface ValueBlock {
   readonly bytes: Uint8Array
   /**
-   * False when a writer died or the last value may be lost; the bytes are then the last known ones. After a
-   * down-conversion this is as the holder last saw it.
+   * False when a writer died, the last value may be lost, or a conversion has not read the newest one. The bytes
+   * are then the last known ones. After a down-conversion this is as the holder last saw it.
    */
   readonly valid: boolean
   /** Rises with each write and each invalidation. */

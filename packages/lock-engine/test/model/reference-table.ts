@@ -383,12 +383,12 @@ export class ReferenceTable {
 
   /**
    * Each answer brings the state of the value. The bytes come only if the lock uses them and the table moves
-   * them.
+   * them. Older bytes are not valid.
    */
   #look(lock: Lock, cell: 'R' | 'W' | '-', useValue: boolean): void {
     const value = this.values.get(lock.resource) ?? emptyValue
-    const { bytes } = useValue && cell !== '-' ? value : lock.seen
-    lock.seen = { ...value, bytes }
+    const { bytes, valid, sequence } = useValue && cell !== '-' ? value : lock.seen
+    lock.seen = { ...value, bytes, valid: valid && value.valid && sequence === value.sequence }
   }
 
   #tell({ session, number: lock }: Lock, mode: LockMode): void {

@@ -183,6 +183,38 @@ test('K6: orphans come back however late the next start is, but not after a star
   expect(orphansIn(cluster)).toBe(0)
 })
 
+test.each(['before', 'after'])(
+  'a persistent lock becomes an orphan when its program dies %s the save',
+  (when) => {
+    const { cluster, holder } = held({}, 10_000)
+    const { token } = holder.take(2, 'estate', { persistent: true })
+    if (when === 'after') stop(cluster)
+    holder.isFrozen = true
+    if (when === 'before') {
+      cluster.give('n1', { kind: 'leave', timeOfDay: 0 })
+      cluster.run(1_700)
+      holder.cut()
+      cluster.untilStopped('n1')
+    }
+    startAgain(cluster, { timeOfDay: 0 })
+    expect(look(cluster, 'EX')?.outcome).toBe('granted')
+    expect(cluster.machine('n1').engine.held()).toMatchObject([
+      { resource: { name: 'estate' }, granted: 'EX', token, orphan: true },
+    ])
+  },
+)
+
+test('a program that comes back leaves no orphan, also when the node waits in vain for another one', () => {
+  const { cluster, holder } = held()
+  const other = new Program(cluster, ['n1'])
+  other.take(1, 'estate', { mode: 'PR', persistent: true })
+  stop(cluster)
+  holder.isFrozen = true
+  startAgain(cluster)
+  cluster.runUntil(() => hasRecovered(cluster))
+  expect([other.moves, orphansIn(cluster)]).toEqual([1, 0])
+})
+
 test('K6: a node that has saved its orphans refuses a purge, because they would come back', () => {
   const { cluster, holder } = held()
   const { session } = holder.at

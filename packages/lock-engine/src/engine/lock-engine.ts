@@ -155,7 +155,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   open(now: Instant): Rest
   /**
    * The orphans, for the next start of a node that is the only member: up to 15 MiB, and none without `withOrphans`. The
-   * given sessions go on. The others count as ended, so their persistent locks are saved, too.
+   * given sessions go on, and their persistent locks are `bequests`. The others count as ended, so theirs are orphans.
    */
   save(
     sessions: Iterable<number>,

@@ -28,7 +28,7 @@ export interface RestartParts {
 }
 
 /** Each step gets the time. */
-type Steps = Generator<void, void, Instant>
+type Steps<Result = void> = Generator<void, Result, Instant>
 
 export class Restoring {
   /** The sessions that may still trust the last start. */
@@ -37,7 +37,11 @@ export class Restoring {
   readonly #keptMs: Millis
   /** True when the record does not say whom the last start has promised. */
   waitsWhole: boolean
-  #steps: Steps | undefined
+  /** What is left to restore, in this order. */
+  #steps: Steps<unknown>[] = []
+  /** The listed sessions that have persistent locks. */
+  #testators: readonly SavedProgram[] = []
+  #nextSession: SessionNumber = FIRST_RESTORED
   #keptUntil: Instant | undefined
 
   constructor(node: RestartParts, { markedAt, timeOfDay }: NodeMachineOptions) {
@@ -52,16 +56,15 @@ export class Restoring {
     const ageMs = timeOfDay === undefined || saved.at === undefined ? 0 : timeOfDay - saved.at
     const { orphans = [] } = saved
     const isStale = Math.abs(ageMs) > saved.keptMs // K5
-    const kept = isStale
-      ? orphans.map((one) => ({ ...one, locks: one.locks.map(asStale) }))
-      : orphans
-    this.#steps = this.#restore(kept, isStale ? {} : saved)
+    const kept = isStale ? orphans.map(withStaleLocks) : orphans
+    this.#testators = kept.filter(({ bequests }) => bequests !== undefined)
+    this.#steps.push(this.#restore(kept, isStale ? {} : saved))
     node.record.carryOn(saved)
   }
 
   /** True while the calls of sessions must wait (K3). */
   get holdsCalls(): boolean {
-    return this.#steps !== undefined
+    return this.#steps.length > 0
   }
 
   /** True when no client can trust the last start any more, and the orphans are back. */
@@ -71,29 +74,46 @@ export class Restoring {
 
   /** Restores one lock or value. Call this only in an active view without others. */
   restoreNext(now: Instant): void {
-    if (this.#steps?.next(now).done === true) this.#steps = undefined
+    if (this.#steps[0]?.next(now).done === true) this.#steps.shift()
   }
 
   *#restore(
     orphans: readonly SavedProgram[],
     { values = [], hasAllValues }: Pick<Saved, 'values' | 'hasAllValues'>,
   ): Steps {
-    const { engine, desk, record } = this.#node
-    let count = 0
+    const { engine, record } = this.#node
     if (hasAllValues === true) engine.expectAllValues()
     for (const value of values) {
       engine.restoreValue(value)
       yield
     }
-    for (const [at, { program, locks }] of orphans.entries()) {
-      const session = FIRST_RESTORED + at
+    record.observe('locks-restored', yield* this.#leaveOrphans(orphans))
+  }
+
+  /** Returns the number of orphans. */
+  *#leaveOrphans(programs: readonly SavedProgram[]): Steps<number> {
+    const { engine, desk } = this.#node
+    let count = 0
+    for (const { program, locks } of programs) {
+      if (locks.length === 0) continue
+      const session = this.#nextSession++
       engine.handle({ kind: 'session-opened', session, label: 'before the restart' }, yield)
       if (program !== undefined) desk.remember(session, program)
       for (const lock of locks)
         if (engine.restore(session, { ...lock, persistent: true }, yield)) count += 1
       engine.handle({ kind: 'session-closed', session }, yield)
     }
-    record.observe('locks-restored', count)
+    return count
+  }
+
+  /** A session with a route reclaims its locks by itself (K7). */
+  #bequeath(): void {
+    const { table } = this.#node.routes
+    const missing = this.#testators
+      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).length === 0)
+      .map((one) => ({ ...one, locks: one.bequests ?? [] }))
+    this.#testators = []
+    if (missing.length > 0) this.#steps.push(this.#leaveOrphans(missing))
   }
 
   /** Call this with each input. */
@@ -101,10 +121,11 @@ export class Restoring {
     if (this.isOver) return
     this.#keptUntil ??= now + this.#keptMs // K2
     if (now < this.#keptUntil) return
+    this.#bequeath()
     this.waitsWhole = false
     this.awaited.clear()
     // A node that is not alone cannot restore anything.
-    if (!this.#node.isAlone()) this.#steps = undefined
+    if (!this.#node.isAlone()) this.#steps = []
   }
 
   /** How long a client may still trust the last start. */
@@ -114,6 +135,14 @@ export class Restoring {
 
   deadline(): Instant | undefined {
     return this.waitsWhole || this.awaited.size > 0 ? this.#keptUntil : undefined
+  }
+}
+
+function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgram {
+  return {
+    ...whose,
+    locks: locks.map(asStale),
+    ...(bequests && { bequests: bequests.map(asStale) }),
   }
 }
 

@@ -15,6 +15,7 @@
  * - K5: Another start may have granted locks since a save that is older than `keptMs`. Its values are not valid then.
  * - K6: An orphan that was purged or adopted does not come back. So the start that has saved takes no further call on locks,
  *   and only the record of an orderly stop has orphans.
+ * - K7: The persistent locks of a listed session become orphans only when `keptMs` has ended, and the session has no route.
  *
  * The next start must find this record, or its mark (`host/saved-mark.ts`). A new container may have lost both. So a node with an
  * empty folder also waits when the folders for marks are younger than 10 s. That needs a file system with times of creation.
@@ -46,6 +47,8 @@ import type { Outbox } from '../outbox.ts'
 /** A saved session, and whose it is. */
 export interface SavedProgram extends SavedSession {
   readonly program?: Program
+  /** The id of a listed session. */
+  readonly id?: string
 }
 
 /** The field `saved` of the node's record. */
@@ -67,7 +70,10 @@ export interface Saved {
   readonly isStale?: boolean
 }
 
-const hasProgram = hasShape<Pick<SavedProgram, 'program'>>({}, { program: isProgram })
+const hasProgram = hasShape<Pick<SavedProgram, 'program' | 'id'>>(
+  {},
+  { program: isProgram, id: isText(64) },
+)
 const isSavedProgram: Check<SavedProgram> = (value) => isSavedSession(value) && hasProgram(value)
 
 const isSaved = hasShape<Saved>(

@@ -41,8 +41,13 @@ export class Saving {
     })
     const sessions = listed.map(({ session }) => session)
     const saved = [...engine.save(sessions, { withOrphans: true })]
-    const orphans = saved.map(([session, { locks }]) =>
-      defined<SavedProgram>({ locks, program: desk.programOf(session) }),
+    const orphans = saved.map(([session, { locks, bequests }]) =>
+      defined<SavedProgram>({
+        locks,
+        bequests,
+        id: bequests && routes.table.get(session)?.id,
+        program: desk.programOf(session),
+      }),
     )
     if (listed.length + orphans.length === 0) {
       this.#list.clear()

@@ -1,6 +1,7 @@
 /**
  * Saves orphans as plain values, for the next start of the node. Call this only while the node is the only member, so that it
- * is the master of all its locks. Locks with a living client need no disk, because that client reclaims them.
+ * is the master of all its locks. A living client reclaims its locks. Only its persistent ones need the disk, because it may
+ * die before that.
  */
 import { defined } from '@holdfast/primitives'
 import type { HeldLock } from '../../holder/lock.ts'
@@ -24,29 +25,30 @@ export function saveOrphans(
   tables: Tables,
   goingOn: ReadonlySet<number>,
 ): ReadonlyMap<number, SavedSession> {
+  const { registry } = tables.holders
+  const staying = [...stayingAsOrphans(registry.locks.each())]
+  // The end of each other session leaves orphans, too. That end may be under way.
+  const coming = staying.filter(({ session }) => !goingOn.has(session))
+  const orphans = new Set([...coming, ...registry.orphans])
+  const bequests = staying.filter((held) => !orphans.has(held))
   const saved = new Map<number, SavedSession>()
   let room = savedBytesMax
-  for (const [session, orphans] of orphansOf(tables, goingOn)) {
-    const locks = withCopies(tables, orphans)
+  const add = (field: 'locks' | 'bequests', session: number, held: readonly HeldLock[]): void => {
+    const locks = withCopies(tables, held)
     const bytes = sessionBytes + bytesOf(locks)
-    if (locks.size === 0 || bytes > room) continue
+    if (locks.size === 0 || bytes > room) return
     room -= bytes
-    saved.set(session, {
-      locks: [...locks].map(([held, copy]) => savedLock(tables, held, copy, locks)),
-    })
+    const list = [...locks].map(([one, copy]) => savedLock(tables, one, copy, locks))
+    saved.set(session, { locks: [], ...saved.get(session), [field]: list })
   }
+  for (const [session, held] of bySession(orphans)) add('locks', session, held)
+  for (const [session, held] of bySession(bequests)) add('bequests', session, held)
   return saved
 }
 
-/** The present orphans, and those that the end of each other session will leave. That end may be under way. */
-function orphansOf(
-  { holders: { registry } }: Tables,
-  goingOn: ReadonlySet<number>,
-): ReadonlyMap<number, readonly HeldLock[]> {
-  const coming = [...stayingAsOrphans(registry.locks.each())].filter(
-    ({ session }) => !goingOn.has(session),
-  )
-  const saved = [...new Set([...coming, ...registry.orphans])].filter(
+/** The granted locks, oldest first. */
+function bySession(locks: Iterable<HeldLock>): ReadonlyMap<number, readonly HeldLock[]> {
+  const saved = [...locks].filter(
     ({ granted, unlock }) => granted !== undefined && unlock === undefined,
   )
   saved.sort((a, b) => a.number - b.number)

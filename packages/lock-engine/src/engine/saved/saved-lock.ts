@@ -53,6 +53,8 @@ export interface SavedSession {
   readonly ticket?: string
   /** Parents come before their children. */
   readonly locks: readonly SavedLock[]
+  /** The locks of a session that goes on, which become orphans if it does not come back. Parents come first. */
+  readonly bequests?: readonly SavedLock[]
   readonly waiting?: readonly SavedRequest[]
   readonly spaces?: readonly SavedSpace[]
 }
@@ -129,6 +131,7 @@ export const isSavedSession: Check<SavedSession> = hasShape<SavedSession>(
   { locks: isListOf(isSavedLock, savedLocksMax) },
   {
     ticket: isText(64),
+    bequests: isListOf(isSavedLock, savedLocksMax),
     waiting: isListOf(isSavedRequest, savedLocksMax),
     spaces: isListOf(isSavedSpace, savedLocksMax),
   },

@@ -1,5 +1,6 @@
 /** Value blocks over the restart of a node that is alone. To the next start they look like the handover of an old master. */
 import { type Check, hasShape, isListOf } from '@holdfast/primitives'
+import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isOrphan } from '../../master/survival.ts'
 import { internalSession } from '../../model/lock-id.ts'
 import { canWriteValue } from '../../model/lock-mode.ts'
@@ -33,8 +34,10 @@ export function saveValues(
 ): { readonly values: readonly SavedValue[]; readonly hasAllValues: boolean } {
   const saved: SavedValue[] = []
   let room = savedBytesMax
-  for (const { session, key, survival, value } of holders.registry.locks.each()) {
-    if (sessions.has(session) && survival === undefined) continue
+  const staying = stayingAsOrphans(holders.registry.locks.each())
+  for (const held of holders.registry.locks.each()) {
+    const { session, key, survival, value } = held
+    if (sessions.has(session) && survival === undefined && !staying.has(held)) continue
     room -= savedFieldBytes + 2 * key.length + (value.block?.bytes.length ?? 0)
   }
   // A value that nobody has written is valid, too, but matters least.

@@ -7,7 +7,7 @@ export const tasks: readonly Task[] = ['short', 'short', 'short', 'long']
 /** The names that all clients compete for. */
 export const names: Readonly<Record<Task, readonly string[]>> = {
   short: ['desk-1', 'desk-2', 'desk-3', 'desk-4', 'desk-5', 'desk-6'],
-  long: ['bench-1', 'bench-2', 'bench-3'],
+  long: ['bench-1', 'bench-2', 'bench-3', 'bench-4', 'bench-5'],
 }
 
 /** How long a client uses a lock, ms: the shortest time, and the most that is added to it. */

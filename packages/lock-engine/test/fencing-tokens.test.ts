@@ -116,6 +116,27 @@ test('when many tokens of a view are used up, the engine asks once for a new vie
   expect(proposed).toEqual([['new tokens'], ['new tokens']])
 })
 
+test('after a slow recovery the engine rests as long before it asks for new tokens', () => {
+  const proposed: unknown[] = []
+  const onPropose = (_: unknown, notes: unknown): number => proposed.push(notes)
+  const world = new World({ nodes: 2, limits: { tokensPerView: 1 }, onPropose })
+  const use = (): void => {
+    world.unlock(world.hold(world.session(1), name, 'EX'))
+    world.settle()
+  }
+  const view = world.propose({})
+  world.installAll(view)
+  world.pass(800)
+  world.activateAll(view)
+  world.settle()
+  world.pass(799)
+  use()
+  expect(proposed).toEqual([])
+  world.pass(1)
+  use()
+  expect(proposed).toEqual([['new tokens']])
+})
+
 /** The tokens of each of these eras need one bit more than those of the era before. */
 test.each([2 ** 23, 2 ** 31, 2 ** 32, 2 ** 34, eraMax])(
   'a lock moves to another master in era %d, and keeps its holder and its token',

@@ -64,3 +64,8 @@ export function pingPause(leaseMs: Millis, { pingMsMax }: Pick<ClientLimits, 'pi
 export function pauseWithoutTrust(openMs: Millis): Millis {
   return Math.max(10, openMs / 4)
 }
+
+/** The longest pause after a promise of this length. The session must notice a silent node while there is time to move. */
+export function pauseWithin(authorityMs: Millis): Millis {
+  return Math.max(50, authorityMs / 5)
+}

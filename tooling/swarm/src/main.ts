@@ -15,7 +15,8 @@ async function run(options: Arguments): Promise<number> {
   }
   if (options.plant !== undefined && options.seed === undefined) return hunt(options, options.plant)
   if (options.seed !== undefined) return replay(options, options.seed)
-  // This import comes late, because `replay` must change the loading of the packages before they are loaded.
+  // These imports come late, because `replay` must change the loading of the packages before they are loaded.
+  if (options.gate) return (await import('./cli/gate.ts')).gate(options)
   const { sweep } = await import('./cli/sweep.ts')
   return sweep(options)
 }

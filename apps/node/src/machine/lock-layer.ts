@@ -11,8 +11,8 @@
  * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
  * - Calls also wait until this node has sent all its transfers. So no load slows that down.
  * - The layer does one portion of the waiting work for each input of the node.
- * - A full link would cost the eviction of a node. So calls wait while a link has many messages, long work waits when it
- *   has more, and recovery slows down last. In that order no flood starves the end of a session, or a recovery.
+ * - A full link would cost the eviction of a node. So calls wait while a link has many messages, and long work when it
+ *   has twice as many. So no flood starves the end of a session. Recovery slows down only for its own unread transfers.
  */
 
 import {
@@ -49,13 +49,9 @@ import type { Routes } from './routes/routes.ts'
 /** A record costs about as much as eight calls. */
 const PIECES_OF_TRANSFER = 8 * transferRecordsMax
 /** From so many messages in one link on, this work waits. */
-const WAITS_FROM = {
-  calls: CROWDED_FROM,
-  longWork: LINK_LIMITS.outboxMax / 4,
-  recovery: LINK_LIMITS.outboxMax / 2,
-}
+const WAITS_FROM = { calls: CROWDED_FROM, longWork: LINK_LIMITS.outboxMax / 4 }
 /** Recovery only pauses before each portion, because the peer may read nothing before the end of its own step. */
-const RECOVERY_PAUSE_MS: Millis = 20
+const RECOVERY_PAUSE_MS: Millis = 50
 
 /** The outputs of the engine for one session. */
 export type SessionOutput = Extract<EngineOutput, { readonly session: number }>
@@ -170,8 +166,8 @@ export class LockLayer {
     if (!this.#node.isActing()) return undefined // N1
     const at = this.recovery.deadline()
     // The peer that does not read may be the one that the next view drops.
-    const isPaused = this.links.crowd >= WAITS_FROM.recovery && this.#views.length === 0
-    return at !== undefined && isPaused ? at + RECOVERY_PAUSE_MS : at
+    const isPaused = at !== undefined && this.#views.length === 0 && this.links.hasBacklog
+    return isPaused ? at + RECOVERY_PAUSE_MS : at
   }
 
   tick(now: Instant): void {
@@ -227,6 +223,7 @@ export class LockLayer {
     switch (output.kind) {
       case 'send':
         this.send(output.to, output.message, now)
+        this.links.noteTransfer(output.to)
         break
       case 'recovered':
         outbox.observe(output)

@@ -102,6 +102,7 @@ export class NodeParts {
       membership: this.membership,
       promiseTo: (id, now) => this.#promiseTo(id, now),
       mayMove: (now) => this.departure.mayMove(now),
+      awaitsSessions: () => this.restart.restoring.awaited.size > 0,
       onServing: (id) => this.restart.restoring.awaited.delete(id),
       onGivenUp: (id) => this.restart.list.strike(id),
       isSaving: () => this.restart.saving.phase === 'writing',

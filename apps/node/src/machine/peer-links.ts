@@ -9,7 +9,14 @@
  *   that this node does not have yet. The node does not acknowledge it, so the peer's window limits how many wait.
  * - Messages also wait while the node may not act, because a node without authority must not act on them.
  */
-import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import {
+  type Epoch,
+  Fifo,
+  type Incarnation,
+  type Instant,
+  type NodeId,
+  type NodeName,
+} from '@holdfast/primitives'
 import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
 import type { PacketSource } from './inputs.ts'
@@ -33,6 +40,10 @@ export const CROWDED_FROM: number = LINK_LIMITS.outboxMax / 8
 interface Entry {
   readonly peer: LinkPeer
   readonly link: Link
+  /** How many messages the link has got. */
+  pushed: number
+  /** The value of `pushed` after each of the last transfers, as many as fit into a window. */
+  readonly transfers: Fifo<number>
 }
 
 export class PeerLinks {
@@ -54,7 +65,8 @@ export class PeerLinks {
       if (!staying.has(entry.peer.incarnation)) this.#forget(entry)
     }
     for (const peer of peers) {
-      if (!this.#byIncarnation.has(peer.incarnation)) this.#remember({ peer, link: createLink() })
+      if (!this.#byIncarnation.has(peer.incarnation))
+        this.#remember({ peer, link: createLink(), pushed: 0, transfers: new Fifo() })
     }
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }
@@ -65,7 +77,16 @@ export class PeerLinks {
     if (entry === undefined) return true
     this.#touched.add(entry)
     if (entry.link.pending >= CROWDED_FROM) this.#crowded.add(entry)
+    entry.pushed += 1
     return entry.link.push(this.#installed, message)
+  }
+
+  /** Counts the last message to this peer as a transfer. */
+  noteTransfer(to: NodeId): void {
+    const entry = this.#byId.get(to)
+    entry?.transfers.push(entry.pushed)
+    if (entry !== undefined && entry.transfers.length > LINK_LIMITS.windowMax)
+      entry.transfers.drop(1)
   }
 
   receive(from: PacketSource, segment: LinkSegment, now: Instant): void {
@@ -132,6 +153,15 @@ export class PeerLinks {
   get crowd(): number {
     if (this.#crowded.size === 0) return 0
     return Math.max(...Array.from(this.#crowded, ({ link }) => link.pending))
+  }
+
+  /** True while a peer has a whole window of transfers to read. Other messages do not count, so no load has a say. */
+  get hasBacklog(): boolean {
+    for (const { link, pushed, transfers } of this.#byId.values()) {
+      const isUnread = (transfers.first ?? 0) > pushed - link.pending
+      if (isUnread && transfers.length === LINK_LIMITS.windowMax) return true
+    }
+    return false
   }
 
   get pending(): number {

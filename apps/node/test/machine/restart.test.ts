@@ -215,6 +215,19 @@ test('a program that comes back leaves no orphan, also when the node waits in va
   expect([other.moves, orphansIn(cluster)]).toEqual([1, 0])
 })
 
+test('a start that has to leave at once still takes back the sessions that it waits for', () => {
+  const { cluster, holder } = held({}, 10_000)
+  stop(cluster)
+  holder.isFrozen = true
+  startAgain(cluster)
+  cluster.runUntil(() => cluster.machine('n1').membership.mayTakeOver(cluster.now))
+  cluster.give('n1', { kind: 'leave' })
+  holder.isFrozen = false
+  cluster.untilStopped('n1')
+  startAgain(cluster)
+  expect(look(cluster, 'EX')?.outcome).toBe('denied')
+})
+
 test('K6: a node that has saved its orphans refuses a purge, because they would come back', () => {
   const { cluster, holder } = held()
   const { session } = holder.at

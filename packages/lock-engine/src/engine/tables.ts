@@ -131,7 +131,7 @@ export class Tables implements MasterServices, LockTables {
   setView(view: EngineView): void {
     this.view = view
     this.#candidates = candidatesOf(view)
-    this.proposals.install()
+    this.proposals.install(this.now)
     const viewsLeft = erasAfter(view)
     if (viewsLeft < erasToWarnOf) this.observe({ kind: 'tokens-end', viewsLeft })
   }
@@ -205,8 +205,10 @@ export class Tables implements MasterServices, LockTables {
 
   drewToken(counter: number): void {
     const { tokensPerView } = this.limits
-    // A new view would begin a running recovery anew, so then this node first uses half of the reserve.
-    const from = this.isOpen ? tokensPerView : (tokensPerView + counterMax) / 2
+    // A new view begins recovery anew. Until the cluster has had a rest, this node first uses half of the reserve.
+    const from = this.proposals.hasRested(this.now)
+      ? tokensPerView
+      : (tokensPerView + counterMax) / 2
     if (counter >= from) this.proposals.renewTokens()
   }
 

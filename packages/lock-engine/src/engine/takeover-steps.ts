@@ -125,6 +125,7 @@ export class TakeoverSteps {
     const { takeover, holders, spaces } = this.#tables
     this.#tables.reclaims.master.onTransfersDone()
     takeover.current.open()
+    this.#tables.proposals.onOpen(this.#tables.now)
     yield* takeover.master.open()
     yield* takeover.directory.open()
     holders.open()

@@ -1,4 +1,5 @@
 /** Collects the notes that this node proposes for the next view: moves of trees, and a request for new fencing tokens. */
+import type { Instant } from '@holdfast/primitives'
 
 /** A note that only asks for a new view. */
 const renewal = 'new tokens'
@@ -8,6 +9,8 @@ export class Proposals {
   readonly #propose: (notes: readonly string[]) => void
   #moves: readonly string[] = []
   #wantsTokens = false
+  #installedAt: Instant = 0
+  #restsUntil: Instant = 0
 
   constructor(propose: (notes: readonly string[]) => void) {
     this.#propose = propose
@@ -27,9 +30,20 @@ export class Proposals {
   }
 
   /** A new view is installed. The membership goes on asking for what the view did not bring. */
-  install(): void {
+  install(now: Instant): void {
     this.#moves = []
     this.#wantsTokens = false
+    this.#installedAt = now
+    this.#restsUntil = Number.POSITIVE_INFINITY
+  }
+
+  onOpen(now: Instant): void {
+    this.#restsUntil = now + (now - this.#installedAt)
+  }
+
+  /** True when the tables have been open for as long as their recovery took. */
+  hasRested(now: Instant): boolean {
+    return now >= this.#restsUntil
   }
 
   #proposeAll(): void {

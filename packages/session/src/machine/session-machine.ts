@@ -134,7 +134,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
   deadline(): Instant | undefined {
     if (this.#ended !== undefined || this.#openedAt === undefined) return undefined
     const { leaseUntil, until } = this.#mover.line.trust
-    const next = Math.min(leaseUntil, this.#pingAt)
+    const next = Math.min(leaseUntil, this.#pingDueAt)
     return earliestOf(
       this.#ledger.heldCount > 0 ? Math.min(next, until) : next,
       this.#mover.deadline(),
@@ -184,7 +184,12 @@ class Session extends DeprecatedMembers implements RoutedSession {
     const isTooLate = this.#ledger.heldCount > 0 && now >= trust.until
     if (isTooLate || now >= trust.leaseUntil)
       this.#stop(trust.whyOver(now, pingPause(opened.leaseMs, this.#options.limits)))
-    else if (now >= this.#pingAt) this.#ping(now)
+    else if (now >= this.#pingDueAt) this.#ping(now)
+  }
+
+  get #pingDueAt(): Instant {
+    const { end, trust } = this.#mover.line
+    return end === undefined ? Math.min(this.#pingAt, trust.pingBy) : this.#pingAt
   }
 
   #onCall(asked: Asked, now: Instant): void {

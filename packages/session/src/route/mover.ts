@@ -229,7 +229,7 @@ export class Mover implements Way {
     const { keptMs } = event
     if (keptMs !== undefined && trust.heardAt < trust.until) {
       // The next start begins after each ping that this one has answered.
-      trust.extend(trust.heardAt, keptMs)
+      trust.prolong(trust.heardAt, keptMs)
       this.#owner.onNews?.({ kind: 'answered', at: trust.heardAt, authorityMs: keptMs })
     }
     line.hangUp({ close: false })

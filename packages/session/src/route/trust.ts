@@ -4,6 +4,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import { pauseWithin } from '../limits.ts'
 import type { Event, StandInNews } from '../machine/session-words.ts'
 
 /**
@@ -15,6 +16,8 @@ const RHO = 0.01
 const PATIENCE_PART = 1 / 3
 /** Two pongs that rest on the same lease differ by less than this part of their length. */
 const GROWTH_PART = 1 / 20
+/** A node takes less off a shorter promise for drift. So its end creeps on, but by less than this part of the time that passes. */
+const CREEP_PART = 1 / 3
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 /** A ping without an answer. */
@@ -81,6 +84,11 @@ export class Trust {
     return this.#knownAt + this.#leaseMs
   }
 
+  /** When the next ping is due at the latest. */
+  get pingBy(): Instant {
+    return this.#askedAt + pauseWithin(this.promise?.authorityMs ?? Number.POSITIVE_INFINITY)
+  }
+
   asked(ping: Ping): void {
     this.#noteAsked(ping.at)
     this.#pings.push(ping)
@@ -105,12 +113,21 @@ export class Trust {
     return ping
   }
 
-  extend(askedAt: Instant, authorityMs: Millis): void {
-    const until = trustUntil(askedAt, authorityMs, this.#leaseMs) - this.#guardMs
-    if (authorityMs === 0 || until <= this.until) return
+  /** Returns true when the trust has grown. */
+  prolong(askedAt: Instant, forMs: Millis): boolean {
+    const until = trustUntil(askedAt, forMs, this.#leaseMs) - this.#guardMs
+    if (forMs === 0 || until <= this.until) return false
     this.until = until
     this.#confirmed = { at: askedAt, pauseMs: 0 }
-    if (until <= this.#grownTo + authorityMs * GROWTH_PART) return
+    return true
+  }
+
+  /** Takes the promise of a pong, which also shows how much a healthy node promises. */
+  extend(askedAt: Instant, authorityMs: Millis): void {
+    if (!this.prolong(askedAt, authorityMs)) return
+    const { until } = this
+    const creepMs = (askedAt - (this.promise?.at ?? askedAt)) * CREEP_PART
+    if (until <= this.#grownTo + Math.max(authorityMs * GROWTH_PART, creepMs)) return
     this.promise = { at: askedAt, authorityMs }
     this.#grownTo = until
     this.pingsInVain = 0

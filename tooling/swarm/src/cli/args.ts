@@ -15,6 +15,8 @@ export interface Arguments {
   readonly long: boolean
   /** Plays worlds whose clients are programs with the real client library. */
   readonly programs: boolean
+  /** Plays the worlds of CI. */
+  readonly gate: boolean
   /** The number of worker processes. */
   readonly jobs: number
   readonly json: boolean
@@ -44,6 +46,7 @@ export function readArguments(argv: readonly string[]): Arguments {
     .option('--schedule <name>', 'every world runs this script')
     .option('--long', 'over a minute each, with the timing of production', false)
     .option('--programs', 'the clients are programs with the real client library', false)
+    .option('--gate', 'the worlds of CI: their seeds follow from the sources', false)
     .option('--jobs <n>', 'worker processes', wholeNumber, 2)
     .option('--json', 'the report as one object', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))

@@ -4,8 +4,9 @@
  */
 
 import type { Millis } from '@holdfast/primitives'
-import type { Answer, LockCall, PlainCall, SessionOutput } from '@holdfast/session'
+import type { LockCall, PlainCall, SessionOutput } from '@holdfast/session'
 import type { Completion } from '../base/completion.ts'
+import { Answers } from './answers.ts'
 import { inputOf, keepsOrder, numberOf } from './call-fields.ts'
 import type {
   AdoptOptions,
@@ -17,7 +18,6 @@ import type {
   LeaveSpaceOptions,
   OpenCall,
   OpenSpaceOptions,
-  PendingCall,
   PurgeOptions,
   RequestOptions,
   UnlockOptions,
@@ -36,6 +36,7 @@ class VirtualClient implements Client {
   readonly #setup: ClientSetup
   readonly #process: ClientProcess
   readonly #book: LockBook
+  readonly #answers: Answers
   #session: VirtualSession | undefined
   /** How many sessions the client has tried to open. */
   #life = 0
@@ -50,6 +51,7 @@ class VirtualClient implements Client {
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
     this.#book = new LockBook({ client: name, tell, now })
+    this.#answers = new Answers(this, this.#book, setup)
   }
 
   get locks(): ReadonlyMap<number, ClientLock> {
@@ -272,7 +274,7 @@ class VirtualClient implements Client {
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)
-        else this.#onAnswer(output.answer)
+        else this.#answers.onAnswer(output.answer)
         break
       case 'blocking': {
         const lock = this.locks.get(output.lock)
@@ -309,7 +311,7 @@ class VirtualClient implements Client {
     if (this.openCalls.has(call) && !session.hasEnded) {
       if (!session.wires.isMoving) this.#book.orphans.onCompletion(completion, this.#incarnation)
       this.#setup.tell.onCompleted(completion)
-      this.#onCompletion(completion)
+      this.#answers.onCompletion(completion)
       this.#closeWhenIdle()
     } else if (outcome === 'granted' && !this.locks.has(lock)) {
       // The book ended when the node let the session expire, but the session had nothing, and has moved.
@@ -322,65 +324,6 @@ class VirtualClient implements Client {
     if (this.#isOpen || this.#session?.canGrant === true) return
     this.#setup.behaviour.onPowerless?.(this)
     this.later(this.#setup.limits.pingMsMax, () => this.#askForPower())
-  }
-
-  #onAnswer(answer: Answer): void {
-    if (answer.kind === 'refused') {
-      this.#onRefused(answer)
-      return
-    }
-    const open = this.openCalls.get(answer.call)
-    this.openCalls.delete(answer.call)
-    if (open?.purge !== undefined) this.#setup.tell.onPurging(open.purge, 'purged')
-  }
-
-  #onRefused({ call }: Extract<Answer, { kind: 'refused' }>): void {
-    const open = this.openCalls.get(call)
-    this.openCalls.delete(call)
-    this.#setup.tell.onRefused()
-    if (open?.purge !== undefined) this.#setup.tell.onPurging(open.purge, 'refused')
-    // The client did not leave the lockspace after all, but it does not use these locks again.
-    const dropped = open?.dropped ?? []
-    for (const lock of dropped) lock.unlocking = false
-    for (const lock of dropped) {
-      const isTop = lock.parent === undefined || !dropped.includes(lock.parent)
-      if (isTop && this.locks.has(lock.lock)) this.unlock(lock, { subtree: 'with' })
-    }
-  }
-
-  #onCompletion(event: Completion): void {
-    const open = this.openCalls.get(event.call)
-    this.openCalls.delete(event.call)
-    const lock = this.locks.get(event.lock)
-    if (lock === undefined) return
-    const { pending } = lock
-    if (pending?.call === event.call) this.#onEndOfPending(lock, pending, event)
-    else if (event.outcome === 'unlocked') {
-      this.#setup.tell.onWritten(lock.belief)
-      // An unlock of the locks below a lock keeps the lock itself.
-      if (open?.subtree !== 'below') this.#book.drop(lock)
-      for (const number of event.also ?? []) this.#book.dropNumber(number)
-    } else if (event.outcome === 'refused') {
-      this.#setup.tell.onRefused()
-      // The unlock was refused, because there are locks below. The client has the lock again.
-      if (open?.kind !== 'unlock' || event.code !== 'children') return
-      lock.unlocking = false
-      if (lock.pending === undefined) this.#book.usesAgain(lock)
-      this.#setup.behaviour.onKept?.(this, lock)
-    }
-  }
-
-  #onEndOfPending(lock: ClientLock, pending: PendingCall, event: Completion): void {
-    const { behaviour, tell } = this.#setup
-    lock.pending = undefined
-    if (event.outcome === 'granted') {
-      this.#book.granted(lock, pending, event)
-      if (!lock.unlocking) behaviour.onGranted(this, lock)
-      return
-    }
-    if (event.outcome === 'refused') tell.onRefused()
-    this.#book.failed(lock, pending, event)
-    if (!lock.unlocking) behaviour.onDenied(this, lock)
   }
 
   #end(tellAfterMs: number | undefined): void {

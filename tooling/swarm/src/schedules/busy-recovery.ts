@@ -1,4 +1,4 @@
-/** No load holds up a recovery. Rounds without and with a client that saturates a survivor take turns. */
+/** No load holds up a recovery. In the second round a client saturates a survivor, and in the first one none does. */
 import type { Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
@@ -14,22 +14,23 @@ const PORTION_MS = 1
 const CALLS_PER_PORTION = 4
 const SLOWER_MAX = 3
 
-/** How long the survivor has needed for its transfers in the last round, if that one had no load. */
+/** How long the survivor has needed for its transfers in the first round. */
 const quietMsOf = new WeakMap<World, Millis>()
 
 export const busyRecovery: Schedule = inRounds({
   name: 'busy-recovery',
   prepare: (options) => ({
     ...staged(options, voters(3)),
-    clients: options.clients.slice(0, 2),
+    clients: options.clients.slice(0, 4),
     portion: 1,
     timerLateMs: PORTION_MS,
     tokensPerView: 2 ** 27,
     connectionMs: NO_CUTS_MS,
-    faultMs: 2 * (5 * options.timing.promiseMs + options.boundMs),
+    faultMs: 13 * options.timing.promiseMs,
   }),
   promises: 5,
   round(stage) {
+    if (stage.world.counts.rounds > 2) return
     const [survivor, dying] = [stage.node('n1'), stage.node('n3')]
     const client = openClient(stage, survivor)
     client.take(HELD)
@@ -39,38 +40,41 @@ export const busyRecovery: Schedule = inRounds({
         dying.crash()
         stage.when(
           () => !hasMember(survivor, dying),
-          () => measure(stage, survivor, client.take),
+          () => measure(stage, survivor, client),
         )
       },
     )
   },
 })
 
-function measure(stage: Stage, survivor: WorldNode, take: (count: number) => void): void {
+function measure(stage: Stage, survivor: WorldNode, client: BusyClient): void {
   const { world } = stage
   const [since, quietMs] = [world.simulation.now, quietMsOf.get(world)]
-  quietMsOf.delete(world)
   const look = (): void => {
     const tookMs = world.simulation.now - since
     if (survivor.machine?.recovery.deadline() === undefined) {
-      if (quietMs === undefined) quietMsOf.set(world, tookMs)
+      quietMsOf.set(world, tookMs)
+      client.close()
       return
     }
     if (quietMs !== undefined && tookMs > SLOWER_MAX * quietMs) {
       const times = `${Math.round(tookMs)} ms under load, and ${Math.round(quietMs)} ms without`
       throw new Violation('progress', `the recovery of ${survivor.name} takes more than ${times}`)
     }
-    if (quietMs !== undefined) take(CALLS_PER_PORTION)
+    if (quietMs !== undefined) client.take(CALLS_PER_PORTION)
     stage.after(PORTION_MS, look)
   }
   look()
 }
 
-/** A client that takes locks with value blocks, each on a new name, and keeps them until the end of the round. */
-function openClient(
-  stage: Stage,
-  node: WorldNode,
-): { take(count: number): void; granted(): number } {
+/** Takes locks with value blocks, each on a new name, and keeps them. */
+interface BusyClient {
+  take(count: number): void
+  granted(): number
+  close(): void
+}
+
+function openClient(stage: Stage, node: WorldNode): BusyClient {
   const { world, random, promiseMs } = stage
   const [space = 'a'] = world.options.workload.spaces
   const terms = { mode: 'EX', noQueue: false, useValue: true, notify: false } as const
@@ -87,8 +91,10 @@ function openClient(
     stage.after(promiseMs / 8, ping)
   }
   ping()
-  stage.atEnd(() => connection.cut(0))
+  const close = (): void => connection.cut(0)
+  stage.atEnd(close)
   return {
+    close,
     granted: () => granted,
     take(count) {
       for (const end = last + count; last < end; last += 1) {

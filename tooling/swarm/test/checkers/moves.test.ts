@@ -2,6 +2,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
 import type { MasteredFact, Process } from '../../src/base/facts.ts'
 import type { Checker } from '../../src/checkers/checker.ts'
+import { createFirstOutcome } from '../../src/checkers/first-outcome.ts'
 import { createKeptPlaces } from '../../src/checkers/kept-places.ts'
 import { Moves } from '../../src/checkers/moves.ts'
 import { createRouteSteps } from '../../src/checkers/route-steps.ts'
@@ -123,4 +124,18 @@ test('moves: only the promise of the confirmed route counts, and it must follow 
   expect(() => moves.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
   moves.onConfirm(2, confirm, 105)
   expect(() => moves.assertPromised(900)).toThrow(/for longer/)
+})
+
+test('first-outcome: no node refuses a conversion that an earlier route has granted', () => {
+  const { first, second } = routesOf(createFirstOutcome())
+  const terms = { mode: 'NL', noQueue: false, queueFair: false, useValue: false } as const
+  const end = (call: number, outcome: 'granted' | 'refused') =>
+    ({ kind: 'completion', call, lock: 1, outcome }) as const
+  for (const route of [first, second])
+    for (const call of [2, 3]) route.calls({ kind: 'convert', call, lock: 1, ...terms })
+  first.hears(end(2, 'granted'))
+  second.hears(end(3, 'refused'))
+  expect(() => second.hears(end(2, 'refused'))).toThrow(/has had its effect/)
+  const detail = 'calls on a/r overlapped in a move'
+  expect(() => second.hears({ kind: 'closed', reason: 'refused', detail })).toThrow(detail)
 })

@@ -149,7 +149,7 @@ function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgr
 /** No client continues a session of format 1. Its persistent locks become orphans, and the node waits out the promise. */
 function inFormat2(saved: Saved): Saved {
   const { format, keptMs, sessions, isStale, at } = saved
-  if (format === 2) return saved
+  if (format !== undefined) return saved
   const orphans = isStale === true ? [] : sessions.map((one) => ({ ...one, locks: orphansOf(one) })) // K6
   const mayBeTrusted = sessions.length === 0 || sessions.some(({ ticket }) => ticket !== undefined)
   return {

@@ -53,10 +53,10 @@ export interface SavedProgram extends SavedSession {
 
 /** The field `saved` of the node's record. */
 export interface Saved {
-  /** Absent in format 1, which has the held locks themselves in `sessions`. */
-  readonly format?: 2
+  /** Absent in format 1, which has the held locks themselves in `sessions`. Only format 3 has `bequests`. */
+  readonly format?: 2 | 3
   readonly keptMs: Millis
-  /** Empty in format 2, so that an older release waits for `keptMs`. */
+  /** Empty from format 2 on, so that an older release waits for `keptMs`. */
   readonly sessions: readonly SavedProgram[]
   /** The ids of the sessions that the next start waits for. Absent: it waits for the whole `keptMs`. */
   readonly ids?: readonly string[]
@@ -79,7 +79,7 @@ const isSavedProgram: Check<SavedProgram> = (value) => isSavedSession(value) && 
 const isSaved = hasShape<Saved>(
   { keptMs: isUint(ORDERED_PROMISE_MAX), sessions: isListOf(isSavedProgram, savedLocksMax) },
   {
-    format: (value) => value === 2,
+    format: (value) => value === 2 || value === 3,
     ids: isListOf(isText(64), savedLocksMax),
     orphans: isListOf(isSavedProgram, savedLocksMax),
     values: isListOf(isSavedValue, savedLocksMax),
@@ -143,7 +143,8 @@ export class SavedRecord {
     now: Instant,
   ): void {
     const at = this.#dayOffset === undefined ? undefined : Math.round(this.#dayOffset + now)
-    this.#saved = defined<Saved>({ format: 2, sessions: [], ...saved, at })
+    const format = saved.orphans?.some(({ bequests }) => bequests !== undefined) ? 3 : 2
+    this.#saved = defined<Saved>({ format, sessions: [], ...saved, at })
     this.store(write)
   }
 

@@ -29,6 +29,8 @@ export interface SessionDeskContext {
   readonly idOf: ((secret: string) => string) | undefined
   /** False while a leaving node should first hand its trees over, so that no replay keeps them closed. */
   mayMove(now: Instant): boolean
+  /** True while a session of the last start is not back. It has no other node, so even a leaving one must take it. */
+  awaitsSessions(): boolean
   onServing(id: string): void
   /** The program has said `close`. */
   onGivenUp(id: string): void

@@ -68,9 +68,10 @@ export class SessionDesk {
     this.notices = new LeavingNotices({
       lasts: (session) => context.routes.table.get(session) !== undefined,
       isReady: (session, now) =>
-        context.routes.table.get(session) === undefined
+        !context.awaitsSessions() &&
+        (context.routes.table.get(session) === undefined
           ? !this.#wouldGiveUp(session)
-          : context.mayMove(now),
+          : context.mayMove(now)),
       tell: (session, now) =>
         this.tell(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
     })
@@ -83,14 +84,16 @@ export class SessionDesk {
   }
 
   #createRouteCalls(): RouteCalls {
-    const { self, membership, saves, outbox, authorityMs, onServing } = this.#context
+    const { self, membership, saves, outbox, authorityMs, onServing, awaitsSessions } =
+      this.#context
     return new RouteCalls({
       ...this.#context,
       facts: ({ isEmbedded }) => ({
         saves: saves && !isEmbedded,
         hasOthers: !isAlone(membership.view, self),
       }),
-      takesSessions: (now) => authorityMs(now) > 0 && this.#leavesIn(now) === undefined,
+      takesSessions: (now) =>
+        authorityMs(now) > 0 && (this.#leavesIn(now) === undefined || awaitsSessions()),
       promiseMs: () => membership.timing.promiseMs,
       onServing: ({ id }) => onServing(id),
       tell: (session, event) => this.#sessions.has(session) && outbox.tell(session, event),
@@ -116,7 +119,9 @@ export class SessionDesk {
     const opened = { kind: 'opened', session: `${self}/${session}`, leaseMs, node: self } as const
     outbox.tell(session, opened)
     const forMs = this.#leavesIn(now)
-    if (forMs !== undefined) outbox.tell(session, { kind: 'leaving', forMs })
+    if (forMs === undefined) return
+    if (this.#context.awaitsSessions()) this.notices.begin([session], now)
+    else outbox.tell(session, { kind: 'leaving', forMs })
   }
 
   /** Tells all sessions that the node leaves. */

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { Trust } from '../src/route/trust.ts'
+import { bench, opened } from './session-bench.ts'
+
+test.each([
+  [3_000, 400],
+  [725, 145],
+  [200, 50],
+])('after a promise of %i ms the next ping comes in %i ms', (authorityMs, pauseMs) => {
+  const session = bench()
+  session.event({ ...opened, leaseMs: 10_000 }, 0)
+  session.heard({ kind: 'answered', at: 0, authorityMs })
+  expect(session.machine.deadline()).toBe(pauseMs)
+})
+
+test('a promise does not grow when it only loses less to the drift of clocks', () => {
+  const trust = new Trust(50)
+  trust.begin(10_000, 0)
+  // The node's lease ends at 900, and it takes a tenth off for drift.
+  for (const at of [0, 150, 300, 450, 600]) {
+    trust.asked({ call: 1, at, after: 0 })
+    trust.answered({ kind: 'pong', call: 1, sent: at, authorityMs: (900 - at) * 0.9 }, at)
+  }
+  expect(trust.stalledAt).toBe(150 + 810 / 3)
+})

@@ -1,0 +1,41 @@
+/**
+ * The gate of fresh worlds. Its seeds follow from the sources that the swarm runs. So each change of these meets new worlds,
+ * and a run before a commit is the run of CI.
+ */
+import { createHash } from 'node:crypto'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Arguments } from './args.ts'
+import { sweep } from './sweep.ts'
+
+const SIMULATED = [
+  'packages/{client,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
+  'apps/node/src/machine/**/*.ts',
+  'tooling/swarm/src/**/*.ts',
+]
+const WORLDS = 2_000
+const WORLDS_WITH_PROGRAMS = 100
+/** So two different hashes share no seed. */
+const SEEDS_PER_HASH = 10_000
+
+export function firstSeedOf(root: string): number {
+  const hash = createHash('sha256')
+  const files = globSync(SIMULATED, { cwd: root }).map((file) => file.replaceAll('\\', '/'))
+  for (const file of files.sort())
+    hash.update(`${file}\0${readFileSync(join(root, file), 'utf8').replaceAll('\r\n', '\n')}\0`)
+  return (1 + hash.digest().readUInt32BE()) * SEEDS_PER_HASH
+}
+
+/** Returns 0 when no world has failed. */
+export async function gate(options: Arguments): Promise<number> {
+  const from = firstSeedOf(fileURLToPath(new URL('../../../../', import.meta.url)))
+  const usual = { ...options, from, schedule: undefined, long: false }
+  for (const programs of [false, true]) {
+    const seeds = programs ? WORLDS_WITH_PROGRAMS : WORLDS
+    if (!options.json)
+      console.log(`gate: ${seeds} worlds${programs ? ' with programs' : ''} from seed ${from}`)
+    if ((await sweep({ ...usual, seeds, programs })) !== 0) return 1
+  }
+  return 0
+}

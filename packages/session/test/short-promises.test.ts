@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { StandIn } from '../src/index.ts'
 import { Trust } from '../src/route/trust.ts'
 import { bench, opened } from './session-bench.ts'
 
@@ -22,4 +23,11 @@ test('a promise does not grow when it only loses less to the drift of clocks', (
     trust.answered({ kind: 'pong', call: 1, sent: at, authorityMs: (900 - at) * 0.9 }, at)
   }
   expect(trust.stalledAt).toBe(150 + 810 / 3)
+})
+
+test('a stand-in pings sooner after a short promise, too', () => {
+  const standIn = new StandIn({ pingMsMax: 400, mayBlockMs: 60_000 }, 0)
+  standIn.answer({ ...opened, leaseMs: 10_000 })
+  standIn.heardNews({ kind: 'answered', at: 0, authorityMs: 725 })
+  expect([standIn.ping(144), standIn.ping(145)?.kind]).toEqual([undefined, 'ping'])
 })

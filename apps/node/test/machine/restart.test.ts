@@ -204,6 +204,22 @@ test.each(['before', 'after'])(
   },
 )
 
+test('a persistent lock becomes an orphan when its program closes before its replay', () => {
+  const { cluster, holder } = held({}, 10_000)
+  holder.take(2, 'estate', { persistent: true })
+  stop(cluster)
+  let isConfirming = false
+  holder.breaksAt = ({ kind }) => {
+    isConfirming ||= kind === 'confirm'
+    return isConfirming
+  }
+  startAgain(cluster)
+  cluster.runUntil(() => isConfirming)
+  holder.close()
+  cluster.runUntil(() => hasRecovered(cluster))
+  expect(orphansIn(cluster)).toBe(1)
+})
+
 test('a program that comes back leaves no orphan, also when the node waits in vain for another one', () => {
   const { cluster, holder } = held()
   const other = new Program(cluster, ['n1'])

@@ -7,7 +7,7 @@
  *     ... for `mayBlockMs`         ──> it hangs: no more pings, and the node soon ends the session
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { type ClientLimits, pingPause } from '../limits.ts'
+import { type ClientLimits, pauseWithin, pingPause } from '../limits.ts'
 import type { SessionCall, SessionEvent } from '../messages.ts'
 import type { StandInNews } from './session-words.ts'
 
@@ -32,6 +32,7 @@ export class StandIn {
   /** When each ping was sent that has no answer yet: the stand-in's own, and the last one of the program. */
   readonly #askedAt = new Map<number, Instant>()
   #programCall: number | undefined
+  #leaseMs: Millis = Number.POSITIVE_INFINITY
   /** How often `ping` wants to be asked, ms. */
   pauseMs: Millis
 
@@ -47,6 +48,12 @@ export class StandIn {
     if (this.#programCall !== undefined) this.#askedAt.delete(this.#programCall)
     this.#programCall = call
     this.#askedAt.set(call, now)
+  }
+
+  /** Takes the news of a lasting session. After a short promise the stand-in pings sooner, as the program does. */
+  heardNews(news: StandInNews): void {
+    if (!('authorityMs' in news) || news.authorityMs === 0) return
+    this.pauseMs = Math.min(pingPause(this.#leaseMs, this.#limits), pauseWithin(news.authorityMs))
   }
 
   /** Sends no more pings until the program runs again. */
@@ -65,7 +72,10 @@ export class StandIn {
 
   /** The trust that the event gives, if any. The program also gets the event itself, unless `isForStandIn` is true for it. */
   answer(event: SessionEvent): StandInNews | undefined {
-    if (event.kind === 'opened') this.pauseMs = pingPause(event.leaseMs, this.#limits)
+    if (event.kind === 'opened') {
+      this.#leaseMs = event.leaseMs
+      this.pauseMs = pingPause(event.leaseMs, this.#limits)
+    }
     // The answer to a ping on the last route will not come.
     if (event.kind === 'moving') this.#askedAt.clear()
     if (event.kind !== 'pong') return undefined

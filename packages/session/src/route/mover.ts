@@ -42,6 +42,8 @@ export class Mover implements Way {
   #route = 0
   #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
   #introduction: SessionCall | undefined
+  /** The calls that had no answer at the last `confirm`, until their replay begins. */
+  #unanswered: readonly OpenCall[] = []
   #replay: Iterator<SessionCall> | undefined
   /** Since when the ledger has not been empty at any ping. */
   #busySince: Instant | undefined
@@ -319,6 +321,7 @@ export class Mover implements Way {
     this.#leave(last)
     this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.hear(event, now)
+    this.#unanswered = this.ledger.sentCalls()
     const { isEmpty, grantedCount } = this.ledger
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
   }
@@ -333,7 +336,8 @@ export class Mover implements Way {
     const { opened } = this.line
     if (step === 'replay' && this.#phase === 'moving') {
       this.#phase = 'replaying'
-      this.#replay = replay(this.ledger, now)
+      this.#replay = replay(this.ledger, this.#unanswered, now)
+      this.#unanswered = []
     } else if (step === 'resumed' && this.#phase === 'replaying' && opened !== undefined) {
       this.#phase = 'serving'
       const { session, leaseMs, node } = opened

@@ -46,9 +46,13 @@ function locksThatGo({ locks }: Ledger, calls: readonly OpenCall[]): ReadonlySet
   return going
 }
 
-/** The ledger's granted locks and sent calls may change only by the answers to these very calls. */
-export function* replay(ledger: Ledger, now: Instant): Generator<SessionCall, void> {
-  const [{ isEmpty }, calls] = [ledger, ledger.sentCalls()]
+/** `calls`: those that earlier routes have got. Meanwhile the granted locks may change only by the answers to these. */
+export function* replay(
+  ledger: Ledger,
+  calls: readonly OpenCall[],
+  now: Instant,
+): Generator<SessionCall, void> {
+  const { isEmpty } = ledger
   for (const [space, terms] of ledger.spaces)
     yield { kind: 'open-space', call: OWN_CALL, space, ...terms, again: true }
   yield* entries(ledger, now)

@@ -66,7 +66,7 @@ export class ConnectionThread {
     const outputs = this.#machine.drain()
     // The program may make calls as soon as it hears an event, and these must not pass earlier outputs.
     for (const output of outputs) {
-      if (output.kind === 'news') this.#news.push(output.news)
+      if (output.kind === 'news') this.#onNews(output.news)
       else if (output.kind !== 'event' && output.kind !== 'ended') wires.carryOut(output)
     }
     this.#setAlarm(this.#machine.deadline())
@@ -74,6 +74,11 @@ export class ConnectionThread {
       if (output.kind === 'event') this.#tell(output.event)
       if (output.kind === 'ended') this.#tellLater({ kind: 'disconnected', reason: output.reason })
     }
+  }
+
+  #onNews(news: StandInNews): void {
+    this.#standIn.heardNews(news)
+    this.#news.push(news)
   }
 
   #tell(event: SessionEvent): void {

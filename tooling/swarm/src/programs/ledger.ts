@@ -32,8 +32,8 @@ export interface Entry<Kind extends Held = Held> {
 }
 
 export class Ledger {
-  /** The names of persistent locks that no program unlocks, adopts or purges. */
-  readonly bequests: string[] = []
+  /** The names of persistent locks that no program unlocks, adopts or purges, each with its process. */
+  readonly bequests = new Map<string, Process>()
   readonly #world: World
   readonly #entries = new Set<Entry>()
   readonly #tokens = new Map<string, bigint>()
@@ -76,6 +76,7 @@ export class Ledger {
     const { mayLose } = this.#world.options
     const isKept = mayLose === 'no lock' || (mayLose === 'unsaved locks' && isBackedUp === true)
     if (!isKept || error.reason === 'lockspace-left') return
+    if (mayLose === 'no lock' && this.#world.simulation.now < process.fortune.mayLoseUntil) return
     throw new Violation(
       'programs',
       `${process.program} lost ${key} although it could move: ${error}`,

@@ -68,11 +68,13 @@ export async function liveWithPrograms(world: World): Promise<void> {
   world.inspect()
 }
 
-/** No orderly stop frees an orphan, or makes the lists forget its program. */
-async function assertOrphans(cluster: Cluster, names: readonly string[]): Promise<void> {
-  const missing = new Set(names)
+/** No orderly stop frees an orphan, or makes the lists forget its program. Only a program that ends in a move leaves no name. */
+async function assertOrphans(cluster: Cluster, bequests: Ledger['bequests']): Promise<void> {
+  const missing = new Set(bequests.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
-    if (resource.name.endsWith(` of ${program?.name}`)) missing.delete(resource.name)
+    const { name } = resource
+    const mayBeNameless = bequests.get(name)?.fortune.isMoving === true
+    if (name.endsWith(` of ${program?.name}`) || mayBeNameless) missing.delete(name)
   }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)

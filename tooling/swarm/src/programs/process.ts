@@ -1,6 +1,6 @@
 /** One start of a program. It may stand still or be killed, while the rest of the world goes on. */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { Incarnation, Millis } from '@holdfast/primitives'
+import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 
 /** Runs code of a program later. Its promises settle before the next event of the world. */
@@ -16,6 +16,16 @@ export function currentProcess(): Process {
   return current.getStore() as Process
 }
 
+/** What the sockets have seen of a process and its thread. */
+interface Fortune {
+  /** Resolves at the first `confirm`. */
+  readonly move: PromiseWithResolvers<void>
+  /** True from a `confirm` until `resumed`. */
+  isMoving: boolean
+  /** It has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
+  mayLoseUntil: Instant
+}
+
 export class Process {
   readonly program: string
   /** The nodes on the machine of this process. */
@@ -24,8 +34,7 @@ export class Process {
   readonly host: WorldNode | undefined
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
-  /** Resolves when the program has confirmed a move for the first time. */
-  move: PromiseWithResolvers<void> = Promise.withResolvers()
+  fortune: Fortune = { move: Promise.withResolvers(), isMoving: false, mayLoseUntil: 0 }
   /** For how long the process has stood still in all, ms. */
   stoodMs: Millis = 0
   /** True for the thread of the connections, which goes on while its program blocks. */
@@ -50,7 +59,7 @@ export class Process {
   get thread(): Process {
     this.#thread ??= new Process(this.program, this.neighbours, this.#after)
     this.#thread.isThread = true
-    this.#thread.move = this.move
+    this.#thread.fortune = this.fortune
     return this.#thread
   }
 

@@ -66,9 +66,9 @@ export class Program {
     const mayCut = (): void => this.#setup.mayCut(process)
     const desk = { process, cluster, ledger, random, judge: this.#judge, mayCut }
     if (this.#setup.bequeaths) {
-      const name = `${ledger.bequests.length} of ${process.program}`
+      const name = `${ledger.bequests.size} of ${process.program}`
       await cluster.lockspace('bequests').acquire(name, { persistent: true })
-      ledger.bequests.push(name)
+      ledger.bequests.set(name, process)
     }
     const isBrief = fate !== 'stays' && random.chance(1, 3)
     const until = performance.now() + (isBrief ? 3_000 : 100_000)
@@ -87,7 +87,7 @@ export class Program {
   #earlyEnd(process: Process): readonly Promise<unknown>[] {
     const { fate, random } = this.#setup
     const within = (ms: number): Promise<unknown> => delay(random.below(ms), 0, { ref: false })
-    if (fate === 'closes-in-move') return [process.move.promise.then(() => within(10))]
+    if (fate === 'closes-in-move') return [process.fortune.move.promise.then(() => within(10))]
     return fate === 'closes' || fate === 'killed' ? [within(10_000)] : []
   }
 

@@ -80,6 +80,8 @@ export class Socket implements Channel {
   readonly #sockets: Sockets
   readonly #connection: Connection
   readonly #random: Random
+  readonly #node: WorldNode
+  readonly #world: World
   /** What has arrived, and what the program has not read yet. */
   readonly #unread: SessionEvent[] = []
   readonly #reader = createCallReader(FRAME)
@@ -92,6 +94,8 @@ export class Socket implements Channel {
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
     this.#random = random
+    this.#node = node
+    this.#world = world
     this.isDirect = this.process.neighbours.includes(node.name)
     this.#connection = world.connect(node, this.process.program, random, {
       onEvent: (event) => this.#deliver(event),
@@ -105,6 +109,7 @@ export class Socket implements Channel {
 
   receive(events: ChannelEvents): void {
     this.#events = events
+    if (this.#unread.length > 0) this.process.after(0, () => this.#read())
   }
 
   send(frame: Uint8Array): 'sent' {
@@ -114,7 +119,8 @@ export class Socket implements Channel {
     const bytesMax = this.#sockets.proxied.get(this.process.program) ?? Number.POSITIVE_INFINITY
     if (!this.isDirect && this.#sentBytes > bytesMax) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
-    if (read.items.some(({ kind }) => kind === 'confirm')) this.process.move.resolve()
+    if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
+    if (read.items.some(({ kind }) => kind === 'ticket')) this.#onTicket()
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&
@@ -122,6 +128,18 @@ export class Socket implements Channel {
     )
       this.#framesLeft ??= this.#sockets.fragile.get(this.process)?.shift()
     return 'sent'
+  }
+
+  #onTicket(): void {
+    const { simulation, options } = this.#world
+    const halfMs = options.timing.promiseMs / 2
+    const leftMs = this.#node.machine?.membership.leaseRemaining(this.#node.localNow()) ?? 0
+    if (leftMs > 0 && leftMs < halfMs) this.process.fortune.mayLoseUntil = simulation.now + halfMs
+  }
+
+  #onConfirm(): void {
+    this.process.fortune.isMoving = true
+    this.process.fortune.move.resolve()
   }
 
   /** The client library reads without a pause. */
@@ -168,8 +186,9 @@ export class Socket implements Channel {
 
   /** The gateway closes the connection some time after the last event of a session. That frees no lock. */
   #read(): void {
-    const events = this.#unread.splice(0)
+    const events = this.#events === undefined ? [] : this.#unread.splice(0)
     if (events.length === 0) return
+    if (events.some(({ kind }) => kind === 'resumed')) this.process.fortune.isMoving = false
     if (this.#framesLeft === 0) {
       this.cut(undefined)
       return

@@ -3,6 +3,7 @@ import { asStale, type LockEngine, type SavedLock } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../inputs.ts'
 import type { NodeMachineOptions } from '../options.ts'
+import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'
 import { type Saved, type SavedProgram, type SavedRecord, UNKNOWN } from './saved-record.ts'
@@ -106,11 +107,10 @@ export class Restoring {
     return count
   }
 
-  /** A session with a route reclaims its locks by itself (K7). */
   #bequeath(): void {
     const { table } = this.#node.routes
     const missing = this.#testators
-      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).length === 0)
+      .filter(({ id = '' }) => this.awaited.has(id) && table.ofId(id).every(bringsNothing))
       .map((one) => ({ ...one, locks: one.bequests ?? [] }))
     this.#testators = []
     if (missing.length > 0) this.#steps.push(this.#leaveOrphans(missing))
@@ -136,6 +136,11 @@ export class Restoring {
   deadline(): Instant | undefined {
     return this.waitsWhole || this.awaited.size > 0 ? this.#keptUntil : undefined
   }
+}
+
+/** True when the client trusts the route no more, and has not sent its ledger there (K7). */
+function bringsNothing({ hasCalledRoll, phase }: Route): boolean {
+  return hasCalledRoll && phase !== 'reclaiming'
 }
 
 function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgram {

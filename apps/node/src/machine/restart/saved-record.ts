@@ -15,7 +15,7 @@
  * - K5: Another start may have granted locks since a save that is older than `keptMs`. Its values are not valid then.
  * - K6: An orphan that was purged or adopted does not come back. So the start that has saved takes no further call on locks,
  *   and only the record of an orderly stop has orphans.
- * - K7: The persistent locks of a listed session become orphans only when `keptMs` has ended, and the session has no route.
+ * - K7: The persistent locks of a listed session become orphans only when `keptMs` has ended, and no route can bring them back.
  *
  * The next start must find this record, or its mark (`host/saved-mark.ts`). A new container may have lost both. So a node with an
  * empty folder also waits when the folders for marks are younger than 10 s. That needs a file system with times of creation.

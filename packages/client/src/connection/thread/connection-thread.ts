@@ -156,7 +156,10 @@ function serve(
   }
   const receiver: LastingReceiver = {
     onEvent: hear,
-    onNews: tellNews,
+    onNews(message) {
+      standIn.heardNews(message)
+      tellNews(message)
+    },
     onClose(reason) {
       clearTimeout(timer)
       flush()

@@ -151,7 +151,7 @@ export type LossReason =
   | 'node-evicted'
   /** The node has shut down. */
   | 'node-stopped'
-  /** An operator has taken the session, or the lock, from its program. */
+  /** An operator has taken the session, or the lock, from its program. Or the move of the session took too long. */
   | 'revoked'
 
 /** What a node tells a client. */

@@ -231,6 +231,16 @@ describe('R4: order', () => {
     ])
   })
 
+  test('a `status` that the new route has got is not repeated', () => {
+    const session = holding()
+    session.cut(1)
+    session.dialed(2)
+    session.promise(2)
+    session.call({ kind: 'query', what: 'status' })
+    session.event(2, { kind: 'replay' })
+    expect(session.sent('query')).toHaveLength(1)
+  })
+
   test('a long replay waits for a pong after each portion', () => {
     const session = new LastingBench()
     for (let count = 0; count < 5_000; count += 1) session.hold()

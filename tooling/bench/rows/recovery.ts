@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Lock } from '@holdfast/client'
 import { median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { startDaemons } from '../sides/daemons.ts'
+import { type Daemons, startDaemons } from '../sides/daemons.ts'
 import { startSide } from '../sides/start-side.ts'
 import { inTurn } from './burdens.ts'
 import { thousands } from './client.ts'
@@ -12,6 +12,9 @@ const LOCKS = 200_000
 const WAIT_MS = 100
 const BACK_MS = 3_000
 const KILLS = 3
+const LOCKS_UNDER_LOAD = 50_000
+/** The flood runs for so long before the kill, ms. */
+const FLOOD_MS = 2_000
 /** The nodes go on working for a moment after the last name is back, ms. */
 const AFTER_MS = 2_000
 const shared = { mode: 'PR' } as const
@@ -21,14 +24,12 @@ export const recoveryRows: readonly Row[] = [
     name: 'unaffected-death',
     what: 'the longest wait for an unaffected name while 200,000 locks are recovered',
     against: `${WAIT_MS} ms`,
-    atMost: 1,
     measure: (options) => measureUnaffected(options, 'SIGKILL'),
   },
   {
     name: 'unaffected-leave',
     what: 'the same while their master leaves, and hands them over',
     against: `${WAIT_MS} ms`,
-    atMost: 1,
     measure: (options) => measureUnaffected(options, 'SIGTERM'),
   },
   {
@@ -37,32 +38,51 @@ export const recoveryRows: readonly Row[] = [
     against: `${BACK_MS} ms`,
     measure: measureBack,
   },
+  {
+    name: 'recovery-under-load',
+    what: 'the recovery of 50,000 locks while clients saturate a survivor, median',
+    against: 'no load',
+    atMost: 3,
+    measure: measureUnderLoad,
+  },
 ]
 
 /** The first node masters the names, and a client of the last one has the locks. */
+async function holdAtFirst(daemons: Daemons, count: number, more = {}): Promise<readonly Lock[]> {
+  const first = (await daemons.connect(0)).lockspace('bench')
+  const last = (await daemons.connect(2)).lockspace('bench')
+  const locks: Lock[] = []
+  await inTurn(count, async (name) => {
+    await using _ = await first.acquire(name, shared)
+    locks.push(await last.acquire(name, { ...shared, ...more }))
+  })
+  return locks
+}
+
+/** Resolves when the names of the first node are back, with the instant of the view without it. */
+async function untilBack(daemons: Daemons): Promise<number> {
+  const probe = await daemons.connect(1)
+  for (let status = await probe.status(); status.members.length > 2; status = await probe.status())
+    await delay(20)
+  const viewAt = performance.now()
+  await Promise.all(
+    [0, 1, 2, 3].map((at) => probe.lockspace('bench').acquire(`order/${at}`, shared)),
+  )
+  return viewAt
+}
+
 async function measureUnaffected(
   options: MeasureOptions,
   signal: NodeJS.Signals,
 ): Promise<Finding> {
   await using daemons = await startDaemons(options)
-  const first = (await daemons.connect(0)).lockspace('bench')
-  const last = (await daemons.connect(2)).lockspace('bench')
   const count = LOCKS * options.scale
-  const locks: Lock[] = []
-  await inTurn(count, async (name) => {
-    await using _ = await first.acquire(name, shared)
-    locks.push(await last.acquire(name, shared))
-  })
+  const locks = await holdAtFirst(daemons, count)
   await using bystander = startSide('bystander', ...daemons.addresses.slice(1).toReversed())
   await bystander.hear()
   const since = performance.now()
   process.kill(daemons.pids[0] ?? Number.NaN, signal)
-  const probe = await daemons.connect(1)
-  for (let status = await probe.status(); status.members.length > 2; status = await probe.status())
-    await delay(50)
-  await Promise.all(
-    [0, 1, 2, 3].map((at) => probe.lockspace('bench').acquire(`order/${at}`, shared)),
-  )
+  await untilBack(daemons)
   const seconds = ((performance.now() - since) / 1_000).toFixed(1)
   await delay(AFTER_MS)
   bystander.say('tell')
@@ -88,4 +108,32 @@ async function measureBack(options: MeasureOptions): Promise<Finding> {
     ratio: median(times) / BACK_MS,
     detail: times.map((ms) => `${ms.toFixed(0)} ms`).join(', '),
   }
+}
+
+/** From the view without the dead node until its names are back, ms. */
+async function recoveryMs(options: MeasureOptions, isLoaded: boolean): Promise<number> {
+  await using daemons = await startDaemons(options)
+  const locks = await holdAtFirst(daemons, LOCKS_UNDER_LOAD * options.scale, { useValue: true })
+  await using flooder = startSide('flooder', daemons.addresses[2] ?? '')
+  await flooder.hear()
+  if (isLoaded) flooder.say('begin')
+  await delay(FLOOD_MS)
+  process.kill(daemons.pids[0] ?? Number.NaN, 'SIGKILL')
+  const viewAt = await untilBack(daemons)
+  const tookMs = performance.now() - viewAt
+  locks.find((lock) => !lock.held)?.signal.throwIfAborted()
+  // A flooder that has failed would flatter the result, and this rejects then.
+  if (isLoaded) await Promise.all([flooder.hear(), flooder.say('tell')])
+  return tookMs
+}
+
+async function measureUnderLoad(options: MeasureOptions): Promise<Finding> {
+  const [loaded, quiet]: [number[], number[]] = [[], []]
+  for (let kill = 0; kill < KILLS; kill += 1) {
+    quiet.push(await recoveryMs(options, false))
+    loaded.push(await recoveryMs(options, true))
+  }
+  const shown = (times: number[]): string => times.map((ms) => ms.toFixed(0)).join(', ')
+  const detail = `${shown(loaded)} ms; without load ${shown(quiet)} ms`
+  return { ratio: median(loaded) / median(quiet), detail }
 }

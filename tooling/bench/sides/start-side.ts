@@ -7,6 +7,7 @@ export type SideName =
   | 'echo'
   | 'bare'
   | 'bystander'
+  | 'flooder'
   | 'member'
   | 'modest'
   | 'node'

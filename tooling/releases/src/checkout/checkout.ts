@@ -27,7 +27,8 @@ interface Manifest {
 export function entriesOf(root: string): readonly Entry[] {
   return publishedIn(root).flatMap(([folder, { name, exports = {} }]) =>
     Object.entries(exports).flatMap(([subpath, target]) => {
-      if (typeof target === 'string') return []
+      // What only sibling packages need is not promised.
+      if (typeof target === 'string' || subpath === './internal') return []
       const [types, code] = [built(folder, target.types), built(folder, target.default)]
       return [{ specifier: name + subpath.slice(1), types, code }]
     }),

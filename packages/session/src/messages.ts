@@ -106,8 +106,8 @@ export type SessionCall =
    * Names the version of the client, and the secret of its session: see `ticket.ts`. A session that lasts hears `attached`.
    *
    * `outliveMs` is how long the node keeps the locks after the connection has broken. The node never keeps them for longer
-   * than the program may trust them. With 0 it frees them at once, because it takes the end of the connection for the end
-   * of the program.
+   * than the program may trust them. With 0 the end of the connection ends that trust. The node then frees them as soon as it
+   * knows that the session has not moved.
    */
   | {
       readonly kind: 'ticket'

@@ -44,7 +44,7 @@ export interface DialOptions {
    *
    * Locks never outlive the program's trust in them, which is 3 s with the default timing. A node cannot tell a
    * broken connection from a killed program. So a killed program blocks others for that long, too. With 0 the
-   * node takes the end of the connection for the end of the program, and frees the locks at once.
+   * node frees the locks at the end of the connection, as soon as it knows that the session has not moved.
    * After `lock.backUp()` at a node that is alone, the trust lasts up to 10 s, unless this is below 10,000.
    */
   readonly outliveMs?: Millis

@@ -7,7 +7,7 @@ import type { Cluster } from '@holdfast/client'
 import type { Instant, Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
-import { leftInTables, missingView } from '../world/conditions.ts'
+import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
 import { addProxy, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
@@ -153,7 +153,8 @@ function leftOfPrograms(world: World): string | undefined {
   const { nodes } = world
   // A node that restarts alone may still bring locks back.
   const leaver = nodes.find((one) => one.machine?.status(one.localNow()).state === 'leaving')
-  const away = leaver === undefined ? missingView(world, nodes) : `${leaver.name} leaves`
+  if (leaver !== undefined) return `${leaver.name} leaves`
+  const away = missingView(world, nodes) ?? missingRecovery(nodes)
   if (away !== undefined) return away
   const node = nodes.find(({ machine }) => machine?.engine.held().some(({ orphan }) => !orphan))
   return node && `${node.name} still has a lock that is no orphan`

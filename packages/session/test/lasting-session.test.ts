@@ -204,11 +204,16 @@ describe('the earlier connection', () => {
     expect(session.take()).toEqual(['1 hang-up'])
   })
 
-  test('may break', () => {
-    const session = moved(0)
-    session.take()
+  test.each([
+    [true, ['ended']],
+    [false, []],
+  ])('ends the session with its own end, if it may break: %s', (mayBreak, ends) => {
+    const session = new LastingBench({ outliveMs: 0, mayBreak })
+    session.hold()
+    session.event(1, { kind: 'leaving', forMs: 5_000 })
+    session.replayAt(2)
     session.cut(1)
-    expect(session.take()).toEqual([])
+    expect(session.take().filter((what) => what === 'ended')).toEqual(ends)
   })
 })
 

@@ -272,7 +272,8 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   /** Makes a call on this lock. `settle` gets the one completion. */
-  call(call: LockCall, settle: (completion: CompletionEvent) => void): void {
+  call(given: LockCall, settle: (completion: CompletionEvent) => void): void {
+    const call = withOwnValue(given)
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
     if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending + 1
     if (call.kind === 'convert') {
@@ -385,4 +386,10 @@ export class LockRecord implements LockHandle, LockListener {
   #tellBlocking(callback: unknown, wanted: LockMode): void {
     runLockCallback(this, () => this.#extras?.onBlocking?.get(callback)?.(wanted))
   }
+}
+
+/** A call may wait in the client, or be repeated after a move. The program may use its buffer again meanwhile. */
+function withOwnValue(call: LockCall): LockCall {
+  const isWrite = 'value' in call && call.value instanceof Uint8Array
+  return isWrite ? { ...call, value: Uint8Array.from(call.value ?? []) } : call
 }

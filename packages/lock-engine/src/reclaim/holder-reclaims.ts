@@ -70,7 +70,7 @@ export class HolderReclaims {
   mayRepeat(session: number, call: LockCall): boolean {
     const lock = this.#replaying(session)?.locks.get(call.lock)
     if (lock === undefined || !overlaps(lock, call)) return true
-    this.#fail(session, `calls on ${showKey(lock.key)} overlapped in a move: update the client`)
+    this.#fail(session, `calls on ${showKey(lock.key)} overlapped in a move: await each of them`)
     return false
   }
 

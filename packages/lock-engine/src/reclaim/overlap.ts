@@ -17,5 +17,5 @@ export function overlaps(lock: HeldLock, call: LockCall): boolean {
   if (call.subtree === 'below') return below.some(({ sessionLock }) => sessionLock > call.call)
   if (below.some(({ granted }) => granted === undefined)) return true
   const writes = call.value !== undefined || call.invalidate === true
-  return writes && lock.pending !== undefined && writerFault(lock) !== undefined
+  return writes && call.orphan !== true && writerFault(lock) !== undefined
 }

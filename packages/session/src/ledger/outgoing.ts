@@ -65,16 +65,20 @@ export class Outgoing {
     this.#due.delete(tree)
   }
 
-  /** Returns false for a call that has to wait for all that are aside. */
+  /** Returns false for a call that has to wait for all of its lockspace that are aside. */
   #take(open: OpenCall, now: Instant): boolean {
     const { lock, asked } = open
-    if (asked.call.kind === 'leave-space' && this.#aside.size > 0) return false
+    if (asked.call.kind === 'leave-space' && this.#hasAsideIn(asked.call.space)) return false
     const earlier = lock && this.#aside.size > 0 ? this.#aside.get(treeOf(lock)) : undefined
     if (earlier === undefined && this.#takeInTurn(open, now)) return true
     const calls = earlier ?? new Fifo()
     calls.push(open)
     if (lock !== undefined) this.#aside.set(treeOf(lock), calls)
     return true
+  }
+
+  #hasAsideIn(space: string): boolean {
+    return [...this.#aside.values()].some(({ first }) => first?.lock?.resource.space === space)
   }
 
   /** Returns false when the turn of the call has not come. */

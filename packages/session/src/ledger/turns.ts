@@ -8,6 +8,7 @@
  * - A request waits for the grant of its parent in the same way. Each call waits for the unlock of a subtree above it.
  * - A queued call may end at any moment. So the session itself refuses what that call forbids while it is queued.
  * - A cancel, and the unlock of a lock that is not granted yet, are right however the earlier call ends. They overtake it.
+ *   But an unlock that writes the value depends on the mode, so the session judges that itself.
  */
 import { valueMove, whileConverting } from '@holdfast/lock-engine/rules'
 import { defined } from '@holdfast/primitives'
@@ -31,6 +32,7 @@ export type Turn = 'now' | 'later' | CompletionEvent
 export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Turn {
   if (call.kind === 'cancel') return 'now'
   if (isBelowUnlock(lock)) return 'later'
+  if (call.kind === 'unlock' && isWrite(call)) return turnOfWrite(call, lock, canMove)
   // A forced unlock joins the unlock for which it has waited.
   if (lock.state === 'gone' && call.kind === 'unlock' && call.force === true)
     return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
@@ -66,15 +68,29 @@ function turnOfUnlock(call: Unlock, lock: SessionLock): Turn {
     const reason = 'there are locks below this one: unlock them first, or the subtree'
     return refusal(call, lock, reason, 'children')
   }
-  if (queued === undefined) return 'now'
-  if (queued.kind !== 'convert') {
-    const reason = 'orphan: the lock is not granted: wait for the grant, or unlock without the flag'
-    return refusal(call, lock, reason)
-  }
-  const { mode } = whileConverting({ mode: modeOf(lock) }, queued)
-  const writes = call.value !== undefined || call.invalidate === true
-  if (!writes || valueMove(mode, 'NL') === 'write') return 'now'
-  const reason = `a lock on its way from ${modeOf(lock)} to ${queued.mode} cannot write the value block or invalidate it: wait for the conversion, or cancel it`
+  if (queued === undefined || queued.kind === 'convert' || call.orphan !== true) return 'now'
+  const reason = 'orphan: the lock is not granted: wait for the grant, or unlock without the flag'
+  return refusal(call, lock, reason)
+}
+
+/** Every node refuses a value together with `subtree` or `orphan`. */
+function isWrite({ value, invalidate, subtree, orphan }: Unlock): boolean {
+  return (value !== undefined || invalidate === true) && subtree === undefined && orphan !== true
+}
+
+function turnOfWrite(call: Unlock, lock: SessionLock, canMove: boolean): Turn {
+  if (lock.state === 'gone')
+    return refusal(call, lock, `there is no lock ${call.lock} in this session`)
+  if (!canMove) return 'now'
+  if (lock.inFlight > 0) return 'later'
+  const queued = lock.around?.queued as FirstCall | Convert | undefined
+  const from = { mode: queued === undefined || isGranted(lock) ? modeOf(lock) : queued.mode }
+  const { mode } = queued === undefined ? from : whileConverting(from, queued)
+  if (valueMove(mode, 'NL') === 'write') return turnOfUnlock(call, lock)
+  const reason =
+    queued === undefined
+      ? `a lock in ${mode} cannot write the value block or invalidate it: PW and EX can`
+      : `a lock on its way to ${queued.mode} may not have PW or EX, and cannot write the value block or invalidate it: wait for that call, or cancel it`
   return refusal(call, lock, reason)
 }
 

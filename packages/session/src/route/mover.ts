@@ -38,7 +38,8 @@ export class Mover implements Way {
   readonly #outgoing = new Outgoing(this)
   readonly #saves: Saves
   readonly #next: NextNode
-  #earlier: readonly Line[] = []
+  /** The earlier connections with `outliveMs` 0, each with the instant by which its node has ended the session there. */
+  readonly #earlier = new Map<Line, Instant>()
   #route = 0
   #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
   #introduction: SessionCall | undefined
@@ -174,15 +175,15 @@ export class Mover implements Way {
     if (connection === this.line.terms.connection) {
       if (this.line.end === undefined) this.#onOwnEvent(event, now)
     } else if (connection !== next?.terms.connection) {
-      if (event.kind === 'closed') this.#takeEarlier(connection)?.hangUp({ close: false }) // R2
+      if (event.kind === 'closed') this.#forget(connection) // R2
     } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
     else if (this.#next.onEvent(next, event, now)) this.#confirm(next, now)
   }
 
-  #takeEarlier(connection: number): Line | undefined {
-    const line = this.#earlier.find(({ terms }) => terms.connection === connection)
-    this.#earlier = this.#earlier.filter((one) => one !== line)
-    return line
+  #forget(connection: number): void {
+    for (const line of this.#earlier.keys())
+      if (line.terms.connection === connection && this.#earlier.delete(line))
+        line.hangUp({ close: false })
   }
 
   #onOwnEvent(event: SessionEvent, now: Instant): void {
@@ -243,15 +244,18 @@ export class Mover implements Way {
     { connection, reason, isOwn }: Extract<LineInput, { kind: 'disconnected' }>,
     now: Instant,
   ): void {
-    const line = [this.line, this.#next.line].find((one) => one?.terms.connection === connection)
-    this.#takeEarlier(connection)
+    const lines = [this.line, this.#next.line, ...this.#earlier.keys()]
+    const line = lines.find((one) => one?.terms.connection === connection)
     if (line === undefined || line.end !== undefined) return
     line.end = reason
+    const isOld = now >= (this.#earlier.get(line) ?? Number.POSITIVE_INFINITY)
+    this.#earlier.delete(line)
     // With `outliveMs` 0 a living node may have freed the locks. So the end of the connection must prove the node's death.
-    const mayBeFreed = line.terms.outliveMs === 0 && (isOwn || line.terms.mayBreak)
-    if (line !== this.line) this.#next.drop(now)
+    const mayBeFreed = line.terms.outliveMs === 0 && (isOwn || line.terms.mayBreak) && !isOld
+    if (line === this.#next.line) this.#next.drop(now)
     else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
-    else this.#onLineEnded({ reason: 'connection-lost', detail: reason }, now)
+    else if (line === this.line)
+      this.#onLineEnded({ reason: 'connection-lost', detail: reason }, now)
   }
 
   #onLineEnded(end: SessionEnd, now: Instant): void {
@@ -318,7 +322,7 @@ export class Mover implements Way {
     this.#phase = 'moving'
     this.#replay = undefined
     this.#lastEvent = undefined
-    this.#leave(last)
+    this.#leave(last, now)
     this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.hear(event, now)
     this.#unanswered = this.ledger.sentCalls()
@@ -327,9 +331,9 @@ export class Mover implements Way {
   }
 
   /** With `outliveMs` 0 a node of 290adb28 frees the locks at the end of the connection. So that one stays until `closed`. */
-  #leave(line: Line): void {
+  #leave(line: Line, now: Instant): void {
     if (line.terms.outliveMs > 0) line.hangUp({ close: false })
-    else if (line.end === undefined) this.#earlier = [...this.#earlier, line]
+    else if (line.end === undefined) this.#earlier.set(line, now + 2 * (line.opened?.leaseMs ?? 0))
   }
 
   #onStep(step: 'replay' | 'resumed', now: Instant): void {
@@ -361,6 +365,6 @@ export class Mover implements Way {
   /** `close`: the program has heard of the end, so the nodes may free its locks (R3). */
   end(how: { readonly close: boolean }): void {
     this.#phase = 'over'
-    for (const line of [this.line, this.#next.line, ...this.#earlier]) line?.hangUp(how)
+    for (const line of [this.line, this.#next.line, ...this.#earlier.keys()]) line?.hangUp(how)
   }
 }

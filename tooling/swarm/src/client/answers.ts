@@ -56,7 +56,7 @@ export class Answers {
     } else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
       // The unlock was refused, because there are locks below. The client has the lock again.
-      if (open?.kind !== 'unlock' || event.code !== 'children') return
+      if (open?.kind !== 'unlock' || event.code !== 'children' || lock.goesWithTree) return
       lock.unlocking = false
       if (lock.pending === undefined) this.#book.usesAgain(lock)
       this.#setup.behaviour.onKept?.(this.#client, lock)

@@ -54,6 +54,8 @@ export interface ClientLock {
   /** The uses of a lock that the client may keep; `undefined` after a conversion. */
   uses: KeptUses | undefined
   unlocking: boolean
+  /** True once the client has called for the unlock of a subtree with this lock. No earlier refusal gives it back then. */
+  goesWithTree?: true
 }
 
 export interface ClientSetup {

@@ -125,6 +125,7 @@ export class LockBook {
     if (writes && value !== undefined) this.#wrote(lock, { bytes: value })
     else if (writes && invalidate === true) this.#wrote(lock, 'invalidate')
     for (const one of locks) this.#stopsUsing(one)
+    for (const one of subtree === undefined ? [] : locks) one.goesWithTree = true
   }
 
   /** The orphan is not certain yet, because the session may end before its node has the call. */

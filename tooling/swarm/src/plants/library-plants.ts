@@ -1,7 +1,11 @@
 import type { Bug } from './plant.ts'
 
 const turns = 'packages/session/src/ledger/turns.ts'
-const callsOverlap = { file: turns, find: "if (!canMove) return 'now'", replace: "return 'now'" }
+const callsOverlap = {
+  file: turns,
+  find: "if (call.kind === 'cancel') return 'now'",
+  replace: "return 'now'",
+}
 
 const bugs: readonly Bug[] = [
   {

@@ -47,6 +47,13 @@ export class Rounds {
     for (const [ask, round] of this.#byAsk) this.#ask(ask, round)
   }
 
+  /** Ends the roll calls of these routes without their answers. */
+  endRollCalls(routes: ReadonlySet<Route>): void {
+    for (const [ask, { what, route, onEnd }] of routes.size > 0 ? this.#byAsk : []) {
+      if (what === 'roll-call' && routes.has(route) && this.#byAsk.delete(ask)) onEnd()
+    }
+  }
+
   onAnswer(from: NodeId, ask: number): void {
     const round = this.#byAsk.get(ask)
     if (round?.waitsFor.delete(from) !== true || round.waitsFor.size > 0) return

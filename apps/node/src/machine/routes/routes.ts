@@ -82,9 +82,13 @@ export class Routes {
     if (route.hasCalledRoll) return
     route.hasCalledRoll = true
     this.#rollCalls += 1
+    // After a `confirm` no trust rests on a lower route, so this roll call counts for those, too.
+    const passed = route.phase === 'attached' ? 0 : route.number
     this.rounds.begin('roll-call', route, () => {
       this.#rollCalls -= 1
       this.#node.free(route.session)
+      const lower = this.table.ofId(route.id).filter(({ number }) => number < passed)
+      this.rounds.endRollCalls(new Set(lower))
     })
   }
 

@@ -1,5 +1,7 @@
 /** A node without peers restarts, and lists the sessions of its clients for its next start. */
+import type { SavedSession } from '@holdfast/lock-engine'
 import { createRandom, type Millis } from '@holdfast/primitives'
+import { pathKey } from '../base/path-key.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import { hasLocksBelow } from '../client/behaviours/behaviour.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../world/options.ts'
@@ -80,6 +82,7 @@ export const restoredAlone: Schedule = inRounds({
         node.crash()
         node.disk.record = backup
         world.forgetEpochs()
+        for (const resource of savedIn(backup)) world.restoresOrphan(resource)
         // These nodes have no marks. So the operator waits until no client trusts the last start any more.
         stage.after(world.options.nodeLimits.restartMs, () => node.start())
       })
@@ -90,6 +93,19 @@ export const restoredAlone: Schedule = inRounds({
     )
   },
 })
+
+/** The resources of the locks in a record. */
+function savedIn(record: unknown): readonly string[] {
+  const sessions: readonly SavedSession[] = Object(record).saved.orphans ?? []
+  return sessions.flatMap(({ locks, bequests = [] }) => {
+    const all = [...locks, ...bequests]
+    const keyOf = ({ resource, parent }: (typeof all)[number]): string => {
+      const above = all.find(({ lock }) => lock === parent)
+      return above === undefined ? pathKey(resource) : `${keyOf(above)}/${resource.name}`
+    }
+    return all.map(keyOf)
+  })
+}
 
 /** The node crashes, and is back at once. Programs must keep each lock for which `backUp` has said so. */
 export const killedAlone: Schedule = inRounds({

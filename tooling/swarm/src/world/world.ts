@@ -206,6 +206,14 @@ export class World {
     return () => this.#watch.tell.onPurging(scope, 'purged')
   }
 
+  /** Tells the checkers that an operator's backup may bring an orphan on this resource back. */
+  restoresOrphan(resource: string): void {
+    const unknown = { owner: undefined, range: undefined, mode: undefined }
+    const belief = { client: 'backup', lock: 0, resource, trust: { until: 0 }, ...unknown }
+    const fact = { at: this.simulation.now, belief, former: belief, incarnation: '' }
+    this.#watch.tell.onOrphan({ ...fact, certain: false })
+  }
+
   inspect(): void {
     this.#watch.inspect()
   }

@@ -4,7 +4,7 @@ const turns = 'packages/session/src/ledger/turns.ts'
 const callsOverlap = {
   file: turns,
   find: "if (call.kind === 'cancel') return 'now'",
-  replace: "return 'now'",
+  replace: "canMove = false\n  if (call.kind === 'cancel') return 'now'",
 }
 
 const bugs: readonly Bug[] = [

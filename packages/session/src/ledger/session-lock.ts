@@ -34,7 +34,7 @@ export interface SessionLock {
 /** What only a lock in a tree needs, or one that has had to wait. */
 interface Around {
   readonly parent: SessionLock | undefined
-  /** Its request or conversion that has a place in a queue. */
+  /** The request or conversion of this lock that has a place in a queue. */
   queued: LockCall | undefined
   /** How many calls below it have such a place. */
   queuedBelow: number

@@ -40,6 +40,7 @@ export interface SessionMachineOptions extends DeprecatedOptions {
 
 /** An `event` or `disconnected` without a connection is about the session as a whole. */
 export type RoutedInput = SessionInput | LineInput
+/** A `send` has its connection. */
 export type RoutedOutput = SessionOutput | LineOutput
 
 /** A session machine that has its connections, too. */

@@ -60,8 +60,9 @@ export type LastingOutput =
 /** Moves one session from connection to connection. To its session machine it is a port that does not break. */
 export type LastingSession = Machine<LastingInput, LastingOutput>
 
-/** What the connections and the clock tell a session, and what the session wants of its connections. */
+/** What the connections and the clock tell a session. */
 export type LineInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
+/** What a session wants of its connections. */
 export type LineOutput = Extract<LastingOutput, { readonly kind: 'send' | 'hang-up' | 'dial' }>
 export type Put = (output: LineOutput) => void
 

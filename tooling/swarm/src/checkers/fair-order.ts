@@ -23,6 +23,8 @@ export function createFairOrder(): Checker {
   const waiting = new Records<string, Map<Belief, AskFact>>(() => new Map())
   const passedOver = new Map<Belief, string>()
   let troubleAt: Instant = 0
+  /** Before the end of a recovery, requests wait at their own nodes and in no common queue. */
+  let recoveredAt: Instant = 0
 
   const trouble = ({ at }: { readonly at: Instant }): void => {
     troubleAt = at
@@ -48,7 +50,7 @@ export function createFairOrder(): Checker {
         // Compatible locks are granted at once, and their clients may hear of it in any order.
         const { mode, range } = other
         if (!conflict(belief, { mode, range, owner: other.belief.owner })) continue
-        if (other.at < troubleAt || calledAt - other.at < LATER_MS) continue
+        if (other.at < Math.max(troubleAt, recoveredAt) || calledAt - other.at < LATER_MS) continue
         const earlier = Math.round(calledAt - other.at)
         passedOver.set(
           other.belief,
@@ -58,7 +60,13 @@ export function createFairOrder(): Checker {
     },
     onLoss: trouble,
     onOrphan: trouble,
-    onInstalled: trouble,
+    onInstalled(fact) {
+      trouble(fact)
+      recoveredAt = Number.POSITIVE_INFINITY
+    },
+    onSettled({ at }) {
+      recoveredAt = Math.min(recoveredAt, at)
+    },
     onEnd: trouble,
   }
 }

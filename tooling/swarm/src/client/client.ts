@@ -85,6 +85,7 @@ class VirtualClient implements Client {
       ...this.#setup,
       process: this.#process,
       life: this.#life,
+      numbers: this.#book.numbers,
       hear: (output) => this.#hear(output, session),
       onExpired: () => this.#session === session && !session.isTrusted && this.#endBook(),
       onMoved: () => this.#book.moved(),

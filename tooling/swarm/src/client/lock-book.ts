@@ -43,7 +43,8 @@ export class LockBook {
   readonly locks = new Map<number, ClientLock>()
   readonly orphans: ExpectedOrphans
   readonly #setup: BookSetup
-  #lastLock = 0
+  /** As in the client library, locks and calls take their numbers from one counter. */
+  readonly numbers = { last: 0 }
 
   constructor(setup: BookSetup) {
     this.#setup = setup
@@ -51,7 +52,7 @@ export class LockBook {
   }
 
   add(options: RequestOptions | AdoptOptions, trust: Trust = { until: 0 }): ClientLock {
-    this.#lastLock += 1
+    this.numbers.last += 1
     const { parent, owner, persistent = false, useValue } = options
     const path = parent === undefined ? [] : [...(parent.resource.path ?? []), parent.resource.name]
     const { space, name } = options.resource
@@ -59,7 +60,7 @@ export class LockBook {
 
     const belief: Belief = {
       client: this.#setup.client,
-      lock: this.#lastLock,
+      lock: this.numbers.last,
       resource: pathKey(resource),
       owner,
       trust,
@@ -67,7 +68,7 @@ export class LockBook {
       range: undefined,
     }
     const lock: ClientLock = {
-      lock: this.#lastLock,
+      lock: this.numbers.last,
       resource,
       belief,
 

@@ -19,6 +19,7 @@ import { createAlarm, ROUNDING_MS } from './process.ts'
 import { Wires, type WiresSetup } from './wires.ts'
 
 export interface SessionSetup extends Omit<WiresSetup, 'whenRunning' | 'put' | 'onRoute'> {
+  readonly numbers: { last: number }
   /** Takes the outputs of the machine, in order. The session itself sends the messages for the node. */
   readonly hear: (output: SessionOutput) => void
 }
@@ -41,7 +42,7 @@ export class VirtualSession {
   #isOver = false
 
   constructor(setup: SessionSetup) {
-    const { name, limits, process, hasThread, outliveMs } = setup
+    const { name, limits, process, hasThread, outliveMs, numbers } = setup
     const until = (): Instant => {
       this.#catchUp()
       return process.virtual(this.#machine.trustedUntil)
@@ -66,8 +67,8 @@ export class VirtualSession {
     const offer = { secret: wires.secret, lasts: outliveMs !== undefined }
     this.wires = wires
     this.#machine = hasThread
-      ? (createSessionMachine(limits) as RoutedSession)
-      : createRoutedSession({ limits, first: wires.first, introduction, offer })
+      ? (createSessionMachine(limits, { numbers }) as RoutedSession)
+      : createRoutedSession({ limits, first: wires.first, introduction, offer, numbers })
     if (hasThread)
       this.#thread = new ConnectionThread({ ...setup, wires, tellProgram: (one) => this.put(one) })
     this.#thread?.send(introduction)

@@ -22,7 +22,7 @@ interface Fortune {
   readonly move: PromiseWithResolvers<void>
   /** True from a `confirm` until `resumed`. */
   isMoving: boolean
-  /** It has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
+  /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
   mayLoseUntil: Instant
 }
 

@@ -4,7 +4,7 @@ import { createFairOrder } from '../../src/checkers/fair-order.ts'
 import { createOrphans } from '../../src/checkers/orphans.ts'
 import { createServiceExclusion } from '../../src/checkers/service-exclusion.ts'
 import { createTokensRise } from '../../src/checkers/tokens-rise.ts'
-import { belief, grant, installed, process } from './made-up.ts'
+import { belief, grant, installed, process, installed } from './made-up.ts'
 
 describe('compatible-grants', () => {
   test('an EX beside a PR that is still believed in is a violation', () => {
@@ -207,6 +207,21 @@ describe('fair-order', () => {
     checker.onGrant?.(grant(asked, 'PR', later))
     const passedOver = () => checker.onGrant?.(grant(first, 'EX', { at: 12_500, calledAt: 10_000 }))
     expect(passedOver).toThrow(/before first/)
+  })
+
+  test.each([
+    [9_000, true],
+    [11_900, false],
+  ])('after a recovery that ends at %i the order of earlier requests counts: %s', (at, counts) => {
+    const checker = createFairOrder()
+    const [first, later] = [belief('first'), belief('later')]
+    checker.onInstalled?.(installed(process('n1'), 1, []))
+    checker.onAsk?.({ at: 10_000, belief: first, mode: 'EX', range: undefined })
+    checker.onAsk?.({ at: 11_500, belief: later, mode: 'PR', range: undefined })
+    checker.onSettled?.({ at, mastered: [], holding: new Set() })
+    checker.onGrant?.(grant(later, 'PR', { at: 12_000, calledAt: 11_500 }))
+    const granted = expect(() => checker.onGrant?.(grant(first, 'EX', { at: 12_500 })))
+    ;(counts ? granted : granted.not).toThrow(/before first/)
   })
 
   test('who is passed over and then waits no more was about to end', () => {

@@ -1,6 +1,6 @@
 /**
  * An unfinished route keeps the names of a dead node closed for all. It stays unfinished for as long as a higher route of
- * its session is, so its age is that of the whole move, however often the client begins anew. The node bans a session
+ * its session is. So its age is that of the whole move, however often the client begins anew. The node bans a session
  * whose route is too old.
  *
  * The age grows only while the node is calm. Before that no roll call ends, whatever the client does.

@@ -24,6 +24,14 @@ export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
 }
 
+/** True when the founders without a view could found a second cluster, once the others are out of reach. `limits.md` rules that out. */
+export function couldFoundAnew({ nodes, options }: World, victim: WorldNode): boolean {
+  const isBlank = (node: WorldNode): boolean =>
+    node === victim || (node.disk.record as RecordShape | undefined)?.view === undefined
+  const founders = { voters: options.genesis, tieBreaker: options.tieBreaker }
+  return holdsQuorum(founders, new Set(nodes.filter(isBlank).map(({ name }) => name)))
+}
+
 /** Returns all views that are decided or may be: every view that a disk or a process knows. */
 export function* knownViews(world: World): Generator<View> {
   for (const node of world.nodes) {

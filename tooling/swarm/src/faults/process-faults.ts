@@ -4,7 +4,7 @@ import { drawExponential } from '@holdfast/simulator'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 import type { Fault } from './fault.ts'
-import { mayLoseDisk } from './lose-disk.ts'
+import { couldFoundAnew, mayLoseDisk } from './lose-disk.ts'
 
 function pickRunning(world: World, random: Random): WorldNode | undefined {
   const running = world.nodes.filter((node) => node.state === 'running')
@@ -110,6 +110,7 @@ export function hangDisk(world: World, node: WorldNode): () => void {
 export const lostDisk: Fault = (world, random) => {
   const node = pickRunning(world, random)
   if (node === undefined || !mayLoseDisk(world, node)) return undefined
+  if (world.options.joinsLater !== true && couldFoundAnew(world, node)) return undefined
   node.crash()
   node.disk.record = undefined
   world.simulation.after(drawExponential(random, world.options.timing.promiseMs / 2), () =>

@@ -107,11 +107,10 @@ onDemand(
       await cluster.restartNode(program.node ?? '', 'SIGKILL')
     }
     isOver = true
-    for (const outcome of await workers)
-      expect(outcome).toEqual({
-        status: 'fulfilled',
-        value: expect.toSatisfy((turns) => turns > 1),
-      })
+    // A worker that fails stays inside, so the later ones fail, too. All reasons show which came first.
+    const outcomes = await workers
+    expect(outcomes.flatMap(({ reason }) => reason?.stack ?? [])).toEqual([])
+    expect(outcomes.filter(({ value }) => value <= 1)).toEqual([])
   },
 )
 

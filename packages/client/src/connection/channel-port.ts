@@ -81,6 +81,7 @@ class CallQueue {
   #waiting: SessionCall[] = []
   #portion = FIRST_PORTION
   #isFull = false
+  #isRefused = false
 
   constructor(channel: Channel, wire: WireOptions, fail: (reason: string) => void) {
     this.#channel = channel
@@ -131,12 +132,15 @@ class CallQueue {
   }
 
   #write(calls: readonly SessionCall[]): void {
+    if (this.#isRefused) return
     for (const frame of this.#writer.encode(calls)) {
       const result = this.#channel.send(frame)
       if (result === 'full') this.#isFull = true
       if (result !== 'refused') continue
+      this.#isRefused = true
       this.drop()
-      this.#fail('the connection takes nothing more')
+      // A channel with room refuses because it has ended, and says so soon. That end is not the client's own.
+      if (this.#isFull) this.#fail('the connection takes nothing more')
       return
     }
   }

@@ -98,12 +98,15 @@ export function isOfParties(reason: string | undefined): boolean {
 
 function isOnCycle(moment: Moment, victim: string, before: readonly string[]): boolean {
   const waits = [...moment.waits.values()].flat()
-  const lost = waits.find(({ key, call }) => `${key} ${call}` === victim)
+  // A master that is cut off still has the call, too.
+  const copies = waits.filter(({ key, call }) => `${key} ${call}` === victim)
+  const [lost] = copies
   if (lost === undefined || !lost.searched) return false
   const edges = edgesByParty(waits, ({ wait }) => {
     return wait.searched && !before.includes(`${wait.key} ${wait.call}`)
   })
-  const first = lost.blockers.map(({ party }) => party).filter((party) => party !== lost.party)
+  const blockers = copies.flatMap((copy) => copy.blockers)
+  const first = blockers.map(({ party }) => party).filter((party) => party !== lost.party)
   return reaches(edges, first, lost.party)
 }
 

@@ -27,6 +27,13 @@ describe('deadlocks', () => {
     checker.onEvent?.(lost(1, words))
   })
 
+  test('so is one whose call a master that is cut off still has behind another lock', () => {
+    const checker = createDeadlocks({ calm: false })
+    checker.onWaits?.({ at: 90, process: process('n3'), waits: [wait(1, 7)] })
+    checker.onWaits?.({ at: 100, process: n1, waits: [wait(1, 2), wait(2, 1)] })
+    expect(() => checker.onEvent?.(lost(1, words))).not.toThrow()
+  })
+
   test('one whose cycle never was whole at one moment is a phantom', () => {
     const checker = createDeadlocks({ calm: false })
     checker.onWaits?.({ at: 100, process: n1, waits: [wait(1, 2)] })

@@ -13,6 +13,7 @@ import {
 import { defined } from '@holdfast/primitives'
 import type { Store } from '@holdfast/store'
 import { openRegister, reachableHost } from '@holdfast/store/register'
+import { isLoopback } from '@holdfast/transport-ws'
 import type { JoinOptions } from './options.ts'
 
 export interface Backing {
@@ -36,6 +37,7 @@ export async function storeBacking(
   const host = await reachableHost(store, given.listen?.host)
   // Nodes with locks may have a cluster of the same name in this store.
   const register = await openRegister(store, `members.${cluster}`)
+  if (given.advertise === undefined && isLoopback(host)) register.noteLoopback()
   const { outageMs, aloneMs, exclusiveName, quickStart } = given
   return {
     host,

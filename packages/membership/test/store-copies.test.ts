@@ -26,6 +26,25 @@ describe('a node on a copy', () => {
     expect([world.record.view, stopped(world, 'abc')]).toEqual([record.view, []])
   })
 
+  it.each(['x', 'c'])('at a new address sends nothing, under the exclusive name %s', (name) => {
+    const store = { exclusiveName: true }
+    const world = settled('abc', { store })
+    world.elsewhere.set(name, { record: world.record })
+    world.foreign.add(name)
+    world.sent.clear()
+    const copy = world.start(name, { store })
+    expect(world.secondsUntil(name)).toBeCloseTo(61.3, 0)
+    expect(factsOf(copy, 'founded-over')).toMatchObject([{ isCopy: true }])
+    expect([sentBy(world, name), stopped(world, 'ab')]).toEqual([[], []])
+  })
+
+  it('is none when the same store has two addresses: the node joins after a beat', () => {
+    const world = settled('abc')
+    world.foreign.add('x')
+    world.start('x')
+    expect(world.secondsUntil(...'abcx')).toBeLessThan(3)
+  })
+
   it('with the name of a member at another address sends nothing', () => {
     const world = settled('abc')
     world.crash('c')
@@ -176,7 +195,7 @@ describe('deaths that the machine proves', () => {
       hadClients,
     }))
     world.crash(...names)
-    world.nearby = { dead, era }
+    world.nearby = { dead, era, ageMs: 0 }
   }
 
   it.each([
@@ -203,6 +222,26 @@ describe('deaths that the machine proves', () => {
       const world = settled('abc')
       kill(world, 'ab', hadClients)
       expect(world.secondsUntil('c')).toBeCloseTo(seconds, 0)
+    },
+  )
+
+  it.each(['died', 'left'])(
+    'a backup whose only member %s long ago comes back: a newcomer joins the present members',
+    (how) => {
+      const world = settled('a')
+      if (how === 'left') world.leave('a')
+      world.run(500)
+      kill(world, 'a', false)
+      const { record: backup, nearby } = world
+      world.nearby = undefined
+      world.start('b')
+      world.secondsUntil('b')
+      world.run(6_100)
+      world.record = backup
+      world.nearby = { ...nearby, ageMs: 10_000 }
+      world.start('x')
+      expect(world.secondsUntil('b', 'x')).toBeLessThan(3)
+      expect(stopped(world, 'b')).toEqual([])
     },
   )
 

@@ -39,16 +39,28 @@ describe('coming and going', () => {
     expect(left.filter((node) => world.at(node).hasStopped)).toEqual([])
   })
 
-  it('when all have left in order, the next one begins at once, in a later era', () => {
-    const world = settled('abc')
-    const { epoch } = world.record.view
-    world.leave(...'abc')
-    world.run(500)
-    expect([...'abc'].map((node) => endOf(world.at(node))?.kind)).toEqual(['left', 'left', 'left'])
-    world.start('x')
-    expect(world.secondsUntil('x')).toBeLessThan(0.1)
-    expect(world.record.view.epoch).toBeGreaterThan(epoch)
-  })
+  it.each([
+    [1_000, 0],
+    [5_000, 4],
+    [undefined, 4],
+  ])(
+    'all have left in order, %s ms ago by this machine: the next one begins after %d s',
+    (ageMs, seconds) => {
+      const world = settled('abc')
+      const { epoch } = world.record.view
+      world.leave(...'abc')
+      world.run(500)
+      expect([...'abc'].map((node) => endOf(world.at(node))?.kind)).toEqual([
+        'left',
+        'left',
+        'left',
+      ])
+      world.nearby = { dead: [], era: 0, ageMs }
+      world.start('x')
+      expect(world.secondsUntil('x')).toBeCloseTo(seconds, 1)
+      expect(world.record.view.epoch).toBeGreaterThan(epoch)
+    },
+  )
 
   it('a death among orderly stops costs no slow wait', () => {
     const world = settled('abcde')
@@ -93,11 +105,11 @@ describe('after a total crash', () => {
     expect(factsOf(newcomer, 'awaits')).toHaveLength(Math.floor(seconds / 10))
   })
 
-  it('exclusive names are back within one promise', () => {
+  it('exclusive names are back within two beats', () => {
     const store = { exclusiveName: true }
     const world = settled('abc', { store })
     for (const node of 'abc') world.start(node, { store })
-    expect(world.secondsUntil(...'abc')).toBeCloseTo(3.1, 0)
+    expect(world.secondsUntil(...'abc')).toBeCloseTo(4.1, 0)
   })
 
   it('the fence is asked about the members that were replaced', () => {

@@ -1,8 +1,9 @@
 /** Reads the parameters of a URL that concern TLS. Each `sslmode` means what it means to `pg`. */
-import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { createPrivateKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import tls, { type ConnectionOptions, type SecureContext, type SecureVersion } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
+import { certificateIn, orRefuse } from '@holdfast/store/internal'
 
 type Parameters = Readonly<Record<string, string | undefined>>
 type Files = Partial<Record<(typeof FILES)[number], Buffer>>
@@ -73,8 +74,8 @@ function readFiles(given: Parameters): Files {
 function contextOf(files: Files, given: Parameters): SecureContext {
   const { sslrootcert, sslcert, sslkey: key, sslidentity: pfx, sslcrl: crl } = files
   const { sslpassword: passphrase, ssl_min_protocol_version, ssl_max_protocol_version } = given
-  if (sslrootcert) certificateIn(sslrootcert, 'sslrootcert')
-  const own = sslcert && certificateIn(sslcert, 'sslcert')
+  if (sslrootcert) certificateIn(String(sslrootcert), 'the file of sslrootcert')
+  const own = sslcert && certificateIn(String(sslcert), 'the file of sslcert')
   const secret =
     key &&
     orRefuse('the file of sslkey has no key that sslpassword opens', () =>
@@ -104,21 +105,4 @@ function contextOf(files: Files, given: Parameters): SecureContext {
 /** Before 22.15, Node.js shows only its own list. */
 function trusted(list: 'default' | 'system'): readonly string[] {
   return tls.getCACertificates?.(list) ?? tls.rootCertificates
-}
-
-function certificateIn(file: Buffer, name: string): X509Certificate {
-  return orRefuse(`the file of ${name} has no whole certificate in PEM form`, () => {
-    const text = file.toString()
-    if (text.lastIndexOf('-----END') < text.lastIndexOf('-----BEGIN')) throw new Error('cut off')
-    return new X509Certificate(text)
-  })
-}
-
-function orRefuse<Result>(fault: string, attempt: () => Result): Result {
-  try {
-    return attempt()
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    throw new StoreSetupError(`${fault} (${code ?? message}): mend the file or the URL`, { cause })
-  }
 }

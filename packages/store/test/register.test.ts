@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { chmodSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { openRegister } from '@holdfast/store/register'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -76,6 +77,31 @@ test('an old read just before the admission leaves no wrong secret', async () =>
   expect(secrets).toEqual([founder.secret(), founder.secret()])
 })
 
+test('a record that was written under another address is foreign', async () => {
+  const records = new Map()
+  const at = (place) => openRegister({ ...inMemory(records), place: () => place }, 'shop')
+  await (await at('production')).answer(write(undefined, recordOf('c', 's')))
+  const isForeign = async (place) => (await (await at(place)).answer(request())).isForeign
+  expect([await isForeign('production'), await isForeign('staging')]).toEqual([undefined, true])
+  records.set('shop', { stamp: 's', text: JSON.stringify(recordOf('c', 's')) })
+  expect(await isForeign('staging')).toBe(undefined)
+})
+
+test('the machine knows the age of its own last write, also after a close', async () => {
+  const records = new Map()
+  const writer = await openRegister(inMemory(records), 'shop')
+  await writer.answer({ ...write(undefined, recordOf('c', 's')), by: OLD })
+  await writer.close()
+  await delay(1_100)
+  const next = await openRegister(inMemory(records), 'shop')
+  const ageMs = async () => (await next.answer(request({ by: NEW }))).nearby.ageMs
+  expect(await ageMs()).toBeGreaterThanOrEqual(1_000)
+  records.set('shop', { ...records.get('shop'), stamp: 'other' })
+  expect(await ageMs()).toBe(undefined)
+  next.noteLoopback()
+  expect(await ageMs()).toBe(0)
+})
+
 /** Runs the member of the record in a process of its own, and returns what a second register on this machine knows. */
 async function withMember(afterwards = '') {
   const script = `
@@ -140,7 +166,7 @@ test('a first client just before the death counts', async () => {
   expect((await nearby()).dead).toEqual([{ ...OLD, hadClients: true }])
 })
 
-test('a register that is closed leaves nothing behind', async () => {
+test('a register that is closed without a write leaves nothing behind', async () => {
   await withMember('await register.close()')
   expect(globSync(join(folder, '*/*'))).toEqual([])
 })

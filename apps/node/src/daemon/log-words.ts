@@ -110,12 +110,12 @@ const words: WordsByKind = {
   awaits: warn(({ nodes, remainingMs, isCopy }) => {
     const [names, left] = [nodes.join(', '), `${Math.ceil(remainingMs / 1_000)} s`]
     return isCopy === true
-      ? `finds that its store is a copy, to which ${names} do not write; it founds a cluster of its own in ${left}`
+      ? `takes its store for a copy, to which ${names} do not write; it founds a cluster of its own in ${left}`
       : `waits for ${names}, whose locks may still hold; it takes over in ${left}`
   }),
   'founded-over': info(({ nodes, isCopy }) =>
     isCopy
-      ? `has founded a cluster of its own, with its own secret: its store is a copy of that of ${nodes.join(', ')}`
+      ? `has founded a cluster of its own, with its own secret: its store looks like a copy of that of ${nodes.join(', ')}`
       : `has founded a cluster of its own, with its own secret: ${nodes.join(', ')} had stopped writing to its store`,
   ),
   outgrown: warn(

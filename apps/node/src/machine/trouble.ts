@@ -107,7 +107,7 @@ function beforeEntry(
   const all = nodes.length > NAMED_MAX ? `${named} and others` : named
   if (isCopy === true) {
     return {
-      why: `${storeName} is a copy: its record names ${all}, whose writes go to another store`,
+      why: `${storeName} looks like a copy: its record names ${all}, whose writes do not arrive there`,
       help: `wait: ${self} founds a cluster of its own in ${seconds}; to join them, give it their store`,
     }
   }

@@ -5,7 +5,6 @@ import {
   type HostRegister,
   isWildcard,
   openRegister,
-  type Register,
   reachableHost,
 } from '@holdfast/store/register'
 import type { Channel, PeerIdentity } from '@holdfast/transport'
@@ -46,12 +45,12 @@ export class StoreTransport implements RenewableTransport {
   peerAddress = ''
   readonly local: PeerIdentity
   readonly #options: StartOptions
-  readonly #register: Register
+  readonly #register: HostRegister
   #ofPeers: RenewableTransport
   #ofClients: RenewableTransport | undefined
   #accept: (channel: Channel) => void = () => undefined
 
-  constructor(options: StartOptions, register: Register, identity: PeerIdentity) {
+  constructor(options: StartOptions, register: HostRegister, identity: PeerIdentity) {
     this.local = identity
     this.#options = options
     this.#register = register
@@ -86,6 +85,7 @@ export class StoreTransport implements RenewableTransport {
       const bound = Number(listened.slice(listened.lastIndexOf(':') + 1))
       const url = `${new URL(listened).protocol}//${host.includes(':') ? `[${host}]` : host}:${bound}`
       this.peerAddress = advertise ?? url
+      if (advertise === undefined && isLoopback(host)) this.#register.noteLoopback()
       if (tls !== undefined || isLoopback(host)) return this.peerAddress
       this.#ofClients = this.#create('127.0.0.1', bound)
       return await this.#ofClients.listen()

@@ -36,7 +36,7 @@ export function onAnswer(state: StoreState, answer: RegisterAnswer): void {
     state.out.observe({ kind: 'store-answers' })
     state.timers.set('heartbeat', state.now)
   }
-  if (answer.outcome === 'found') onFound(state, answer.record, open)
+  if (answer.outcome === 'found') onFound(state, answer, open)
   else if (open.next !== undefined) onSwapped(state, open.next, open)
 }
 
@@ -89,7 +89,11 @@ function tellFounding(state: StoreState, view: View): void {
   state.out.observe({ kind: 'founded-over', nodes, isCopy: isOnCopy(state) })
 }
 
-function onFound(state: StoreState, value: unknown, { known }: OpenRequest): void {
+function onFound(
+  state: StoreState,
+  { record: value, isForeign = false }: RegisterAnswer & { readonly outcome: 'found' },
+  { known }: OpenRequest,
+): void {
   const refusal = sharedRecordRefusal(value)
   if (refusal !== undefined) {
     halt(state, refusal)
@@ -112,6 +116,7 @@ function onFound(state: StoreState, value: unknown, { known }: OpenRequest): voi
     checkSeat(state, memory.view, record)
   } else if (record !== undefined) {
     const wasProven = state.sight.isProven
+    state.sight.isForeign = isForeign
     noteSight(state, record, before)
     approach(state, record.view, !isSame || wasProven !== state.sight.isProven)
   }

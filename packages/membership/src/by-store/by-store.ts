@@ -51,7 +51,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       proposal: undefined,
     },
     sight: noSight(),
-    deaths: { seen: new Map(), era: 0 },
+    deaths: { seen: new Map(), era: 0, writtenAt: undefined },
     outage: { writtenAt: undefined, ceiling: now },
     line: { withoutStore: new Set<NodeName>(), outnumberedSince: undefined, rollCallAt: undefined },
     ghosts: {

@@ -7,12 +7,14 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Nearby } from '../model/inputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
+import { waitMs } from '../model/timing.ts'
 import { type Ghost, type ProcessId, processKey, type View } from '../model/view.ts'
 import { longestPromiseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { type Found, type StoreState, termsOf } from './store-state.ts'
 
-export function noteDeaths(state: StoreState, { dead, era }: Nearby): void {
+export function noteDeaths(state: StoreState, { dead, era, ageMs }: Nearby): void {
   const known = state.deaths.seen
+  state.deaths.writtenAt = ageMs === undefined ? undefined : state.now - waitMs(state.timing, ageMs)
   state.deaths.era = era
   state.deaths.seen = new Map(
     dead.map(({ hadClients, ...process }) => {

@@ -2,11 +2,13 @@
  * How a process gets in when no member can admit it.
  *
  *     the store has                                      the process
- *     no record, for two beats                           founds the cluster
- *     a view without members                             goes on with it at once
+ *     no record                                          founds the cluster
+ *     a view without members                             goes on with it
  *     members that have all provably died                evicts them as soon as no program relies on them
  *     members, and one stamp for the whole outage time   evicts them all: the swap proves that none of them has written
  *     a member with its own exclusive name               takes that seat
+ *
+ * The record may be from a backup. So the process first watches it for two beats, in which members would put theirs back.
  *
  * The store may be a copy, whose members go on elsewhere. So the view gets a new cluster id, and with it a new secret.
  * Only a process that sees the members' writes, and takes a seat among them, keeps the id.
@@ -32,13 +34,22 @@ import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './deaths.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withTerms } from './plan.ts'
+import { keepsAway } from './sight.ts'
 import { type Found, type StoreState, termsOf } from './store-state.ts'
 /** When this process may write a view with itself over the record. */
 export function entryAt(state: StoreState, found: Found): Instant {
   const { record, since } = found
-  if (record === undefined) return since + putBackMs(state)
-  if (isVacant(record.view)) return isOutdated(state, record) ? since + putBackMs(state) : since
-  return Math.min(aloneAt(state, record, found), seatAt(state, record.view, since))
+  const watchedAt = isPresent(state, record) ? since : since + putBackMs(state)
+  if (record === undefined || isVacant(record.view)) return watchedAt
+  const freeAt = Math.min(aloneAt(state, record, found), seatAt(state, record.view, since))
+  return Math.max(watchedAt, freeAt)
+}
+
+/** True when no cluster can have gone on from the record. On another machine it would still be watching that record. */
+function isPresent(state: StoreState, record: SharedRecord | undefined): boolean {
+  if (record === undefined || isOutdated(state, record)) return false
+  const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
+  return state.sight.isProven || state.now < writtenAt + putBackMs(state)
 }
 
 /** A cluster that runs puts a lost record back within a beat. And the clients of a dead one stop within a promise and the grace. */
@@ -61,7 +72,7 @@ function seatAt(state: StoreState, view: View, since: Instant): Instant {
   const { isProven, awaited, heardAt = since } = state.sight
   if (ownSeat(state, view) === undefined) return Number.POSITIVE_INFINITY
   if (isProven) return since
-  if (awaited !== undefined) return Number.POSITIVE_INFINITY
+  if (awaited !== undefined || keepsAway(state)) return Number.POSITIVE_INFINITY
   const quietAt = Math.max(since, heardAt) + requestMs(termsOf(view))
   return Math.max(quietAt, predecessorsOverAt(state, view))
 }

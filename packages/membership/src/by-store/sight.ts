@@ -6,6 +6,7 @@
  *
  * - A newcomer *knocks*. The leader writes, and answers with the serial. No copy from before the knock has that write.
  *   Until the newcomer has read it, it says nothing else to the members, and hears nothing else from them.
+ *   If the record was written under another address, the newcomer does not even knock until it has seen a write.
  * - A member reads from time to time, and before it writes on top of another member's write. If its store lacks the newest
  *   write, the member is *behind*. It writes nothing then, and ends before a newcomer could take over in its store.
  * - The store of most members counts. When those are behind, as after a restore, the others stop writing and say so.
@@ -17,6 +18,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MembershipMessage, MessageBody, MessageOf } from '../model/messages.ts'
 import { type SharedRecord, serialOf } from '../model/shared-record.ts'
+import { beatMs } from '../model/store-timing.ts'
 import { memberOf, type ProcessId, type View } from '../model/view.ts'
 import { isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
 import { areMostBehind, hasOwnStore, hasStore, lineOf } from './line.ts'
@@ -47,30 +49,41 @@ export function noteSight(
 ): void {
   const { sight } = state
   const serial = serialOf(record)
+  sight.seesWrites ||=
+    before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
   // A writer of 290adb28 answers no knock. Its next write has to do as the proof.
   const isFresh =
     serial === undefined
-      ? before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
+      ? sight.seesWrites
       : serial >= (sight.awaited?.serial ?? Number.POSITIVE_INFINITY)
   sight.isProven ||= isFresh
 }
 
-/** True when members run, and the store of this process shows none of their writes. */
-export function isOnCopy({ sight, timing, now }: StoreState): boolean {
-  return !sight.isProven && now - (sight.awaited?.at ?? now) > 2 * timing.heartbeatMs
+/** True while the store may be a copy at a new address. The process sends nothing to the members then. */
+export function keepsAway({ sight }: StoreState): boolean {
+  return sight.isForeign && !sight.seesWrites
+}
+
+/** True when the store of this process shows no write of the members, who have answered or have another address for it. */
+export function isOnCopy(state: StoreState): boolean {
+  const { sight, register, timing, now } = state
+  if (sight.isProven) return false
+  if (keepsAway(state)) return now - (register.found?.since ?? now) > 2 * beatMs(state.given)
+  return now - (sight.awaited?.at ?? now) > 2 * timing.heartbeatMs
 }
 
 /** Stands in for a request for admission, until this process has its proof. Returns true when it did. */
 export function knockFirst(state: StoreState, node: NodeName): boolean {
   const { sight, register, options, self } = state
   if (sight.isProven) return false
-  const { record, isChange = false } = register.found ?? {}
+  const record = register.found?.record
   if (record === undefined || sight.awaited !== undefined || node === self.node) return true
+  if (keepsAway(state)) return true
   // A member with this name may live at another address. A second connection in its name would disturb its messages.
   const { address = options.self.address } = memberOf(record.view, self.node) ?? {}
   // A process with an exclusive name must knock all the same: it takes its seat when no member answers.
   const isExclusive = options.store?.exclusiveName === true
-  const mayDisturb = !isChange && !isExclusive && address !== options.self.address
+  const mayDisturb = !sight.seesWrites && !isExclusive && address !== options.self.address
   if (serialOf(record) !== undefined && !mayDisturb)
     send(state, node, { kind: 'knock', wants: record.view.clusterId })
   return true

@@ -63,6 +63,10 @@ interface Sight {
   heardAt: Instant | undefined
   /** The serial of the newest acknowledged write that this process knows of. */
   serial: number
+  /** True when the writer of the last record knew the store by another address. */
+  isForeign: boolean
+  /** True once this process has seen one record of the cluster follow another. */
+  seesWrites: boolean
   /** Set when a read is due out of turn. */
   readAt: Instant | undefined
   /** Present while the store of this member lacks a write. */
@@ -88,6 +92,8 @@ export const BEHIND =
 export function noSight(): Sight {
   return {
     isProven: false,
+    isForeign: false,
+    seesWrites: false,
     awaited: undefined,
     heardAt: undefined,
     serial: 0,
@@ -104,6 +110,8 @@ interface Deaths {
   seen: ReadonlyMap<string, { readonly at: Instant; readonly hadClients: boolean }>
   /** The highest era in which a process of this machine has been a member. */
   era: number
+  /** When a process of this machine began to write the record that was found last. */
+  writtenAt: Instant | undefined
 }
 
 /** The record that this process has seen last. */

@@ -24,7 +24,7 @@ export type MembershipFact =
   | { readonly kind: 'record-put-back' }
   /**
    * These nodes may still act for `remainingMs`. Repeated while the wait lasts. They do not answer, or with `isCopy`
-   * they answer and write to another store.
+   * they seem to write to another store.
    */
   | {
       readonly kind: 'awaits'
@@ -32,7 +32,7 @@ export type MembershipFact =
       readonly remainingMs: Millis
       readonly isCopy?: boolean
     }
-  /** This process has founded a cluster over the record of these members. `isCopy`: they run, on another store. */
+  /** This process has founded a cluster over the record of these members. `isCopy`: they seem to use another store. */
   | { readonly kind: 'founded-over'; readonly nodes: readonly NodeName[]; readonly isCopy: boolean }
   | { readonly kind: 'quorum-lost'; readonly votes: number; readonly total: number }
   | { readonly kind: 'quorum-regained'; readonly votes: number; readonly total: number }

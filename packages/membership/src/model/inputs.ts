@@ -1,4 +1,4 @@
-import type { Incarnation, NodeName } from '@holdfast/primitives'
+import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { ProcessId } from './view.ts'
 
 /** What the caller knows for certain about other processes of the cluster on its own machine. */
@@ -7,6 +7,11 @@ export interface Nearby {
   readonly dead: readonly (ProcessId & { readonly hadClients: boolean })[]
   /** The highest `founded + epoch` of a view in which a process on this machine has been a member; 0 without one. */
   readonly era: number
+  /**
+   * How long ago a process on this machine began to write the record in this answer. 0 when the cluster has no other
+   * machine. Absent when the caller does not know.
+   */
+  readonly ageMs?: Millis
 }
 
 /** The answer to a `RegisterRequest`. A request may also stay without an answer. */
@@ -18,7 +23,12 @@ export type RegisterAnswer = {
   | /** The store has replaced the record, and no crash or failover can undo that. */
   { readonly outcome: 'swapped' }
   /** The result of a read, or of the read after a swap that met another stamp. It may be old. `undefined`: no record. */
-  | { readonly outcome: 'found'; readonly record: unknown }
+  | {
+      readonly outcome: 'found'
+      readonly record: unknown
+      /** True when the writer of the record knew the store by another address, as after a copy. */
+      readonly isForeign?: boolean
+    }
   /** The request has failed. A swap may have happened, or may still happen. */
   | { readonly outcome: 'unknown'; readonly reason: string }
 )

@@ -29,6 +29,8 @@ export class StoreWorld {
   isCut: (from: string, to: string) => boolean = () => false
   /** The nodes that use another store. Nodes with the same entry share it. */
   readonly elsewhere = new Map<string, { record: SharedRecord | undefined }>()
+  /** The nodes that know their store by another address than the writer of the record. */
+  readonly foreign = new Set<string>()
   /** What a node's machine knows of deaths. */
   nearby: Nearby | undefined
   /** Each message that was sent, as `from to kind`. */
@@ -114,7 +116,9 @@ export class StoreWorld {
       if (isSwapped) store.record = swap.next
       this.writes += Number(isSwapped)
       const { record } = store
-      const outcome = isSwapped ? { outcome: 'swapped' } : { outcome: 'found', record }
+      const outcome = isSwapped
+        ? { outcome: 'swapped' }
+        : { outcome: 'found', record, isForeign: this.foreign.has(node) }
       machine.handle(
         { kind: 'register-answer', request, nearby: this.nearby, ...outcome },
         this.now,

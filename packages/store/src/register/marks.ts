@@ -16,7 +16,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { hostname, tmpdir } from 'node:os'
+import { hostname, tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import type { Nearby, ProcessId } from '@holdfast/membership'
 
@@ -27,6 +27,14 @@ interface Mark extends ProcessId {
   /** The highest era in which the process has been a member. */
   readonly era: number
   readonly hadClients: boolean
+  readonly wrote?: Write
+}
+
+/** A write that the store has acknowledged. */
+export interface Write {
+  readonly stamp: string
+  /** The machine's uptime when the write began, in seconds. Unlike the time of day, nobody sets it. */
+  readonly uptime: number
 }
 
 const GROUP_AND_OTHERS = 0o077
@@ -47,14 +55,15 @@ export class Marks {
   }
 
   /** Leaves the mark of this process. Never throws. */
-  note({ node, incarnation }: ProcessId, era: number): void {
+  note({ node, incarnation }: ProcessId, era: number, wrote?: Write): void {
     const [space, own] = [this.#space, this.#own]
     if (space === undefined || !/^\w+$/.test(incarnation)) return
     const isSame = own?.incarnation === incarnation
-    if (isSame && own.era >= era) return
+    if (isSame && own.era >= era && wrote === undefined) return
     try {
       if (!isSame) this.#withdraw()
-      this.#write({ node, incarnation, space, pid: process.pid, era, hadClients: this.#hadClients })
+      const mark = { node, incarnation, space, pid: process.pid, hadClients: this.#hadClients }
+      this.#write({ ...mark, era: Math.max(era, this.#own?.era ?? 0), ...(wrote && { wrote }) })
     } catch {
       // The next request tries it again.
     }
@@ -70,8 +79,8 @@ export class Marks {
     return this.#own?.hadClients !== false
   }
 
-  /** Reads the marks, and removes those that have no use any more. `named`: the processes of the record. Never throws. */
-  read(named: readonly ProcessId[]): Nearby {
+  /** Reads the marks, and removes those that have no use any more. `named` and `stamp` are of the record. Never throws. */
+  read(named: readonly ProcessId[], stamp: string | undefined): Nearby {
     const marks = this.#all()
     const isNamed = (mark: Mark): boolean =>
       named.some(({ incarnation }) => incarnation === mark.incarnation)
@@ -89,13 +98,20 @@ export class Marks {
     const dead = marks
       .filter((mark) => isNamed(mark) && isDead(mark))
       .flatMap(({ incarnation }) => this.#markOf(incarnation) ?? [])
+    const wrote = marks.find(
+      (one) => one.space === this.#space && one.wrote?.stamp === stamp,
+    )?.wrote
+    const ageMs = 1_000 * (uptime() - (wrote?.uptime ?? Number.NaN))
     return {
+      ...(ageMs >= 0 && { ageMs }),
       dead: dead.map(({ node, incarnation, hadClients }) => ({ node, incarnation, hadClients })),
       era: Math.max(0, ...marks.map(({ era }) => era)),
     }
   }
 
+  /** A mark with a write stays, and spares the next process a wait. That process removes it. */
   close(): void {
+    if (this.#own?.wrote !== undefined) return
     quietly(() => this.#withdraw())
     quietly(() => rmdirSync(this.#folder))
   }

@@ -1,4 +1,6 @@
+import { uptime } from 'node:os'
 import {
+  type Nearby,
   type RegisterAnswer,
   type RegisterRequest,
   type SharedRecord,
@@ -21,10 +23,12 @@ export interface Register {
   close(): Promise<void>
 }
 
-/** A register for a process that tells when it first has a client. */
+/** A register for a process that tells what it knows of its machine. */
 export interface HostRegister extends Register {
   /** Call this before a program outside this process gets a promise. Give none when it returns false. */
   noteClient(): boolean
+  /** Call this when peers reach this process only on loopback. Its cluster then has no other machine. */
+  noteLoopback(): void
 }
 
 /** What a host may tell the register, and hear from it. */
@@ -65,7 +69,7 @@ export async function openRegister(
 
 type Outcome =
   | { readonly outcome: 'swapped' }
-  | { readonly outcome: 'found'; readonly record: unknown }
+  | { readonly outcome: 'found'; readonly record: unknown; readonly isForeign?: boolean }
 
 function recordIn(outcome: Outcome): unknown {
   return outcome.outcome === 'found' ? outcome.record : undefined
@@ -79,6 +83,7 @@ class StoreRegister implements HostRegister {
   readonly #marks: Marks
   #onPlace: RegisterOptions['onPlace']
   #isChecked = false
+  #isOnLoopback = false
 
   constructor(store: Store, cluster: string, options: RegisterOptions) {
     const { startsWithoutClients = false, onPlace } = options
@@ -94,6 +99,10 @@ class StoreRegister implements HostRegister {
     return this.#marks.noteClient()
   }
 
+  noteLoopback(): void {
+    this.#isOnLoopback = true
+  }
+
   async answer(request: RegisterRequest): Promise<RegisterAnswer> {
     const head = { kind: 'register-answer', request: request.request } as const
     const { by, seat, swap } = request
@@ -101,16 +110,30 @@ class StoreRegister implements HostRegister {
       this.#closed.signal.throwIfAborted()
       if (by !== undefined) this.#marks.note(by, seat?.era ?? 0)
       if (seat !== undefined) this.#secrets.choose(seat.clusterId)
+      const began = uptime()
       const outcome = await this.ask(request)
-      const written = outcome.outcome === 'swapped' ? swap?.next.view : undefined
+      const written = outcome.outcome === 'swapped' ? swap?.next : undefined
       if (by === undefined || this.#closed.signal.aborted) return { ...head, ...outcome }
-      if (written !== undefined) this.#marks.note(by, written.founded + written.epoch)
-      const { members = [], ghosts = [] } = written ?? validRecord(recordIn(outcome))?.view ?? {}
-      return { ...head, ...outcome, nearby: this.#marks.read([...members, ...ghosts]) }
+      if (written !== undefined) {
+        const wrote = this.#isOnLoopback ? undefined : { stamp: written.stamp, uptime: began }
+        this.#marks.note(by, written.view.founded + written.view.epoch, wrote)
+      }
+      const nearby = this.#nearby(written ?? validRecord(recordIn(outcome)))
+      return { ...head, ...outcome, nearby }
     } catch (error) {
       if (StoreSetupError.is(error)) this.#isChecked = false
       return { ...head, outcome: 'unknown', reason: reasonOf(error).slice(0, REASON_LENGTH_MAX) }
     }
+  }
+
+  #nearby(record: SharedRecord | undefined): Nearby {
+    const { members = [], ghosts = [] } = record?.view ?? {}
+    const nearby = this.#marks.read([...members, ...ghosts], record?.stamp)
+    return this.#isOnLoopback ? { ...nearby, ageMs: 0 } : nearby
+  }
+
+  #place(): string {
+    return this.#store.place?.() ?? this.#store.description
   }
 
   async ask({
@@ -127,17 +150,17 @@ class StoreRegister implements HostRegister {
     // Besides its time, this keeps `late` from the garbage collector.
     late.throwIfAborted()
     if (stored === undefined) return { outcome: 'found', record: undefined }
-    const { secret, ...content } = parse(stored.text)
+    const { secret, place = this.#place(), ...content } = parse(stored.text)
     const record = { ...content, stamp: stored.stamp }
     const view = seat === undefined ? validRecord(record)?.view : undefined
     if (view !== undefined) this.#secrets.adopt(view.clusterId, secret)
-    return { outcome: 'found', record }
+    return { outcome: 'found', record, ...(place !== this.#place() && { isForeign: true }) }
   }
 
   async #check(signal: AbortSignal): Promise<void> {
     await this.#store.check(this.#cluster, signal)
     this.#isChecked = true
-    this.#onPlace?.(this.#store.place?.() ?? this.#store.description)
+    this.#onPlace?.(this.#place())
     this.#onPlace = undefined
   }
 
@@ -147,7 +170,7 @@ class StoreRegister implements HostRegister {
   ): Promise<boolean> {
     const { stamp, ...content } = next
     const secret = this.#secrets.of(next.view.clusterId)
-    const text = JSON.stringify({ ...content, secret })
+    const text = JSON.stringify({ ...content, secret, place: this.#place() })
     const isSwapped = await this.#store.swap(this.#cluster, expected, { stamp, text }, signal)
     // The machine ignores a late answer, and must then read the record.
     signal.throwIfAborted()
@@ -167,7 +190,7 @@ function validRecord(value: unknown): SharedRecord | undefined {
 }
 
 /** The machine refuses a record without fields. The parser's own message could show the secret. */
-function parse(text: string): { readonly secret?: unknown } {
+function parse(text: string): { readonly secret?: unknown; readonly place?: unknown } {
   try {
     return { ...JSON.parse(text) }
   } catch {

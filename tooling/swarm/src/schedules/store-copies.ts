@@ -1,9 +1,10 @@
 /** A database is copied or restored, or the nodes of one machine die. */
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
+import type { Carried } from '../world/packet-path.ts'
 import type { SimStore } from '../world/sim-store.ts'
 import type { Schedule } from './schedule.ts'
-import { hasMember, inRounds, type Stage } from './stage.ts'
+import { hasMember, inRounds, isActiveWithout, type Stage } from './stage.ts'
 import { expectNoStop, OUTAGE, stagedOnStore } from './store-worlds.ts'
 
 const clusterOf = ({ machine }: WorldNode): string | undefined => machine?.view?.clusterId
@@ -45,6 +46,9 @@ const nodeOnCopy = inRounds({
       if (random.chance(1, 2)) world.addresses.move(node.name)
       if (random.chance(1, 3)) stage.isolate(node)
       moveToCopy(stage, node, copy)
+      const hasNewAddress = random.chance(1, 3)
+      if (hasNewAddress) copy.placeOf = () => 'copy'
+      if (hasNewAddress) forbidPackets(stage, node, members)
       node.start()
       const isIn = (): boolean =>
         world.store.record?.view.members.some((one) => one.incarnation === node.incarnation) ===
@@ -61,10 +65,20 @@ const nodeOnCopy = inRounds({
           ? `${node.name} has founded no cluster on its copy`
           : undefined,
       )
-      if (node.name === 'n4') copyAgain(stage, copy)
+      if (node.name === 'n4' && !hasNewAddress) copyAgain(stage, copy)
     })
   },
 })
+
+function forbidPackets(stage: Stage, node: WorldNode, members: readonly WorldNode[]): void {
+  stage.install(({ from, to, packet }) => {
+    const carried = packet as Carried
+    const isMessage = carried.kind === 'value' && carried.packet.datagrams.length > 0
+    if (isMessage && from === node.name && members.some(({ name }) => name === to))
+      throw new Violation('one-record', `${from} is on a copy, and has sent a message to ${to}`)
+    return 'pass'
+  })
+}
 
 /** The second copy has no write from after the knock, because a rule cannot tell such a copy from the store. */
 function copyAgain(stage: Stage, copy: SimStore): void {
@@ -144,7 +158,8 @@ const oneDeathProven = inRounds({
 /** A backup comes back whose only member has died or left, while its successor runs. A node starts at that moment. */
 const deadMemberRestored = inRounds({
   name: 'dead-member-restored',
-  prepare: (options) => stagedOnStore(options, 1, 1, { sharesMachine: true }),
+  prepare: (options) =>
+    stagedOnStore(options, 1, 1, { sharesMachine: true, isOnLoopback: options.seed % 2 === 0 }),
   promises: 7,
   round(stage, first) {
     const { world, random, promiseMs } = stage
@@ -172,10 +187,46 @@ const deadMemberRestored = inRounds({
   },
 })
 
+/** The same, but the successor runs on another machine. The marks of the first machine know nothing of it. */
+const restoredElsewhere = inRounds({
+  name: 'restored-under-another-machine',
+  prepare: (options) => stagedOnStore(options, 1, 1, { sharesMachine: true }),
+  promises: 14,
+  round(stage, first) {
+    const { world, random, promiseMs } = stage
+    if (world.counts.rounds > 1) return
+    const successor = stage.node('n2')
+    world.farNodes.add(successor.name)
+    stage.abandon(first)
+    if (random.chance(1, 2)) first.crash()
+    else first.give({ kind: 'leave' })
+    const restore = (backup: SimStore['record']): void => {
+      expectNoStop(stage, 2 * promiseMs, [successor])
+      world.store.put(backup)
+      world.abandoned.delete(first.name)
+      first.start()
+      stage.expectService(2 * promiseMs, world.nodes)
+    }
+    const succeed = (backup: SimStore['record']): void =>
+      stage.when(
+        () => isActiveWithout(successor, first),
+        () => stage.after(promiseMs / 2, () => restore(backup)),
+      )
+    stage.when(
+      () => first.state !== 'running',
+      () => {
+        successor.start()
+        stage.after(promiseMs / 2, () => succeed(world.store.record))
+      },
+    )
+  },
+})
+
 export const storeCopies: readonly Schedule[] = [
   nodeOnCopy,
   memberOnCopy,
   machineProvesDeath,
   oneDeathProven,
   deadMemberRestored,
+  restoredElsewhere,
 ]

@@ -22,6 +22,8 @@ function onStore(options: SwarmOptions, change: Partial<StoreSetup> = {}): Swarm
       exclusiveName: false,
       outagesDiffer: false,
       sharesMachine: false,
+      isOnLoopback: false,
+      addressesDiffer: false,
       latencyMs: heartbeatMs / 50,
       ...change,
     },
@@ -69,6 +71,8 @@ export const storeFaultsDrawn: Schedule = {
       outagesDiffer: random.chance(1, 4),
       latencyMs: timing.heartbeatMs / random.pick([4, 50]),
       sharesMachine: random.chance(1, 3),
+      isOnLoopback: random.chance(1, 2),
+      addressesDiffer: random.chance(1, 4),
     }
     return { ...onStore(options, change), faults, faultMs, calm: false }
   },

@@ -54,6 +54,10 @@ export interface StoreSetup {
   readonly latencyMs: Millis
   /** True when all nodes run on one machine, which proves their deaths. */
   readonly sharesMachine: boolean
+  /** True when the nodes of that machine know that their cluster has no other. */
+  readonly isOnLoopback: boolean
+  /** True when each node knows the store by an address of its own. */
+  readonly addressesDiffer: boolean
   /** True when each start of a node has an outage time of its own: half or all of `outageMs`. */
   readonly outagesDiffer: boolean
 }

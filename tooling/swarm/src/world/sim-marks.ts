@@ -1,13 +1,22 @@
 /** The marks that the nodes of one machine leave for each other. `packages/store/src/register/marks.ts` keeps them in files. */
 import type { Nearby, ProcessId, RegisterRequest } from '@holdfast/membership'
-import type { Incarnation } from '@holdfast/primitives'
+import type { Incarnation, Instant } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import type { OnAnswer } from './sim-store.ts'
 
 export class SimMarks {
   readonly #withClients = new Set<Incarnation | undefined>()
   readonly #dead: Nearby['dead'][number][] = []
+  /** When each write of this machine began, by its stamp. */
+  readonly #writes = new Map<string | undefined, Instant>()
+  readonly #time: { readonly now: Instant }
+  readonly #isOnLoopback: boolean
   #era = 0
+
+  constructor(time: { readonly now: Instant }, isOnLoopback: boolean) {
+    this.#time = time
+    this.#isOnLoopback = isOnLoopback
+  }
 
   noteClient({ incarnation }: WorldNode): void {
     this.#withClients.add(incarnation)
@@ -20,10 +29,15 @@ export class SimMarks {
 
   noteRequest({ seat, swap }: RegisterRequest): OnAnswer {
     this.#era = Math.max(this.#era, seat?.era ?? 0)
-    return (isSwapped) => {
-      const { founded = 0, epoch = 0 } = (isSwapped ? swap?.next.view : undefined) ?? {}
+    const began = this.#time.now
+    return (isSwapped, found) => {
+      const written = isSwapped ? swap?.next : undefined
+      const { founded = 0, epoch = 0 } = written?.view ?? {}
       this.#era = Math.max(this.#era, founded + epoch)
-      return { dead: [...this.#dead], era: this.#era }
+      if (written !== undefined) this.#writes.set(written.stamp, began)
+      const { now } = this.#time
+      const at = this.#isOnLoopback ? now : this.#writes.get((written ?? found)?.stamp)
+      return { dead: [...this.#dead], era: this.#era, ...(at !== undefined && { ageMs: now - at }) }
     }
   }
 }

@@ -30,11 +30,16 @@ interface Time {
   random(label: string): Random
 }
 
-export type OnAnswer = (isSwapped: boolean) => Nearby
+export type OnAnswer = (isSwapped: boolean, found: SharedRecord | undefined) => Nearby
 
-type Value = SharedRecord | undefined
+type Value = Placed | undefined
+
+/** A record with the address under which its writer knew the store. */
+type Placed = SharedRecord & { readonly place?: string }
 
 export class SimStore {
+  /** The address under which that node knows this store. */
+  placeOf: (node: NodeName) => string = () => 'store'
   readonly #time: Time
   readonly #random: Random
   readonly #latencyMs: Millis
@@ -82,6 +87,7 @@ export class SimStore {
   /** A second store with the present record, as a dump or a branch of a database is. */
   copy(): SimStore {
     const copy = new SimStore(this.#time, this.#latencyMs)
+    copy.placeOf = this.placeOf
     copy.put(this.record)
     return copy
   }
@@ -89,6 +95,7 @@ export class SimStore {
   /** `nearby` tells what the machine of the node knows when the answer arrives. */
   serve(node: WorldNode, request: RegisterRequest, nearby: OnAnswer | undefined): void {
     const { incarnation } = node
+    const place = this.placeOf(node.name)
     const fate: Fate = Object.assign(
       {},
       ...[...this.#rules].map((rule) => rule(node.name, request)),
@@ -96,15 +103,19 @@ export class SimStore {
     const answer = (outcome: Outcome): void =>
       this.#travel(fate.answerLateMs, () => {
         if (node.incarnation !== incarnation) return
-        const known = nearby && { nearby: nearby(outcome.outcome === 'swapped') }
+        const found = outcome.outcome === 'found' ? outcome.record : undefined
+        const known = {
+          ...(nearby && { nearby: nearby(outcome.outcome === 'swapped', found) }),
+          ...((found?.place ?? place) !== place && { isForeign: true }),
+        }
         node.give({ kind: 'register-answer', request: request.request, ...outcome, ...known })
       })
     if (fate.fails === 'loudly') answer(UNKNOWN)
     if (fate.fails !== undefined) return
     if (fate.repeatMs !== undefined)
-      this.#travel(fate.repeatMs, () => this.#carryOut(request, fate))
+      this.#travel(fate.repeatMs, () => this.#carryOut(request, place, fate))
     this.#travel(fate.lateMs, () => {
-      const outcome = this.#carryOut(request, fate)
+      const outcome = this.#carryOut(request, place, fate)
       if (outcome !== undefined) answer(fate.losesAnswer === true ? UNKNOWN : outcome)
     })
   }
@@ -115,6 +126,7 @@ export class SimStore {
 
   #carryOut(
     { swap }: RegisterRequest,
+    place: string,
     { staleMs = 0, isRefused = false }: Fate,
   ): Outcome | undefined {
     if (swap === undefined || isRefused || swap.expected !== this.record?.stamp) {
@@ -122,7 +134,7 @@ export class SimStore {
       return { outcome: 'found', record: seen?.record }
     }
     // A real store keeps text.
-    this.put(JSON.parse(JSON.stringify(swap.next)))
+    this.put(JSON.parse(JSON.stringify({ ...swap.next, place })))
     return this.#standby === undefined ? { outcome: 'swapped' } : undefined
   }
 }

@@ -47,6 +47,8 @@ export class World {
   readonly store: SimStore
   /** The nodes whose requests go to another store than `store`. */
   readonly otherStores = new Map<NodeName, SimStore>()
+  /** The nodes that run on machines of their own, although the others share one. */
+  readonly farNodes = new Set<NodeName>()
   /** The record that each running node has last given to its disk, which may not have it yet. */
   readonly lastWrites = new Map<NodeName, unknown>()
   readonly addresses = new Addresses()
@@ -68,7 +70,7 @@ export class World {
     Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
   >()
   readonly #chance: Random
-  readonly #marks = new SimMarks()
+  readonly #marks: SimMarks
   readonly #rings = { clients: [] }
   #sessions = 0
   #closing = false
@@ -105,6 +107,8 @@ export class World {
     })
     this.simulation.network.setDefaultPath(options.path)
     this.store = new SimStore(this.simulation, options.store?.latencyMs ?? 0)
+    if (options.store?.addressesDiffer === true) this.store.placeOf = (node) => `store of ${node}`
+    this.#marks = new SimMarks(this.simulation, options.store?.isOnLoopback === true)
     this.#chance = this.simulation.random('world')
     this.workingClients = options.clients.map((client) => this.#settleIn(client))
   }
@@ -328,14 +332,15 @@ export class World {
 
   #serve(node: WorldNode, request: RegisterRequest): void {
     const other = this.otherStores.get(node.name)
-    const hasMarks = other === undefined && this.options.store?.sharesMachine === true
+    const isNear = other === undefined && !this.farNodes.has(node.name)
+    const hasMarks = isNear && this.options.store?.sharesMachine === true
     const store = other ?? this.store
     store.serve(node, request, hasMarks ? this.#marks.noteRequest(request) : undefined)
   }
 
   #onNodeEnd(node: WorldNode, why: 'crash' | 'stop'): void {
     this.lastWrites.delete(node.name)
-    if (why === 'crash') this.#marks.noteCrash(node)
+    if (why === 'crash' && !this.farNodes.has(node.name)) this.#marks.noteCrash(node)
     for (const [key, connection] of this.#connections) {
       if (connection.incarnation !== node.incarnation) continue
       this.#connections.delete(key)

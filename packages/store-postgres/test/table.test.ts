@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import {
   checked,
   EARLIER,
@@ -187,6 +187,22 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
 
   const SET = 'SET search_path = ann'
   const poolOf = (options: object) => new pg.Pool({ connectionString: urlOf(), ...options })
+
+  test('a commit stays durable where the role of a hook is undone', async () => {
+    watchWarnings()
+    await sql(`${EARLIER} CREATE TABLE commits (level text);
+      CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+        $$ BEGIN INSERT INTO commits VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER note AFTER UPDATE ON holdfast INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()`)
+    const onConnect = (client: pg.Client) => client.query('SET ROLE ann')
+    const store = await checked(poolOf({ onConnect }))
+    await sql('ALTER ROLE admin SET synchronous_commit = off')
+    onTestFinished(async () => void (await sql('ALTER ROLE admin RESET synchronous_commit')))
+    await store.close()
+    expect(await store.swap('shop', 'a', recordAt('b'), patient())).toBe(true)
+    expect(await sql('TABLE commits')).toEqual([{ level: 'on' }])
+  })
+
   describe.each<[string, () => string | pg.Pool]>([
     ['?schema=', () => `${urlOf()}?schema=ann`],
     ['onConnect', () => poolOf({ onConnect: (client: pg.Client) => client.query('SET ROLE ann') })],

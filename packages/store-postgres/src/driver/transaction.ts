@@ -12,7 +12,7 @@ const OPENING: readonly Statement[] = [
   ['SET LOCAL client_min_messages = warning'],
 ]
 
-/** An operator may weaken the commit after the check. */
+/** An operator may weaken the commit after the check. This comes last, so that no statement undoes it. */
 const DURABLE: Statement = [
   `SELECT FROM set_config('synchronous_commit',
     regexp_replace(current_setting('synchronous_commit'), '^(off|local|remote_write)$', 'on'), true)`,
@@ -32,7 +32,7 @@ export async function transact(
     if (notice.code === '01000') warning = notice.message
   }
   client.on('notice', onNotice)
-  const all = [...OPENING, ...(isWrite ? [DURABLE] : []), ...statements, ['COMMIT'] as const]
+  const all = [...OPENING, ...statements, ...(isWrite ? [DURABLE] : []), ['COMMIT'] as const]
   const rows = await send(client, all).finally(() => client.off('notice', onNotice))
   if (isWrite && warning !== undefined) throw new Error(warning)
   return rows.map((row) => JSON.parse(row))

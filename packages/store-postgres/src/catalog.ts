@@ -36,6 +36,9 @@ export interface Relation {
   readonly name: string
   /** True when `search_path` finds it. */
   readonly isVisible: boolean
+  readonly isOnPath: boolean
+  /** A newer table has a higher one, until a restore. */
+  readonly oid: number
   readonly isMarked: boolean
   readonly isOwn: boolean
   readonly hasGrants: boolean
@@ -69,6 +72,7 @@ export function look(table: string, schema: string | undefined): Statement {
     (SELECT coalesce(json_agg(one), '[]') FROM (
       SELECT nspname AS schema, quote_ident(nspname) AS "quotedSchema", format('%I.%I', nspname, relname) AS name,
         pg_table_is_visible(c.oid) AS "isVisible", pg_has_role(relowner, 'USAGE') AS "isOwn",
+        nspname = ANY (current_schemas(false)) AS "isOnPath", c.oid::bigint AS oid,
         EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARK}') AS "isMarked",
         EXISTS (SELECT FROM aclexplode(relacl) WHERE grantee <> relowner) AS "hasGrants",
         has_schema_privilege(n.oid, 'USAGE') AS "mayEnter",
@@ -85,6 +89,17 @@ export function look(table: string, schema: string | undefined): Statement {
 export const AS_LOGIN: readonly Statement[] = ['role', 'search_path', 'synchronous_commit'].map(
   (name) => [`SET LOCAL ${name} TO DEFAULT`],
 )
+
+/** Gives a `Row` if the table has the cluster. */
+export function rowOf(name: string, cluster: string): Statement {
+  const text = `SELECT json_build_object('isEarlier', strpos(record, '"place":') = 0) FROM ${name} WHERE cluster = $1`
+  return [text, cluster]
+}
+
+export interface Row {
+  /** True when an earlier release wrote it last. Its records do not name their place. */
+  readonly isEarlier: boolean
+}
 
 /** Gives the name of each program that is connected to this database and may be restoring it. */
 export const RESTORERS: Statement = [
@@ -127,22 +142,27 @@ export function strangers(name: string): Statement {
 }
 
 /** What an administrator runs to make the table. */
-export function definitionOf(name: string): string {
-  return `CREATE TABLE ${name} (${COLUMNS}); COMMENT ON TABLE ${name} IS '${MARK}';`
+export function definitionOf(name: string, isMarked: boolean): string {
+  const mark = isMarked ? ` COMMENT ON TABLE ${name} IS '${MARK}';` : ''
+  return `CREATE TABLE ${name} (${COLUMNS});${mark}`
 }
 
 /**
  * Makes the table for its owner alone, unless another process was quicker. With `rival`, a table of that bare name in
  * any schema counts as quicker.
  */
-export function create(name: string, rival: string | undefined): readonly Statement[] {
+export function create(
+  name: string,
+  rival: string | undefined,
+  isMarked: boolean,
+): readonly Statement[] {
   const text = `DO $$ DECLARE
     target text := current_setting('holdfast.target'); stranger text;
   BEGIN
     IF EXISTS (SELECT FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace
       WHERE relname = current_setting('holdfast.rival')::name AND relkind IN ('r', 'p') AND relpersistence <> 't'
         AND ${HAS_COLUMNS}) THEN RETURN; END IF;
-    EXECUTE format($f$${definitionOf('%1$s')}$f$, target);
+    EXECUTE format($f$${definitionOf('%1$s', isMarked)}$f$, target);
     FOR stranger IN SELECT DISTINCT ${GRANTEE} FROM pg_class, aclexplode(relacl)
       WHERE oid = target::regclass AND grantee <> relowner
     LOOP EXECUTE format('REVOKE ALL ON %s FROM %s', target, stranger); END LOOP;

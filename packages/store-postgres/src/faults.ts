@@ -46,10 +46,14 @@ export function elsewhereFault(other: Relation, { role, homeName }: Look): strin
   return `the search_path of ${role} does not find the table ${other.name}. ${own}. ${share}`
 }
 
-export function missingFault({ role, homeName: name, hasHome }: Look): string {
+export function astrayFault(used: string, wanted: string): string {
+  return `nodes with these settings may keep this cluster in ${used}, but the settings now lead to ${wanted}. To join those nodes, give the option table=${used}. For a separate cluster, give table=${wanted}`
+}
+
+export function missingFault({ role, homeName: name, hasHome }: Look, isMarked: boolean): string {
   const quotedSchema = name.slice(0, name.lastIndexOf('.'))
   const schema = hasHome ? '' : `CREATE SCHEMA IF NOT EXISTS ${quotedSchema}; `
-  const advice = `${schema}${definitionOf(name)} ${grantsOn({ name, quotedSchema, mayEnter: false }, role)}`
+  const advice = `${schema}${definitionOf(name, isMarked)} ${grantsOn({ name, quotedSchema, mayEnter: false }, role)}`
   return `the table ${name} is missing, and ${role} cannot make it; let an administrator run: ${advice}`
 }
 

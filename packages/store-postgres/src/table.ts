@@ -1,10 +1,11 @@
 /** Finds the one table of a store, or makes it, and refuses one that is not fit. */
 import { StoreSetupError } from '@holdfast/store'
-import type { Look, Relation, Stranger } from './catalog.ts'
+import type { Look, Relation, Row, Stranger } from './catalog.ts'
 import * as catalog from './catalog.ts'
 import type { Connections } from './driver/connections.ts'
 import type { Statement } from './driver/transaction.ts'
 import {
+  astrayFault,
   codeOf,
   elsewhereFault,
   keyFault,
@@ -25,6 +26,8 @@ export interface Place {
   readonly schema: string
   /** With the schema, and quoted for SQL. */
   readonly name: string
+  /** A table that is made again gets no mark that it lacked, or the next node might go elsewhere. */
+  readonly isMarked: boolean
   /** The statements that each transaction begins with. */
   readonly opening: readonly Statement[]
 }
@@ -61,7 +64,7 @@ export class Table {
       await this.#make(look, opening, signal)
       return await this.check(cluster, false, signal)
     }
-    const { schema, name } = relation
+    const { schema, name, isMarked } = relation
     this.#missedAtS = undefined
     if (relation.fault === 'key' && relation.mayEnter) {
       const statements = [...opening, catalog.keyChanges(name)]
@@ -69,7 +72,7 @@ export class Table {
       refuse(keyFault(name, `ALTER TABLE ${name} ${changes}`))
     }
     refuseAny(tableFault(relation, look.role))
-    const place = this.#place ?? { database: look.database, schema, name, opening }
+    const place = this.#place ?? { database: look.database, schema, name, isMarked, opening }
     this.#place = place
     if (relation.hasGrants && !this.#hasSeenGrants) await this.#guard(relation, opening, signal)
     return place
@@ -104,6 +107,7 @@ export class Table {
       )
       return { look, relation: usable ?? former, opening: usable ? [] : catalog.AS_LOGIN }
     }
+    if (this.#place === undefined) await this.#refuseAstray([look, bare], relation, cluster, signal)
     const other = look.relations.find((one) => one !== relation && one.fault !== 'foreign')
     if (schema !== undefined || other === undefined) return { look, relation, opening }
     if (relation === undefined) refuse(elsewhereFault(other, look))
@@ -126,12 +130,40 @@ export class Table {
     // A node of that release may be about to write its first record.
     if (wanted === undefined) return former
     if (former.name === wanted.name && isUsable(wanted)) return undefined
-    const has = async ({ name }: Relation, opening: readonly Statement[]): Promise<boolean> => {
-      const select = [`SELECT 1 FROM ${name} WHERE cluster = $1`, cluster] as const
-      return (await this.#connections.run('read', [...opening, select], signal)).length > 0
+    if (wanted.isMarked && (await this.#rowIn(wanted, [], cluster, signal))) return undefined
+    return (await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)) ? former : undefined
+  }
+
+  /** Refuses when running nodes with these settings may have the cluster in another table than `wanted`. */
+  async #refuseAstray(
+    [look, bare = look]: readonly [Look, Look?],
+    wanted: Relation | undefined,
+    cluster: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#schema !== undefined) return
+    // An earlier release also uses a table that this one has made.
+    const former = bare.relations.find((one) => one.isVisible && one.name !== wanted?.name)
+    const row = await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)
+    if (former && row?.isEarlier && !(await this.#rowIn(wanted, [], cluster, signal)))
+      refuse(astrayFault(former.name, wanted?.name ?? look.homeName))
+    if (this.#settings.schema !== undefined || !wanted?.isMarked) return
+    // A new table hides those that come later in `search_path`.
+    for (const older of look.relations.filter((one) => one.isOnPath && one.oid < wanted.oid)) {
+      if (await this.#rowIn(older, [], cluster, signal))
+        refuse(astrayFault(older.name, wanted.name))
     }
-    if (wanted.isMarked && isUsable(wanted) && (await has(wanted, []))) return undefined
-    return (await has(former, catalog.AS_LOGIN)) ? former : undefined
+  }
+
+  async #rowIn(
+    relation: Relation | undefined,
+    opening: readonly Statement[],
+    cluster: string,
+    signal: AbortSignal,
+  ): Promise<Row | undefined> {
+    if (relation === undefined || !isUsable(relation)) return undefined
+    const statements = [...opening, catalog.rowOf(relation.name, cluster)]
+    return (await this.#connections.run<Row>('read', statements, signal))[0]
   }
 
   async #make(look: Look, opening: readonly Statement[], signal: AbortSignal): Promise<void> {
@@ -148,10 +180,11 @@ export class Table {
     if (look.home === null)
       refuse(`the search_path of ${look.role} has no schema to use: give the option table=${name}`)
     const rival = this.#fixedSchema() === undefined ? this.#bareName : undefined
-    const statements = [...opening, ...catalog.create(name, rival)]
+    const isMarked = this.#place?.isMarked ?? true
+    const statements = [...opening, ...catalog.create(name, rival, isMarked)]
     await this.#connections.run('write', statements, signal).catch((cause: unknown) => {
       if (!MAY_NOT_MAKE.includes(codeOf(cause))) throw cause
-      throw new StoreSetupError(missingFault(look), { cause })
+      throw new StoreSetupError(missingFault(look, isMarked), { cause })
     })
   }
 

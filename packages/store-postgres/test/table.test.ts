@@ -18,6 +18,8 @@ import {
 import { hasPostgres, PASSWORD, programOf, type Server, startServer } from './server.ts'
 
 const run = (name: string, ...args: string[]) => promisify(execFile)(programOf(name), args)
+/** A record as this release writes it. */
+const placedAt = (stamp: string) => ({ stamp, text: '{"place":"here"}' })
 
 describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not installed)', () => {
   let server: Server
@@ -183,6 +185,45 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
     watchWarnings()
     await sql(`${EARLIER} DELETE FROM holdfast; ${OWN_SCHEMAS}`)
     expect((await checked(`${urlOf()}?schema=ann`)).place?.()).toContain('table=public.holdfast')
+  })
+
+  test('an earlier table that a node has made again still counts', async () => {
+    watchWarnings()
+    const [pass, url] = [holdClock(), `${urlOf()}?schema=ann`]
+    await sql(EARLIER + OWN_SCHEMAS)
+    const store = await checked(url)
+    await sql('DROP TABLE holdfast')
+    await refusalOf(store.check('shop', patient()))
+    pass(4)
+    await store.check('shop', patient())
+    expect(await store.swap('shop', undefined, recordAt('b'), patient())).toBe(true)
+    expect(await (await checked(url)).read('shop', patient())).toEqual(recordAt('b'))
+  })
+
+  test('a new table earlier in search_path does not lead away from the record', async () => {
+    watchWarnings()
+    await (await checked(urlOf())).swap('shop', undefined, placedAt('a'), patient())
+    await sql('CREATE SCHEMA admin')
+    onTestFinished(async () => void (await sql('DROP SCHEMA admin CASCADE')))
+    const second = await checked(`${urlOf()}?schema=admin`)
+    await second.swap('shop', undefined, placedAt('b'), patient())
+    const sentence = await refusalOf(checked(urlOf()))
+    for (const schema of ['public', 'admin']) expect(sentence).toContain(`table=${schema}.holdfast`)
+    await open(urlOf()).check('other', patient())
+    // A new table later in search_path hides nothing.
+    await sql('DROP TABLE public.holdfast')
+    const third = await checked(`${urlOf()}?schema=public`)
+    await third.swap('shop', undefined, placedAt('c'), patient())
+    expect(await (await checked(urlOf())).read('shop', patient())).toEqual(placedAt('b'))
+  })
+
+  test('?schema= does not lead away from an earlier release that uses a new table', async () => {
+    const [store, url] = [await checked(urlOf()), `${urlOf()}?schema=ann`]
+    await sql(`${OWN_SCHEMAS}; INSERT INTO holdfast VALUES ('shop', 'a', '{}', now())`)
+    const sentence = await refusalOf(checked(url))
+    for (const schema of ['public', 'ann']) expect(sentence).toContain(`table=${schema}.holdfast`)
+    await store.swap('shop', 'a', placedAt('b'), patient())
+    expect((await checked(url)).place?.()).toContain('table=ann.holdfast')
   })
 
   const SET = 'SET search_path = ann'

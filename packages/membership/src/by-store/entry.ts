@@ -39,23 +39,30 @@ import { type Found, type StoreState, termsOf } from './store-state.ts'
 /** When this process may write a view with itself over the record. */
 export function entryAt(state: StoreState, found: Found): Instant {
   const { record, since } = found
-  const watchedAt = isPresent(state, record) ? since : since + putBackMs(state)
-  if (record === undefined || isVacant(record.view)) return watchedAt
+  if (record === undefined) return since + putBackMs(state)
+  if (isVacant(record.view)) return isPresent(state, record) ? since : since + putBackMs(state)
+  const watchedAt = isPresent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(aloneAt(state, record, found), seatAt(state, record.view, since))
   return Math.max(watchedAt, freeAt)
 }
 
 /** True when no cluster can have gone on from the record. On another machine it would still be watching that record. */
-function isPresent(state: StoreState, record: SharedRecord | undefined): boolean {
-  if (record === undefined || isOutdated(state, record)) return false
+function isPresent(state: StoreState, record: SharedRecord): boolean {
+  if (isOutdated(state, record)) return false
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
-  return state.sight.isProven || state.now < writtenAt + putBackMs(state)
+  return state.sight.isProven || state.now < writtenAt + watchMs(state)
 }
 
-/** A cluster that runs puts a lost record back within a beat. And the clients of a dead one stop within a promise and the grace. */
-function putBackMs({ given, timing, options }: StoreState): Millis {
+/** A cluster that runs puts a lost record back within a beat. */
+function watchMs({ given, options }: StoreState): Millis {
+  return options.listenMs ?? 2 * beatMs(given)
+}
+
+/** The clients of a dead cluster whose record is lost stop within a promise and the grace. */
+function putBackMs(state: StoreState): Millis {
+  const { timing, options } = state
   const trustMs = waitMs(timing, timing.promiseMs + (timing.graceMs ?? 0))
-  return options.listenMs ?? Math.max(2 * beatMs(given), trustMs)
+  return options.listenMs ?? Math.max(watchMs(state), trustMs)
 }
 
 /** When no process of the record can act any more. */

@@ -105,7 +105,7 @@ export const copyPlants: readonly Bug[] = [
   {
     name: 'old-write-counts-as-present',
     file: `${folder}/by-store/entry.ts`,
-    find: 'state.now < writtenAt + putBackMs(state)',
+    find: 'state.now < writtenAt + watchMs(state)',
     replace: 'Number.isFinite(writtenAt)',
     note: 'a machine takes its last write for the present record, however long ago that was',
     schedule: 'restored-under-another-machine',

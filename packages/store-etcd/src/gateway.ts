@@ -12,6 +12,8 @@ const UNAUTHENTICATED = 16
 const IDLE_MS = 5_000
 /** A new connection follows a changed DNS name or proxy, and renewed certificates. */
 const AGE_S = 10
+/** The time for all servers together. One that is silent for its share is not compared. */
+const COMPARE_MS = 1_500
 
 export class Gateway {
   readonly #settings: Settings
@@ -20,6 +22,7 @@ export class Gateway {
   #failures = 0
   #token: string | undefined
   #renewedAtS = 0
+  #hasCompared = false
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
@@ -37,12 +40,40 @@ export class Gateway {
 
   /** Calls take turns, so that one connection serves them all. */
   call<Answer>(path: string, body: object, signal: AbortSignal): Promise<Answer> {
+    return this.#inTurn(() => this.#callAny<Answer>(path, body, signal), signal)
+  }
+
+  /** Makes the call at each server, once. Rejects with `StoreSetupError` when two of them are of different clusters. */
+  compareServers(path: string, body: object, signal: AbortSignal): Promise<void> {
+    const { servers } = this.#settings
+    if (this.#hasCompared || servers.length < 2) return Promise.resolve()
+    return this.#inTurn(async () => {
+      const hosts = new Map<string, string>()
+      for (const server of servers) {
+        const late = AbortSignal.timeout(Math.ceil(COMPARE_MS / servers.length))
+        const limit = AbortSignal.any([signal, late])
+        const reply = await this.#callOne(new URL(path, server), body, limit).catch(() => undefined)
+        this.#token = undefined
+        this.close()
+        const id = late.aborted ? undefined : reply?.header?.cluster_id
+        if (id !== undefined) hosts.set(id, server.host)
+      }
+      this.#hasCompared = hosts.size < 2
+      if (this.#hasCompared) return
+      const names = [...hosts.values()].join(' and ')
+      throw new StoreSetupError(
+        `${names} are not of one etcd cluster: name only the servers of one`,
+      )
+    }, signal)
+  }
+
+  #inTurn<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
     return new Promise((resolve, reject) => {
       const abort = (): void => reject(signal.reason)
       signal.throwIfAborted()
       signal.addEventListener('abort', abort)
       this.#turn = this.#turn
-        .then(() => this.#callAny<Answer>(path, body, signal))
+        .then(task)
         .then(resolve, reject)
         .finally(() => signal.removeEventListener('abort', abort))
     })
@@ -123,7 +154,7 @@ export class Gateway {
 
 interface Reply {
   /** Present after a success. */
-  readonly header?: object
+  readonly header?: { readonly cluster_id?: string }
   readonly token?: string
   /** Present after a failure. */
   readonly code?: number

@@ -57,6 +57,7 @@ export function etcd(url: string): Store {
       const compare = [{ key: keys[0], target: 'VERSION', result: 'LESS', version: 0 }]
       const success = keys.map((key) => ({ request_put: { key } }))
       recordIn(await txn({ compare, success, failure: rangesOf(stem) }, signal), stem)
+      await gateway.compareServers('/v3/kv/txn', { success: rangesOf(stem) }, signal)
     },
     async read(cluster, signal) {
       const stem = stemOf(cluster)

@@ -60,6 +60,26 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     await expect(recordOf(urlOf(), 'shop')).rejects.toThrow('authentication is not enabled')
   })
 
+  test('a URL with the servers of two clusters is refused', async ({ onTestFinished }) => {
+    const other = `127.0.0.1:${await getPort()}`
+    const flags = ['listen', 'advertise'].flatMap((how) => [
+      `--${how}-client-urls`,
+      `http://${other}`,
+    ])
+    const rest = ['--listen-peer-urls', 'http://127.0.0.1:0', '--initial-cluster-token', 'other']
+    const second = spawn('etcd', ['--data-dir', join(folder, 'other'), ...flags, ...rest], {
+      stdio: 'ignore',
+    })
+    onTestFinished(() => void second.kill('SIGKILL'))
+    await expect.poll(() => fetch(`http://${other}/health`).then(({ ok }) => ok)).toBe(true)
+    // On a busy machine a server may miss its time, and is then not compared.
+    await expect
+      .poll(() => recordOf(`etcd://${host},${other}/open`, 'shop').catch(String), {
+        timeout: 30_000,
+      })
+      .toContain('are not of one etcd cluster')
+  })
+
   test('with users: a wrong login and missing rights get a sentence', async () => {
     for (const [name, password] of [
       ['root', 'root'],
@@ -113,6 +133,7 @@ test.each([
   'etcd://ann:secret@',
   'etcd://ann:secret@e1:port',
   'etcd://e1?password=secret',
+  'etcd://e1/prefix&password=secret',
   'etcds://ann:secret@e1?ca=no-such-file',
 ])('the URL %s is refused without its password', (url) =>
   expect(() => etcd(url)).toThrow(/^(?!.*secret)/),

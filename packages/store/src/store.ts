@@ -53,9 +53,11 @@ export class StoreSetupError extends Error {
 
 /**
  * Throws `StoreSetupError` for a URL whose password has a bare `/`, `?` or `#`. A parser would take a part of that
- * password for a host or a path, which messages then show.
+ * password for a host or a path, which messages then show. The same holds for a missing `?`.
  */
 export function checkStoreUrl(url: string): void {
+  if (/^[^?]*&\w*password=/i.test(url))
+    throw new StoreSetupError('the URL of the store has & before its first parameter: write ?')
   if (!/^[^/]*\/\/[^/?#]*[/?#].*@/s.test(url)) return
   throw new StoreSetupError(
     'the URL of the store has an @ behind its host: in a user or password, write / ? # @ as %2F %3F %23 %40',

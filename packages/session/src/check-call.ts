@@ -208,6 +208,7 @@ const calls: Shapes<SessionCall> = {
       filter: isFilter,
       after: isPlaceInList,
       limit: isCount,
+      version: isCount,
     },
   ],
 }

@@ -136,7 +136,7 @@ const isSession = isShape<SessionReport>(
     held: isUint(),
     waiting: isUint(),
   },
-  { id: isName },
+  { id: isName, branches: isListOf(isName, 1_024) },
 )
 
 const isLockName = isShape<LockName>(
@@ -293,6 +293,7 @@ const check = isUnion<SessionEvent>({
     { call: isUint() },
     {
       status: isStatus,
+      directory: isListOf(isShape<Share>({ id: isUint(), weight: isUint(1_000) }, {}), 1_024),
       sessions: isListOf(isSession, 1_024),
       locks: isListOf(isLock, 1_024),
       next: isText(2_048),
@@ -303,6 +304,7 @@ const check = isUnion<SessionEvent>({
   closed: [{ reason: isEnding }, { detail: isReason, keptMs: isMillis }],
 })
 
+type Share = { readonly id: number; readonly weight: number }
 type Ending = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 type SpaceOutcome = Extract<SessionEvent, { readonly kind: 'space' }>['outcome']
 type Phase = Extract<SessionEvent, { readonly kind: 'recovery' }>['phase']

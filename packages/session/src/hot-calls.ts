@@ -12,7 +12,7 @@ export const hotCalls: FixedForms<SessionCall> = {
   write(to, call) {
     switch (call.kind) {
       case 'request':
-        return writeRequest(to, call)
+        return writeRequest(to, call, HEAD.request)
       case 'convert':
         to.byte(HEAD.convert)
         to.uint(call.call)
@@ -58,10 +58,10 @@ export const hotCalls: FixedForms<SessionCall> = {
   },
 }
 
-function writeRequest(to: ByteWriter, request: Request): number {
+export function writeRequest(to: ByteWriter, request: Request, head: number): number {
   const { resource, alone } = request
   if (countFields(resource) !== 2) return 0
-  to.byte(HEAD.request)
+  to.byte(head)
   to.uint(request.call)
   to.uint(request.lock)
   to.oneOf(lockModes, request.mode)
@@ -74,7 +74,7 @@ function writeRequest(to: ByteWriter, request: Request): number {
 /** Most requests name the same lockspace as the one before. */
 let lastSpace = ''
 
-function readRequest(from: ByteReader, call: number): Request {
+export function readRequest(from: ByteReader, call: number): Request {
   const lock = from.uint()
   const mode = from.oneOf(lockModes)
   const flags = from.flags(4)

@@ -76,7 +76,12 @@ export type SessionCall =
    * Asks for the node's knowledge. The answer is `report` or `refused`. `after` returns the next page of
    * `sessions` or `locks`. A `status` with the `scope` cluster has the counts of all members. The other fields are for `locks`.
    */
-  | ({ readonly kind: 'query'; readonly what: 'status' | 'locks' | 'sessions' } & EngineQuery)
+  | ({
+      readonly kind: 'query'
+      readonly what: 'status' | 'locks' | 'sessions'
+      /** As in `ping`. */
+      readonly version?: number
+    } & EngineQuery)
   /**
    * Takes a session, or one of its locks, from its program. The program is notified at once. The locks are free
    * as soon as the program no longer trusts them. The answer is `revoked` or `refused`.
@@ -177,6 +182,8 @@ export type SessionEvent =
   | ({
       readonly kind: 'report'
       readonly status?: NodeStatus
+      /** With the status, if the program may open branches: the nodes among which a hash divides the names. */
+      readonly directory?: readonly { readonly id: number; readonly weight: number }[]
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
     } & Omit<EngineReport, 'locks'>)

@@ -6,7 +6,7 @@ import type { SessionCall, SessionEvent } from './messages.ts'
 /** The fields of a request that a node can grant within the call. */
 export type PlainRequest = Pick<
   Extract<SessionCall, { readonly kind: 'request' }>,
-  'lock' | 'resource' | 'mode' | 'notify'
+  'lock' | 'resource' | 'mode' | 'notify' | 'label'
 >
 
 /**

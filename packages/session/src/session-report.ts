@@ -33,4 +33,6 @@ export interface SessionReport {
   readonly held: number
   /** How many new locks the session waits for. */
   readonly waiting: number
+  /** The further connections of a busy program, each as `n2/7`. `held` and `waiting` include their locks. */
+  readonly branches?: readonly string[]
 }

@@ -21,3 +21,13 @@ export function offerIn(ticket = ''): Offer | undefined {
   const [, kind, secret] = /^v2-(lasting|fixed)-(\w{16,48})$/.exec(ticket) ?? []
   return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
 }
+
+/** The secret of a branch. It has the secret of the program's first session, so each node can tell whose branch it is. */
+export function secretOfBranch(first: string, number: number): string {
+  return `b${number}_${first}`
+}
+
+/** The secret of the program's first session. `undefined` for a session that is no branch. */
+export function firstSecretIn(secret: string): string | undefined {
+  return /^b\d+_([\da-f]{32})$/.exec(secret)?.[1]
+}

@@ -1,6 +1,6 @@
 /**
  * The two ends of a connection learn each other's version: the node from the client's ticket, and the client from the next
- * pong. A client answers version 3 in its next ping. Each end closes the connection at a field that it does not know.
+ * pong. A client answers version 3 in its next ping or query. Each end closes the connection at a field that it does not know.
  * So an older one gets no field that only informs.
  */
 import type { SessionCall, SessionEvent } from './messages.ts'
@@ -12,14 +12,20 @@ const VERSION = 3
 export class PeerVersion {
   /** True once the other end has named version 2. */
   isNew = false
-  /** True while the next pong or ping has to name the version of this end. */
+  /** True while the next pong, ping or query has to name the version of this end. */
   #owesVersion = false
-  /** True once the client has named version 3. */
-  #readsThreats = false
+  /** True once the other end has named version 3. */
+  #isNewest = false
+
+  /** The highest version that both ends are known to have. */
+  get version(): 1 | 2 | 3 {
+    if (!this.isNew) return 1
+    return this.#isNewest ? 3 : 2
+  }
 
   /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
-    if (call.kind === 'ping' && call.version !== undefined) this.#readsThreats = true
+    if (namesVersion(call) && call.version !== undefined) this.#isNewest = true
     const isOffer = call.kind === 'ticket' && offerIn(call.ticket) !== undefined
     if (!isOffer && call.kind !== 'attach') return
     this.isNew = true
@@ -30,12 +36,13 @@ export class PeerVersion {
   heardEvent(event: SessionEvent): void {
     if (event.kind !== 'pong' || event.version === undefined) return
     this.isNew = true
-    this.#owesVersion = event.version >= VERSION
+    this.#isNewest = event.version >= VERSION
+    this.#owesVersion = this.#isNewest
   }
 
   /** The call as the node can read it. An older node lists more locks than the filter asks for. */
   callFor(call: SessionCall): SessionCall {
-    if (call.kind === 'ping' && this.#owesVersion) {
+    if (this.#owesVersion && namesVersion(call)) {
       this.#owesVersion = false
       return { ...call, version: VERSION }
     }
@@ -51,8 +58,9 @@ export class PeerVersion {
 
   /** The event as the node sends it. */
   eventFor(event: SessionEvent): SessionEvent {
+    if (event.kind === 'report') return this.#isNewest ? event : withoutBranches(event)
     if (event.kind !== 'pong') return event
-    if (!this.#readsThreats && event.threat !== undefined) {
+    if (!this.#isNewest && event.threat !== undefined) {
       const { threat: _, ...known } = event
       return this.eventFor(known)
     }
@@ -60,4 +68,15 @@ export class PeerVersion {
     this.#owesVersion = false
     return { ...event, version: VERSION }
   }
+}
+
+function namesVersion(call: SessionCall): call is Extract<SessionCall, { kind: 'ping' | 'query' }> {
+  return call.kind === 'ping' || call.kind === 'query'
+}
+
+type Report = Extract<SessionEvent, { readonly kind: 'report' }>
+
+function withoutBranches({ directory: _, ...report }: Report): Report {
+  if (report.sessions === undefined) return report
+  return { ...report, sessions: report.sessions.map(({ branches: _, ...known }) => known) }
 }

@@ -21,6 +21,7 @@ import { isSessionCall } from './check-call.ts'
 import { isSessionEvent } from './check-event.ts'
 import { hotCalls } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
+import { hotCallsWithOptions } from './hot-options.ts'
 import { hotCallsWithRanges, hotEventsWithRanges } from './hot-ranges.ts'
 import type { SessionCall, SessionEvent } from './messages.ts'
 import { Joiner, listOf, piecesOf } from './pieces.ts'
@@ -68,16 +69,18 @@ const codec = createCodec({
   limits: { frameBytesMax: Number.MAX_SAFE_INTEGER, stringBytesMax: 3 * REASON_MAX },
 })
 const callCodecs: Codecs<SessionCall> = {
-  old: createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall }),
-  new: createItemCodec({ codec, forms: hotCallsWithRanges, isItem: isSessionCall }),
+  1: createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall }),
+  2: createItemCodec({ codec, forms: hotCallsWithRanges, isItem: isSessionCall }),
+  3: createItemCodec({ codec, forms: hotCallsWithOptions, isItem: isSessionCall }),
 }
 const eventCodecs: Codecs<SessionEvent> = {
-  old: createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent }),
-  new: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
+  1: createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent }),
+  2: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
+  3: createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent }),
 }
 
-/** With the fixed forms of version 1, and with those of version 2. */
-type Codecs<Item> = Readonly<Record<'old' | 'new', ItemCodec<Item>>>
+/** With the fixed forms of each version. */
+type Codecs<Item> = Readonly<Record<PeerVersion['version'], ItemCodec<Item>>>
 
 /** Writes the frames of a client. */
 export function createCallWriter(options: WireOptions): WireWriter<SessionCall> {
@@ -100,7 +103,7 @@ export function createEventWriter(options: WireOptions): WireWriter<SessionEvent
 
 /** Reads the frames of a client. */
 export function createCallReader(options: WireOptions): WireReader<SessionCall> {
-  return createReader(options, callCodecs.new, (call, isPiece) => {
+  return createReader(options, callCodecs[3], (call, isPiece) => {
     options.peer?.heardCall(call)
     if (isPiece) from.refuse('shape-refused')
     return call
@@ -110,7 +113,7 @@ export function createCallReader(options: WireOptions): WireReader<SessionCall> 
 /** Reads the frames of a node. */
 export function createEventReader(options: WireOptions): WireReader<SessionEvent> {
   const joiner = new Joiner()
-  return createReader(options, eventCodecs.new, (event, isPiece) => {
+  return createReader(options, eventCodecs[3], (event, isPiece) => {
     options.peer?.heardEvent(event)
     const whole = isPiece ? undefined : joiner.end(event)
     if (isPiece ? !joiner.add(event) : whole === undefined) from.refuse('shape-refused')
@@ -138,7 +141,7 @@ function createWriter<Item>(
     frameBytesMax,
     itemsMax: ITEMS_MAX,
     begin: (to) => to.uint(next),
-    write: (to, item, isPiece) => (peer?.isNew ? codecs.new : codecs.old).write(to, item, isPiece),
+    write: (to, item, isPiece) => codecs[peer?.version ?? 1].write(to, item, isPiece),
   }
   return {
     encode(all) {

@@ -1,4 +1,5 @@
 /** Reads the agreed view for the lock layer and the session desk, which need only a part of it. */
+import { candidatesOf } from '@holdfast/lock-engine/internal'
 import { isNewcomer, type View } from '@holdfast/membership'
 import type { NodeId, NodeName } from '@holdfast/primitives'
 import type { RecoveryView } from '@holdfast/recovery'
@@ -22,6 +23,15 @@ export function toRecoveryView(view: View, self: NodeName): RecoveryView | undef
     notes: view.notes.map(({ text }) => text),
     evicted: view.ghosts.flatMap(({ node }) => idOf(view, node)),
   }
+}
+
+/** The nodes among which the names are divided. `undefined` for a node that is no member, or the only one. */
+export function directoryOf(
+  view: View | undefined,
+  self: NodeName,
+): ReturnType<typeof candidatesOf> | undefined {
+  const forLocks = view && view.members.length > 1 ? toRecoveryView(view, self) : undefined
+  return forLocks && candidatesOf(forLocks)
 }
 
 /** True while an operator keeps new work from the node. */

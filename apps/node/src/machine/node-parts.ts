@@ -5,7 +5,7 @@ import { createMembership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session'
 import { Departure } from './departure/departure.ts'
-import { isAlone } from './engine-view.ts'
+import { directoryOf, isAlone } from './engine-view.ts'
 import type { PacketSource } from './inputs.ts'
 import { LockLayer, type SessionOutput } from './lock-layer.ts'
 import { ClusterOrders } from './operators/cluster-orders.ts'
@@ -69,6 +69,8 @@ export class NodeParts {
       self: this.self.node,
       release: options.release,
       desk: this.desk,
+      routes: this.routes.table,
+      directory: () => this.#directory(options),
       outbox: this.outbox,
       orders: this.orders,
       view: () => this.membership.view,
@@ -79,6 +81,12 @@ export class NodeParts {
       send: (to, message, now) => this.locks.send(to, message, now),
     })
     this.departure = this.#createDeparture(limits.drainMs)
+  }
+
+  /** A limit for each session would count for each branch again. */
+  #directory({ engineLimits }: NodeMachineOptions): ReturnType<typeof directoryOf> {
+    const isFit = engineLimits?.locksPerSessionMax === undefined && this.desk.hasRoomForBranches
+    return isFit ? directoryOf(this.membership.view, this.self.node) : undefined
   }
 
   #createRoutes(): Routes {

@@ -15,12 +15,21 @@ export function visibleTo(
   viewer: Viewer,
   events: readonly SessionEvent[],
 ): readonly SessionEvent[] {
-  if (viewer.user.isAdmin || !events.some(isAboutOthers)) return events
-  return events.map((event) => {
+  if (!events.some(isAboutOthers)) return events
+  return events.map((given) => {
+    const event = withinQuota(viewer.user, given)
+    if (viewer.user.isAdmin) return event
     if (event.kind === 'report') return reportFor(viewer, event)
     if (event.kind !== 'completion' || !isAboutOthers(event)) return event
     return { ...event, reason: cycleFor(viewer, event.reason ?? '') }
   })
+}
+
+/** A quota counts at each node, so a program that has one must open no branches. */
+function withinQuota({ locksMax, sessionsMax }: User, event: SessionEvent): SessionEvent {
+  if (event.kind !== 'report' || !Number.isFinite(Math.min(locksMax, sessionsMax))) return event
+  const { directory: _, ...report } = event
+  return report
 }
 
 /** All other events tell only of the session's own locks and lockspaces, or of nodes. */
@@ -37,13 +46,14 @@ export function withoutHiddenSearch(user: User, call: SessionCall): SessionCall 
 
 /** Copies only the parts that it knows, so that a new part of reports stays hidden until it has a rule here. */
 function reportFor(viewer: Viewer, report: Report): Report {
-  const { kind, call, next, partial, status, sessions, locks } = report
+  const { kind, call, next, partial, status, directory, sessions, locks } = report
   const { user } = viewer
   return defined<Report>({
     kind,
     call,
     next,
     partial,
+    directory,
     status: status && (user.readsAll ? status : { ...status, limitedUser: user.name }),
     sessions: sessions
       ?.filter(({ program }) => seesSession(viewer, program))

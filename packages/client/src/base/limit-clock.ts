@@ -15,7 +15,8 @@ const realClock: LimitClock = { now: () => performance.now(), wait: waitByTimer 
 /** The clocks of the open clusters for tests. The newest counts. */
 const borrowed: LimitClock[] = []
 
-export const limitClock: LimitClock = {
+export const limitClock: LimitClock & { isReal(): boolean } = {
+  isReal: () => borrowed.length === 0,
   now: () => (borrowed.at(-1) ?? realClock).now(),
   wait: (ms, task) => (borrowed.at(-1) ?? realClock).wait(ms, task),
 }

@@ -4,6 +4,7 @@ import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfas
 import { CallRefusedError, SessionClosedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { inContext } from '../base/tell-callback.ts'
+import type { DialBranch } from '../connection/direct.ts'
 import { SessionKeeper } from '../keeper/session-keeper.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
@@ -84,14 +85,20 @@ export interface Cluster extends AsyncDisposable {
 /**
  * Opens the first session. Resolves with the cluster. Rejects with the error of `openPort` or of the session.
  */
-export async function createCluster(
+export function createCluster(options: ClusterOptions, signal?: AbortSignal): Promise<Cluster> {
+  return openCluster(options, signal, undefined)
+}
+
+/** With `dialBranch` a busy program goes straight to the masters of its names. */
+export async function openCluster(
   options: ClusterOptions,
-  signal?: AbortSignal,
+  signal: AbortSignal | undefined,
+  dialBranch: DialBranch | undefined,
 ): Promise<Cluster> {
   checkNodeVersion(process.versions.node)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
-  const keeper = new SessionKeeper({ ...options, ...bound }, signal)
+  const keeper = new SessionKeeper({ ...options, ...bound }, signal, dialBranch)
   await keeper.openFirst(signal)
   return new ConnectedCluster(keeper)
 }

@@ -32,6 +32,11 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'openPort' | 'other
    * Default true.
    */
   readonly follow?: boolean
+  /**
+   * A busy program connects to further nodes, and sends each request to the node that masters its name. With false it keeps
+   * one connection, and its node relays the calls. Default true.
+   */
+  readonly direct?: boolean
 }
 
 const isTokenSource: Check<TokenSource> = worded(
@@ -50,6 +55,7 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     outliveMs: option.millis,
     signal: isSignal,
     follow: option.flag,
+    direct: option.flag,
     mayBlockMs: option.millis,
     name: option.text,
     portsMax: option.limit,

@@ -2,9 +2,10 @@ import { clientLimits } from '@holdfast/session'
 import { assertOptions } from '../base/check-options.ts'
 import { readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, dialOnce } from '../connection/dial.ts'
+import { createBranchDial } from '../connection/direct.ts'
 import { createThreadDial } from '../connection/thread/dial-in-thread.ts'
 import { createOtherNodes } from '../session/other-nodes.ts'
-import { type Cluster, createCluster } from './cluster.ts'
+import { type Cluster, openCluster } from './cluster.ts'
 import { type ConnectOptions, isConnectOptions } from './connect-options.ts'
 import { withSettings } from './settings.ts'
 
@@ -45,7 +46,7 @@ async function connectTo(
   options: ConnectOptions,
 ): Promise<Cluster> {
   const { cluster, token, order, tls, patienceMs, outliveMs, ...others } = options
-  const { signal, mayBlockMs = 0, follow = true, ...clusterOptions } = others
+  const { signal, mayBlockMs = 0, follow = true, direct = true, ...clusterOptions } = others
   const list = readAddresses(addresses)
   const dial =
     mayBlockMs > 0
@@ -62,5 +63,10 @@ async function connectTo(
   const following =
     follow && list.length === 1 ? { others: createOtherNodes(list[0] ?? '', options) } : {}
   const defaults = { portsMax: list.length, ...following }
-  return await createCluster({ ...defaults, ...clusterOptions, openPort }, signal)
+  // A thread, a session that must not move, and a limit of calls each stand for one connection.
+  const staysOnOne =
+    mayBlockMs > 0 || options.reconnect === false || options.limits?.pendingCallsMax !== undefined
+  const dialBranch =
+    direct && !staysOnOne ? createBranchDial(list, options, 'others' in following) : undefined
+  return await openCluster({ ...defaults, ...clusterOptions, openPort }, signal, dialBranch)
 }

@@ -41,12 +41,28 @@ export async function* listLocks(
 ): AsyncGenerator<LockReport, void, undefined> {
   const asked = queryOf(query)
   const search = asked.filter?.search
-  for await (const { locks = [], partial } of pagesOf(openSession, asked)) {
+  for await (const { locks = [], partial } of pagesWithBranches(openSession, asked)) {
     if (partial === true) query.onPartial?.()
     // Not each node searches, and not for each user.
     yield* search === undefined
       ? locks
       : locks.filter(({ resource }) => hasInName(resource, search))
+  }
+}
+
+/** The locks of a session include those of its branches. */
+async function* pagesWithBranches(
+  openSession: () => Promise<Session>,
+  asked: Query,
+): ReturnType<typeof pagesOf> {
+  yield* pagesOf(openSession, asked)
+  const { session: wanted, node } = asked.filter ?? {}
+  if (wanted === undefined || node !== undefined) return
+  for await (const { sessions = [] } of pagesOf(openSession, { kind: 'query', what: 'sessions' })) {
+    const found = sessions.find((one) => `${one.node}/${one.session}` === wanted)
+    for (const session of found?.branches ?? [])
+      yield* pagesOf(openSession, { ...asked, filter: { ...asked.filter, session } })
+    if (found !== undefined) return
   }
 }
 

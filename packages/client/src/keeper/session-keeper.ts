@@ -4,13 +4,16 @@ import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/ti
 import { abortable } from '../base/abortable.ts'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import { runCallbackSafely } from '../base/tell-callback.ts'
+import type { DialBranch } from '../connection/direct.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { statusAt } from '../session/other-nodes.ts'
 import type { Session } from '../session/session.ts'
+import type { Branches } from './branches.ts'
 import { OpenSpaces } from './open-spaces.ts'
 import { SessionOpener } from './session-opener.ts'
 import { SessionSearch } from './session-search.ts'
+import { YoungCalls } from './young-calls.ts'
 
 /**
  * Keeps one session for new calls, on a node that can grant. That session moves from node to node by itself. When it is
@@ -22,6 +25,9 @@ export class SessionKeeper {
   readonly onCallbackError: (error: unknown) => void
   readonly openSpaces: OpenSpaces = new OpenSpaces()
   readonly kept: KeptLocks = new KeptLocks()
+  readonly young: YoungCalls = new YoungCalls()
+  /** Those of the present session. */
+  branches: Branches | undefined
   readonly #options: ClusterOptions
   readonly #opener: SessionOpener
   readonly #closedCallbacks = new Set<(end: SessionEnd) => unknown>()
@@ -37,7 +43,7 @@ export class SessionKeeper {
   #search: SessionSearch | undefined
   #learnTimer: NodeJS.Timeout | undefined
 
-  constructor(options: ClusterOptions, signal: AbortSignal | undefined) {
+  constructor(options: ClusterOptions, signal: AbortSignal | undefined, dialBranch?: DialBranch) {
     this.#options = options
     this.reconnect = options.reconnect ?? true
     this.backUpFirst = options.backUpFirst ?? false
@@ -47,6 +53,7 @@ export class SessionKeeper {
     this.onCallbackError = (error) => queueMicrotask(() => tell(error))
     this.#opener = new SessionOpener(options, signal, {
       reconnect: this.reconnect,
+      dialBranch,
       onCallbackError: this.onCallbackError,
       learn: (session, onChange) => this.#learn(session, onChange),
       onOpened: (session) => this.#watch(session),
@@ -128,7 +135,9 @@ export class SessionKeeper {
   async close(): Promise<void> {
     this.#opener.close()
     clearTimeout(this.#learnTimer)
-    for (const session of this.#open) session.close()
+    // The first session comes last, so that it still sends the calls that wait for a branch.
+    for (const session of [...this.#open].reverse()) session.close()
+    this.young.close()
     await this.#opening?.catch(() => undefined)
   }
 
@@ -165,6 +174,7 @@ export class SessionKeeper {
     // A node may have begun to leave meanwhile.
     if (session.canGrant || session.isMoving || !this.reconnect) {
       this.#present = session
+      this.branches = this.#opener.branchesOf(session)
       return session
     }
     session.close()

@@ -1,23 +1,30 @@
 import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session'
+import { secretOfBranch } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { type ConnectError, SessionClosedError } from '../base/errors.ts'
 import { eitherSignal } from '../base/on-abort.ts'
+import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
+import { CallOrder } from '../session/call-order.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
-import { openSession, type Session } from '../session/session.ts'
-import type { SessionClock } from '../session/session-driver.ts'
+import { type OpenSessionOptions, openSession, type Session } from '../session/session.ts'
+import { newSecret, type SessionClock } from '../session/session-driver.ts'
 import { systemClock } from '../session/system-clock.ts'
+import { Branches, type BranchesContext } from './branches.ts'
 import { ReopenPace } from './reopen-pace.ts'
 
 /** What the opener needs from the keeper of the sessions. */
 interface Keeper {
   readonly reconnect: boolean
+  readonly dialBranch: DialBranch | undefined
   readonly onCallbackError: (error: unknown) => void
   /** Finds other nodes. `onChange` comes before their trial has ended. */
   readonly learn: (session: Session, onChange?: () => void) => Promise<void>
   /** The opener calls this function with each new session, before any caller gets that session. */
   onOpened(session: Session): void
 }
+
+type OwnOptions = Pick<OpenSessionOptions, 'order' | 'isRelied'> & { readonly secret: string }
 
 /** Opens the sessions of one cluster. The opener dials, tries the next node after a failure, and pauses between attempts. */
 export class SessionOpener {
@@ -29,6 +36,7 @@ export class SessionOpener {
   readonly #keeper: Keeper
   readonly #limits: ClientLimits
   readonly #closing = new AbortController()
+  readonly #branches = new WeakMap<Session, Branches>()
   readonly #numbers = { last: 0 }
   #openSignal: AbortSignal | undefined
   #isClosed = false
@@ -81,27 +89,55 @@ export class SessionOpener {
     }
   }
 
+  /** `undefined` for a session that opens no branches. */
+  branchesOf(session: Session): Branches | undefined {
+    return this.#branches.get(session)
+  }
+
   async #openOne(): Promise<Session> {
-    const { signal } = this.#closing
-    const first = await this.#dial(eitherSignal(this.#openSignal, signal))
+    const { dialBranch, learn } = this.#keeper
+    const port = await this.#dial(eitherSignal(this.#openSignal, this.closing))
+    const own = { secret: newSecret(), order: new CallOrder(dialBranch !== undefined) }
+    let branches: Branches | undefined
+    const isRelied = (): boolean => (branches?.inUse.length ?? 0) > 0
+    const first = await this.#openOn(port, { ...own, isRelied })
+    if (dialBranch !== undefined) {
+      const open = this.#branchOpener(dialBranch, own)
+      branches = new Branches({ first, order: own.order, open, now: () => this.clock.now() })
+      this.#branches.set(first, branches)
+    }
+    // A thread must know the other nodes before the program has a lock, because the program may block from then on.
+    if (port.setOthers === undefined) return first
+    await new Promise<void>((resolve) => void learn(first, resolve).then(resolve))
+    if (first.ended !== undefined) throw new SessionClosedError(first.ended)
+    return first
+  }
+
+  #branchOpener(dial: DialBranch, { secret, order }: OwnOptions): BranchesContext['open'] {
+    let count = 0
+    return (node, status) =>
+      dial(node, status, this.closing).then((port) => {
+        count += 1
+        return this.#openOn(port, { secret: secretOfBranch(secret, count), order })
+      })
+  }
+
+  async #openOn(port: SessionPort, own: OwnOptions): Promise<Session> {
     const { onCallbackError, learn } = this.#keeper
     const { name, backUpFirst = false } = this.#options
     const shared = { limits: this.#limits, clock: this.clock, numbers: this.#numbers }
     const session = await openSession({
       ...shared,
-      port: first,
-      dial: this.#dialForMoves(first),
+      ...own,
+      port,
+      dial: this.#dialForMoves(port),
       name,
       onCallbackError,
       learn,
       backUpFirst,
-      signal,
+      signal: this.closing,
     })
     this.#keeper.onOpened(session)
-    // A thread must know the other nodes before the program has a lock, because the program may block from then on.
-    if (first.setOthers === undefined) return session
-    await new Promise<void>((resolve) => void learn(session, resolve).then(resolve))
-    if (session.ended !== undefined) throw new SessionClosedError(session.ended)
     return session
   }
 

@@ -5,6 +5,7 @@ import type {
   LockListener,
   LockMode,
   LockRange,
+  ResourceName,
   ValueBlock,
 } from '@holdfast/session'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'
@@ -46,6 +47,7 @@ export interface Extras {
 
 /** The kept lock, as the record of one use sees it. It passes the lock's events on to the present use. */
 export interface KeptLockLink extends LockListener {
+  readonly resource: ResourceName
   /** Ends the present use. Returns false when the lock does not stay, so the caller has to unlock it. */
   endUse(): boolean
   /** Stops keeping the lock. After the present use the program unlocks it like any other. */

@@ -76,9 +76,9 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   /** Takes the lock within this call. Returns false when the caller has to ask the node for it. */
-  grantNow(notify: boolean): boolean {
+  grantNow(notify: boolean, label: string | undefined): boolean {
     const request = { lock: this.number, resource: this.resource, mode: this.#mode, notify }
-    const token = this.home.grantNow(request, this)
+    const token = this.home.grantNow(label === undefined ? request : { ...request, label }, this)
     if (token === undefined) return false
     if (token !== 'no-token') this.#token = token
     this.#phase = 'granted'
@@ -296,7 +296,11 @@ export class LockRecord implements LockHandle, LockListener {
     else conversions.put(call, finish)
   }
 
-  #send(call: LockCall, to: LockListener, settle: (event: CompletionEvent) => void): void {
+  #send(
+    call: LockCall,
+    to: LockRecord | KeptLockLink,
+    settle: (event: CompletionEvent) => void,
+  ): void {
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
     const finish = (freesSubtree ? this.#extras?.place?.beginUnlock(settle) : undefined) ?? settle

@@ -3,31 +3,34 @@
  *
  * 1. The program keeps the lock from an earlier use (`keep`), so the client sends nothing.
  * 2. The node runs in this process, and grants the lock within the call.
- * 3. The client sends a request in the present session.
+ * 3. The client sends a request in the present session, or in a branch of it.
  * 4. The client sends the request in the next session, when there is none now or the present one ends before the grant.
  */
 
+import { isPlainLimit } from '@holdfast/lock-engine/internal'
 import { orphanNotReady } from '@holdfast/lock-engine/rules'
-
+import type { Instant } from '@holdfast/primitives'
 import type { CompletionEvent, SessionEnd } from '@holdfast/session'
 import { delay } from '@holdfast/transport/timers'
 import { abortable } from '../base/abortable.ts'
 import { assertObject, assertSignal } from '../base/check-options.ts'
-import { LockDeniedError, LockTimeoutError } from '../base/errors.ts'
+import { LockDeniedError } from '../base/errors.ts'
 import { limitClock } from '../base/limit-clock.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/on-abort.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { growingPauseMs, isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
-import { endOverdue } from '../keeper/overdue.ts'
+import type { YoungCall } from '../keeper/young-calls.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import type { Turn } from '../session/call-order.ts'
 import type { Session } from '../session/session.ts'
 import { busyError, WITHOUT_HOLDER } from '../session/who-has.ts'
 import { firstCall, newLock, parentOf, type WantedLock } from './first-call.ts'
 import { type LockspaceContext, nextSession } from './lockspace-context.ts'
+import { beginLimit } from './time-limit.ts'
 
 interface Acquisition extends WantedLock {
   readonly options: AcquireOptions
@@ -43,7 +46,12 @@ export function acquire(
 ): Promise<Lock> {
   assertObject(options, 'a lock', 'mode: "PR"')
   assertSignal(options.signal)
-  if (options.timeoutMs === undefined) return get(context, name, options)
+  const { timeoutMs, parent } = options
+  if (timeoutMs === undefined) return get(context, name, options)
+  // Such a call is sent at once, and gets its timer only if it has to wait.
+  const isYoung = get === ask && parent === undefined && context.keeper.current !== undefined
+  if (isYoung && isPlainLimit(timeoutMs) && limitClock.isReal())
+    return ask(context, name, options, true)
   return askInTime(context, name, options, get)
 }
 
@@ -73,40 +81,30 @@ async function adoptAgain(context: LockspaceContext, wanted: Acquisition): Promi
   return acquireLater(context, { ...wanted, tries: tries + 1 })
 }
 
-/** The client's timer ends this many ms after `timeoutMs`. So the node usually ends the wait, and can name the holder. */
-const TIMER_LAG_MS = 100
-
-/** Adds a timer of the client to the call, because the node counts the time limit only while it can grant. */
 async function askInTime(
   context: LockspaceContext,
   name: Name,
   options: AcquireOptions,
   get: typeof ask,
 ): Promise<Lock> {
-  const { signal, mode = 'EX', timeoutMs = Infinity } = options
-  const subject = { resource: { space: context.space, name: nameOf(name) }, mode }
-  const limit = new AbortController()
-  let isSettled = false
-  const endWait = (reason: string): void => {
-    if (!isSettled) limit.abort(new LockTimeoutError(subject, reason))
-  }
-  const passOn = (): void => limit.abort(signal?.reason)
-  signal?.throwIfAborted()
-  onAbort(signal, passOn)
-  const stop = limitClock.wait(timeoutMs + TIMER_LAG_MS, () => endOverdue(context.keeper, endWait))
+  options.signal?.throwIfAborted()
+  const { signal, stop } = beginLimit(context, name, options, 0)
   try {
-    const asked = { ...options, signal: limit.signal }
-    // An adoption, or a call with `noQueue`, has no wait for the node to end.
-    if (get === adopt || options.noQueue === true) delete asked.timeoutMs
+    const asked = { ...options, signal }
+    // An adoption has no wait for the node to end.
+    if (get === adopt) delete asked.timeoutMs
     return await get(context, name, asked)
   } finally {
-    isSettled = true
     stop()
-    offAbort(signal, passOn)
   }
 }
 
-function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Promise<Lock> {
+function ask(
+  context: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+  needsLimit = false,
+): Promise<Lock> {
   try {
     options.signal?.throwIfAborted()
     context.assertOpen?.()
@@ -114,12 +112,23 @@ function ask(context: LockspaceContext, name: Name, options: AcquireOptions): Pr
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
     const { current } = context.keeper
     const wanted: Acquisition = { kind: 'request', name, options, notify: true, alone: true }
-    return current === undefined || options.parent !== undefined
-      ? acquireLater(context, wanted)
-      : acquireIn(context, current, wanted)
+    if (current !== undefined && options.parent === undefined)
+      return acquireIn(context, branchFor(context, wanted) ?? current, wanted, needsLimit)
+    // The look at a kept lock may have ended the session.
+    return needsLimit ? askInTime(context, name, options, ask) : acquireLater(context, wanted)
   } catch (error) {
     return Promise.reject(error)
   }
+}
+
+/** The locks of an owner, those that outlive their session, and those of an open lockspace stay in the first session. */
+function branchFor(
+  { keeper, space, owner }: LockspaceContext,
+  { name, options }: Acquisition,
+): Session | undefined {
+  const isOfFirst = (owner ?? options.owner) !== undefined || options.persistent === true
+  if (keeper.branches === undefined || isOfFirst || keeper.openSpaces.has(space)) return undefined
+  return keeper.branches.sessionFor(space, nameOf(name))
 }
 
 function useKept(
@@ -137,6 +146,8 @@ const SHORTCUT_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'notify',
   'noQueue',
   'signal',
+  'timeoutMs',
+  'label',
 ])
 
 function grantByShortcut(
@@ -147,9 +158,10 @@ function grantByShortcut(
   const { current } = context.keeper
   if (current?.grantsNow !== true || context.owner !== undefined) return undefined
   for (const option in options) if (!SHORTCUT_OPTIONS.has(option)) return undefined
+  if (!isPlainLimit(options.timeoutMs)) return undefined
   const resource = { space: context.space, name: nameOf(name) }
   const lock = new LockRecord(current, resource, options.mode ?? 'EX')
-  return lock.grantNow(options.notify ?? true) ? lock : undefined
+  return lock.grantNow(options.notify ?? true, options.label) ? lock : undefined
 }
 
 /** Asks in the session of the parent, or otherwise in the next session. */
@@ -180,9 +192,10 @@ function acquireIn(
   context: LockspaceContext,
   session: Session,
   wanted: Acquisition,
+  needsLimit = false,
 ): Promise<Lock> {
   return new Promise((resolve, reject) => {
-    session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }))
+    session.inTurn(new WaitingAcquire({ context, session, wanted, resolve, reject }, needsLimit))
   })
 }
 
@@ -195,18 +208,55 @@ interface AcquireCall {
 }
 
 /** A call of `acquire` that waits. It has few fields, because a program may ask for 100,000 locks at once. */
-class WaitingAcquire {
-  readonly #call: AcquireCall
-  readonly #signal: AbortSignal | undefined
+class WaitingAcquire implements Turn, YoungCall {
+  before: YoungCall | undefined
+  behind: YoungCall | undefined
+  #call: AcquireCall
+  #signal: AbortSignal | undefined
   #lock: LockRecord | undefined
   #kept: KeptLock | undefined
+  /** The beginning of a call that has a time limit, and no timer yet. */
+  #youngSince: Instant | undefined
 
-  constructor(call: AcquireCall) {
+  constructor(call: AcquireCall, needsLimit: boolean) {
     this.#call = call
     this.#signal = call.wanted.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
     onAbort(this.#signal, this)
+    if (!needsLimit) return
+    this.#youngSince = limitClock.now()
+    call.context.keeper.young.add(this)
+  }
+
+  get sender(): Session {
+    return this.#call.session
+  }
+
+  /** Gives the call its timer. From now on it is like a call that began with one. */
+  growUp(): void {
+    const since = this.#youngSince
+    if (since === undefined) return
+    const { context, wanted, resolve } = this.#call
+    this.#stopListening()
+    const { signal, stop } = beginLimit(
+      context,
+      wanted.name,
+      wanted.options,
+      limitClock.now() - since,
+    )
+    const { promise, ...ends } = Promise.withResolvers<Lock>()
+    resolve(promise.finally(stop))
+    const options = { ...wanted.options, signal }
+    this.#call = { ...this.#call, ...ends, wanted: { ...wanted, options } }
+    this.#signal = signal
+    onAbort(signal, this)
+  }
+
+  #stopListening(): void {
+    offAbort(this.#signal, this)
+    if (this.#youngSince !== undefined) this.#call.context.keeper.young.remove(this)
+    this.#youngSince = undefined
   }
 
   /** Called when the turn of this call has come. */
@@ -220,7 +270,7 @@ class WaitingAcquire {
       this.#lock = lock
       lock.begin(call, (completion) => this.#settle(lock, completion), this.#kept)
     } catch (error) {
-      offAbort(this.#signal, this)
+      this.#stopListening()
       reject(error)
     }
   }
@@ -228,6 +278,7 @@ class WaitingAcquire {
   /** On an abort, rejects without waiting for the node. If the node still grants the lock, the client gives it back. */
   handleEvent(): void {
     const { wanted, reject } = this.#call
+    this.#stopListening()
     reject(this.#signal?.reason)
     if (wanted.kind === 'adopt') void this.#lock?.unlock({ orphan: true })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
@@ -245,10 +296,12 @@ class WaitingAcquire {
   }
 
   #settle(lock: LockRecord, completion: CompletionEvent): void {
+    const { outcome, token } = completion
+    // Another session may ask again, and must keep the limit.
+    if (outcome === 'lost' || outcome === 'refused') this.growUp()
     const { context, wanted, resolve, reject } = this.#call
     const { ended } = lock.home
-    const { outcome, token } = completion
-    offAbort(this.#signal, this)
+    this.#stopListening()
     if (outcome === 'granted') {
       this.#onGranted(lock, token)
       return

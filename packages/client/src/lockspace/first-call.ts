@@ -74,8 +74,11 @@ export function firstCall(
   if (options.range !== undefined) call['range'] = rangeOf(options.range)
   // An unknown flag goes into the call, too. The session then refuses the call and names the flag.
   const given = options as Readonly<Record<string, unknown>>
+  // An `acquire` with `noQueue` has no wait for the node to end.
+  const unsent = alone && given['noQueue'] === true ? 'timeoutMs' : undefined
   for (const option in given) {
-    if (!NOT_SENT.has(option) && given[option] !== undefined) call[option] = given[option]
+    const isSent = option !== unsent && !NOT_SENT.has(option)
+    if (isSent && given[option] !== undefined) call[option] = given[option]
   }
   return call as unknown as FirstCall
 }

@@ -115,6 +115,10 @@ async function openUntil(
     ? open(await next())
     : repeatInAnySession(next, open))
   keeper.openSpaces.add(space, spaceKeeper, session)
+  // A branch gets no further request of this lockspace. But it may have earlier locks, which count when the program leaves.
+  const attributes = spaceKeeper.attributes
+  const branches = keeper.branches?.inUse ?? []
+  await Promise.allSettled(branches.map((one) => spaceKeeper.openIn(one, { attributes })))
   // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
   if (keeper.present !== session) {
     await keeper
@@ -187,8 +191,10 @@ class SpaceKeeper implements ReopenableSpace {
     if (this.#isLeft) return
     const { present } = this.keeper
     const earlier = this.#sessions.filter((one) => one !== present && one.ended === undefined)
-    for (const session of earlier) await this.#leaveIn(session, options)
-    if (present !== undefined) await this.#leaveIn(present, options)
+    const all = present === undefined ? earlier : [...earlier, present]
+    if (options.force === 'discard')
+      await Promise.all(all.map((one) => this.#leaveIn(one, options)))
+    else for (const session of all) await this.#leaveIn(session, options)
     this.#end()
   }
 

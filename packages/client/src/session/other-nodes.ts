@@ -6,6 +6,7 @@ import { readLoopbackToken } from '@holdfast/transport-ws'
 import { introductionOf } from '../base/introduction.ts'
 import { isHere } from '../connection/addresses.ts'
 import { createPortOpener, type DialOptions } from '../connection/dial.ts'
+import { addressFor, isSamePlace, textOfAddress } from '../connection/member-addresses.ts'
 import type { Session } from './session.ts'
 
 /** How many other nodes a program knows at most. */
@@ -85,24 +86,8 @@ const aloneWith = (node: string): string =>
   `This program can reach no other node than ${node}, so it loses its locks when that node stops. ` +
   'Run a second node on its machine, or give all nodes certificates and one client token.'
 
-/**
- * The address of each member for a client. Nodes on a store without the user's certificates announce addresses that
- * need their secret. Each takes clients on loopback, at the same port. Those with the host of this program's node run here.
- */
-function addressesFor(own: URL, { members, node, store }: NodeStatus): readonly URL[] {
-  const all = members.flatMap(({ address }) => URL.parse(address) ?? [])
-  const announced = URL.parse(members.find((member) => member.node === node)?.address ?? '')
-  const isPlain = isHere(own) && /^(ws|tcp):$/.test(own.protocol)
-  const needsSecret = announced?.protocol === 'wss:' && announced.port === own.port
-  if (store === undefined || !isPlain || !needsSecret) return all
-  return all
-    .filter(({ hostname }) => hostname === announced.hostname)
-    .map(({ port }) => new URL(`${own.protocol}//127.0.0.1:${port}`))
-}
-
-function isSamePlace(url: URL, own: URL): boolean {
-  const isByName = own.hostname === 'localhost' && isHere(url) && url.port === own.port
-  return pathOf(url) === pathOf(own) && (url.host === own.host || isByName)
+function addressesFor(own: URL, status: NodeStatus): readonly URL[] {
+  return status.members.flatMap(({ node }) => addressFor(own, status, node) ?? [])
 }
 
 /**
@@ -121,11 +106,7 @@ export function otherAddresses(
   const isLocal = (isHere(own) && all.some(isOwn)) || known.some(isHere)
   return all
     .filter((url) => !isOwn(url) && (isLocal || !isHere(url)))
-    .map((url) => `${url.protocol}${url.host && '//'}${url.host}${pathOf(url)}`)
-}
-
-function pathOf({ pathname }: URL): string {
-  return pathname === '/' ? '' : pathname
+    .map((url) => textOfAddress(url))
 }
 
 /**

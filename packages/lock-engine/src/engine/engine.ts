@@ -71,6 +71,7 @@ import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { lockModes } from '../model/lock-mode.ts'
 import { tokenOfLone } from '../model/lone-lock.ts'
 import type { ResourceName } from '../model/messages.ts'
+import { isPlainLabel } from '../model/plain-calls.ts'
 import { rootOf } from '../model/resource-key.ts'
 import type { GivenView } from '../model/view.ts'
 import { isDeadlockMessage } from '../protocol/deadlock-messages.ts'
@@ -218,14 +219,21 @@ class Engine implements LockEngine {
 
   grantNow(
     session: number,
-    { lock, resource, mode, notify }: Parameters<LockEngine['grantNow']>[1],
+    { lock, resource, mode, notify, label }: Parameters<LockEngine['grantNow']>[1],
     now: Instant,
   ): bigint | 'no-token' | undefined {
     this.#tables.now = now
-    const isWrong = !lockModes.includes(mode) || typeof notify !== 'boolean'
+    const isWrong = !lockModes.includes(mode) || typeof notify !== 'boolean' || !isPlainLabel(label)
     if (isWrong || this.#tables.view === noView || this.#sessions.isLeaving(session))
       return undefined
-    const lone = this.#tables.lone.take(session, { lock, resource, mode, notify, alone: true })
+    const lone = this.#tables.lone.take(session, {
+      lock,
+      resource,
+      mode,
+      notify,
+      alone: true,
+      label,
+    })
     return lone && (tokenOfLone(lone) ?? 'no-token')
   }
 

@@ -122,7 +122,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
    */
   grantNow(
     session: number,
-    request: Pick<Request, 'lock' | 'resource' | 'mode' | 'notify'>,
+    request: Pick<Request, 'lock' | 'resource' | 'mode' | 'notify' | 'label'>,
     now: Instant,
   ): bigint | 'no-token' | undefined
   /** @deprecated Always false: give the input to `handle` in its turn. */

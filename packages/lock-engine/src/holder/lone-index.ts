@@ -111,6 +111,7 @@ export class LoneIndex {
       useValue: false,
       notify: isNotified(lone),
       alone: isAlone(lone),
+      ...(common.label && { label: common.label }),
     } as const
     const tree = this.#registry.treeFor(key)
     const number = this.#registry.nextNumber()
@@ -142,5 +143,5 @@ function isLikeLone(held: HeldLock): boolean {
 function hasExtras(held: HeldLock): boolean {
   const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
   const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
-  return held.label !== undefined || others.some((field) => field !== undefined)
+  return others.some((field) => field !== undefined)
 }

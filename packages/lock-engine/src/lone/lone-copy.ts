@@ -13,7 +13,9 @@ export function masterCopyOf(
   lock: number,
 ): MasterCopy {
   const { session, lock: sessionLock, terms: flags, since } = lone
-  const copy = newCopy(resource, view.self, { lock, ask, session, sessionLock, flags }, since)
+  const { label } = lone.common
+  const fields = { lock, ask, session, sessionLock, flags, ...(label && { label }) }
+  const copy = newCopy(resource, view.self, fields, since)
   copy.queue = 'granted'
   copy.granted = modeOf(lone)
   copy.token = tokenOfLone(lone)

@@ -55,15 +55,16 @@ export class LoneTable {
 
   /** Returns the object with these fields that all names share. */
   share(common: SharedFields): SharedFields {
-    const { space, era, takenOver, entryAt } = common
+    const { space, era, takenOver, entryAt, label } = common
     const last = this.#common
     const isLast =
       last?.space === space &&
       last.entryAt === entryAt &&
       last.era === era &&
+      last.label === label &&
       last.takenOver === takenOver
     if (last !== undefined && isLast) return last
-    const key = `${era}/${takenOver}/${entryAt}/${space}`
+    const key = `${era}/${takenOver}/${entryAt}/${space.length}/${space}${label ?? ''}`
     const shared = this.#commons.get(key) ?? common
     if (this.#commons.size >= COMMONS_MAX) this.forgetShared()
     this.#commons.set(key, shared)

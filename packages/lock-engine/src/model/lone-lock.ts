@@ -32,6 +32,8 @@ export interface SharedFields {
   readonly takenOver: Epoch
   /** The directory node that knows the master of the name. */
   readonly entryAt: NodeId
+  /** The label of the present lock, or of the last one. */
+  readonly label: string | undefined
 }
 
 /** The number of the attempt at which the request of a lone lock counts as granted. */

@@ -1,48 +1,81 @@
-/** Plain calls: a request for all of a resource and nothing more, and an unlock without options. */
+/** Plain calls: a request for all of a resource, perhaps with a time limit and a label, and an unlock without options. */
 import { isUint } from '@holdfast/primitives'
+import { labelLengthMax } from './limits.ts'
 import { lockModes } from './lock-mode.ts'
 import type { LockCall } from './messages.ts'
 import { nameFault } from './resource-key.ts'
 
 export type PlainRequest = Extract<LockCall, { readonly kind: 'request' }>
 /** The fields of a plain request that the tables need. */
-export type Plain = Pick<PlainRequest, 'lock' | 'resource' | 'mode' | 'notify' | 'alone'>
+export type Plain = Pick<PlainRequest, 'lock' | 'resource' | 'mode' | 'notify' | 'alone'> & {
+  readonly label?: string | undefined
+}
 type Unlock = Extract<LockCall, { readonly kind: 'unlock' }>
 
-/** The number of fields of a plain request. A request with any other field goes the ordinary way. */
-const requestFields = 8
-const unlockFields = 3
 const isNumber = isUint()
 
 export function isPlainRequest(call: PlainRequest): boolean {
-  const { resource, mode, notify, noQueue, useValue, alone } = call
-  const fields = alone === undefined ? requestFields : requestFields + 1
+  for (const field in call) if (!isPlainField(field as keyof PlainRequest)) return false
+  const { resource, mode, notify, noQueue, useValue, alone, timeoutMs, label } = call
   return (
-    countFields(call) === fields &&
     useValue === false &&
     typeof notify === 'boolean' &&
     typeof noQueue === 'boolean' &&
     (alone === undefined || alone === true) &&
     lockModes.includes(mode) &&
     typeof resource?.space === 'string' &&
-    typeof resource.name === 'string'
+    typeof resource.name === 'string' &&
+    isPlainLimit(timeoutMs) &&
+    isPlainLabel(label)
   )
 }
 
-export function isPlainUnlock(call: LockCall): call is Unlock {
-  return call.kind === 'unlock' && countFields(call) === unlockFields
+/** A request with any other field goes the ordinary way. */
+function isPlainField(field: keyof PlainRequest): boolean {
+  switch (field) {
+    case 'kind':
+    case 'call':
+    case 'lock':
+    case 'resource':
+    case 'mode':
+    case 'useValue':
+    case 'notify':
+    case 'noQueue':
+    case 'alone':
+    case 'timeoutMs':
+    case 'label':
+      return true
+    default:
+      return false
+  }
 }
 
-/** True for a request with good names, or an unlock, without any option. Such a call needs no further check. */
+/** True for no time limit, and for one that no check refuses. */
+export function isPlainLimit(timeoutMs: unknown): boolean {
+  if (timeoutMs === undefined) return true
+  return typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= Number.MAX_SAFE_INTEGER
+}
+
+/** The same for a label. */
+export function isPlainLabel(label: unknown): boolean {
+  if (typeof label !== 'string') return label === undefined
+  const isSendable = label.isWellFormed() && !label.startsWith('\ufeff')
+  return isSendable && label.length > 0 && label.length <= labelLengthMax
+}
+
+export function isPlainUnlock(call: LockCall): call is Unlock {
+  if (call.kind !== 'unlock') return false
+  for (const field in call)
+    if (field !== 'kind' && field !== 'call' && field !== 'lock') return false
+  return true
+}
+
+/** True for a plain request with good names, or a plain unlock. Such a call needs no further check. */
 export function isPlainCall(call: LockCall): boolean {
   if (!isNumber(call.call) || !isNumber(call.lock)) return false
   if (call.kind !== 'request') return isPlainUnlock(call)
   const { resource } = call
-  return isPlainRequest(call) && countFields(resource) === 2 && nameFault(resource) === undefined
-}
-
-function countFields(call: object): number {
-  let fields = 0
-  for (const _ in call) fields += 1
-  return fields
+  if (!isPlainRequest(call)) return false
+  for (const field in resource) if (field !== 'space' && field !== 'name') return false
+  return nameFault(resource) === undefined
 }

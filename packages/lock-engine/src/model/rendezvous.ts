@@ -11,13 +11,13 @@ export interface Candidate {
 }
 
 /** The members that may be masters. When all members are leaving, they go on until the end. */
-export function possibleMasters(view: EngineView): readonly EngineMember[] {
+export function possibleMasters(view: Pick<EngineView, 'members'>): readonly EngineMember[] {
   const eligible = view.members.filter((member) => member.eligible)
   return eligible.length > 0 ? eligible : view.members
 }
 
 /** The nodes that can get names and resources. Nodes without weight get none, unless all are without. */
-export function candidatesOf(view: EngineView): readonly Candidate[] {
+export function candidatesOf(view: Pick<EngineView, 'members'>): readonly Candidate[] {
   const masters = possibleMasters(view)
   const weighty = masters.filter(({ weight }) => weight > 0)
   if (weighty.length === 0) return masters.map(({ id }) => ({ id, weight: 1 }))

@@ -16,11 +16,14 @@
  * a row by one other node, the master retires the tree at once (`isUsedOnlyElsewhere`). That node then becomes the master
  * as the first user. The few more messages are small beside those 32, also when two nodes take turns.
  *
+ * Busy programs send their calls to the directory node of a name. So that node gets an idle tree after 4 operations in a row.
+ * After 64 it gets a tree that is never idle, without a wait for the end of the period.
+ *
  * Counting costs O(1), and allocates nothing once a node is known to use a tree. A tree that only this node uses
  * has no counts at all, and an unused tree loses its counts.
  */
-import type { Instant, Millis, NodeId } from '@holdfast/primitives'
-import { candidatesOf } from '../model/rendezvous.ts'
+import { earliestOf, type Instant, type Millis, type NodeId } from '@holdfast/primitives'
+import { type Candidate, candidatesOf, directoryNode } from '../model/rendezvous.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { type Move, moveIn, noteOf } from './move.ts'
@@ -64,6 +67,9 @@ const soleLead = 16
 const busierMargin = 1.13
 const busierLead = 80
 const streakMin = 32
+const streakOfDirectory = { idle: 4, busy: 64 }
+/** The pause between two proposals for the directory nodes, ms. */
+const earlyPauseMs = 1_000
 
 /** An object, so that raising the count allocates nothing. */
 interface Use {
@@ -93,6 +99,10 @@ export class Activity {
   /** Trees that have just moved, and until when they stay where they are. The earliest come first. */
   readonly #rests = new Map<ResourceKey, Instant>()
   #weights: ReadonlyMap<NodeId, number> = new Map()
+  #candidates: readonly Candidate[] = []
+  /** Busy trees that only their directory nodes use, and when they may be proposed. */
+  readonly #early = new Set<Tree>()
+  #earlyAt: Instant = 0
   #self: NodeId = 0
   #isLeaving = false
   #period = 1
@@ -107,7 +117,8 @@ export class Activity {
   install(view: EngineView, now: Instant): void {
     const { self, members, notes } = view
     this.#self = self
-    this.#weights = new Map(candidatesOf(view).map(({ id, weight }) => [id, weight]))
+    this.#candidates = candidatesOf(view)
+    this.#weights = new Map(this.#candidates.map(({ id, weight }) => [id, weight]))
     this.#isLeaving = members.some(({ id, eligible }) => id === self && !eligible)
     this.#endRests(now)
     for (const move of notes.map(moveIn)) {
@@ -129,29 +140,36 @@ export class Activity {
     else use.count += 1
     tree.streak = node === tree.lastUser ? tree.streak + 1 : 1
     tree.lastUser = node
+    if (tree.streak % streakOfDirectory.busy === 0 && this.#isUsedByDirectory(tree)) {
+      this.#early.add(tree)
+      this.#earlyAt = Math.max(this.#earlyAt, now)
+    }
     if (node === this.#self || tree.touched === this.#period) return
     tree.touched = this.#period
     this.#touched.add(tree)
   }
 
-  /** True when other nodes use the tree, or did so a while ago. */
-  isUsed(root: ResourceKey): boolean {
-    return this.#trees.has(root)
-  }
-
   /** True when one other node, which may be a master, has made all recent operations. A lighter node needs more of them. */
   isUsedOnlyElsewhere(root: ResourceKey): boolean {
     const tree = this.#trees.get(root)
-    if (tree === undefined || tree.streak < streakMin || tree.lastUser === this.#self) return false
+    if (tree === undefined || tree.lastUser === this.#self) return false
+    if (tree.streak >= streakOfDirectory.idle && this.#isUsedByDirectory(tree)) return true
     const [own, other] = [this.#self, tree.lastUser].map((node) => this.#weights.get(node))
-    return other !== undefined && tree.streak * other >= streakMin * (own ?? 0)
+    if (other === undefined || tree.streak < streakMin) return false
+    return tree.streak * other >= streakMin * (own ?? 0)
+  }
+
+  #isUsedByDirectory({ key, lastUser }: Tree): boolean {
+    return lastUser !== this.#self && directoryNode(key, this.#candidates) === lastUser
   }
 
   /** Call this when the node has given a tree up. Otherwise names that are used once would fill the memory. */
   forget(root: ResourceKey): void {
     const tree = this.#trees.get(root)
     this.#trees.delete(root)
-    if (tree !== undefined) this.#touched.delete(tree)
+    if (tree === undefined) return
+    this.#touched.delete(tree)
+    this.#early.delete(tree)
   }
 
   #begin(key: ResourceKey, now: Instant): Tree {
@@ -185,16 +203,31 @@ export class Activity {
 
   /** When `propose` has something to do. Never, while only this node uses its trees. */
   deadline(): Instant | undefined {
-    return this.#periodEnds
+    return earliestOf(this.#periodEnds, this.#early.size > 0 ? this.#earlyAt : undefined)
   }
 
   /** The notes for the next view, in place of all earlier ones; `undefined` when nothing has changed. */
   notes(now: Instant, interest: InterestIn): readonly string[] | undefined {
-    if (this.#periodEnds === undefined || now < this.#periodEnds) return undefined
-    const moves = this.propose(now, interest)
-    if (moves.length === 0 && !this.#hasProposed) return undefined
+    const isPeriodOver = now >= (this.#periodEnds ?? Number.POSITIVE_INFINITY)
+    const moves = isPeriodOver ? this.propose(now, interest) : this.#earlyMoves(now, interest)
+    if (moves.length === 0 && !(isPeriodOver && this.#hasProposed)) return undefined
     this.#hasProposed = moves.length > 0
     return moves.map(noteOf)
+  }
+
+  #earlyMoves(now: Instant, interest: InterestIn): readonly Move[] {
+    if (this.#early.size === 0 || now < this.#earlyAt) return []
+    const { movesMax, locksMax } = this.#tuning
+    this.#endRests(now)
+    const trees = this.#isLeaving ? [] : [...this.#early].slice(0, movesMax)
+    this.#early.clear()
+    this.#earlyAt = now + earlyPauseMs
+    return trees.flatMap((tree) => {
+      const { key, lastUser: to } = tree
+      const isDue = !this.#rests.has(key) && this.#isUsedByDirectory(tree)
+      const found = isDue ? interest(key, locksMax) : undefined
+      return found?.soleHolder === to ? [{ key, from: this.#self, to }] : []
+    })
   }
 
   /** Call this at the end of a period. Returns the trees that should move, up to `movesMax`. */

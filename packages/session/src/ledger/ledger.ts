@@ -39,8 +39,15 @@ export interface OpenCall {
   place: { readonly place: number; readonly since: Instant } | undefined
 }
 
+/** The call has got a place in a queue of its master. */
+export interface Queued {
+  readonly kind: 'queued'
+  readonly asked: Asked
+}
+
 export interface LedgerContext {
   put(output: SessionOutput): void
+  onQueued?: ((queued: Queued) => void) | undefined
   /** A call on this lock has got an answer or a place, so the next one may have its turn. */
   onSettled(lock: SessionLock): void
 }
@@ -152,6 +159,7 @@ export class Ledger {
     const open = this.calls.get(number)
     if (open?.lock === undefined) return
     this.setState(open, 'queued')
+    this.#context.onQueued?.({ kind: 'queued', asked: open.asked })
     if (place !== undefined) open.place = { place, since: open.place?.since ?? now }
     if (open.asked.call.kind === 'convert') takeTerms(open.lock, open.asked.call)
   }

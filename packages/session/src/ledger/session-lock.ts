@@ -95,12 +95,23 @@ export function noteGranted(
   lock.bits = lockModes.indexOf(mode) | (notify ? NOTIFY : 0) | (alone ? ALONE : 0)
   lock.token = token
   lock.since = Math.floor(now)
-  const term = parent ?? owner ?? persistent ?? keep ?? label ?? priority ?? noDeadlockBlock
-  if ((term ?? range ?? noted) === undefined) return
+  const term = parent ?? owner ?? persistent ?? keep ?? priority ?? noDeadlockBlock
+  if ((term ?? range ?? noted) === undefined) {
+    if (label !== undefined) lock.rare = onlyLabel(label)
+    return
+  }
   lock.rare = { parent, owner, persistent, keep, label, priority, noDeadlockBlock, range }
   if (call.kind === 'adopt')
     Object.assign(lock.rare, { adopted: true, owner: noted?.owner, priority: noted?.priority })
   noteValue(lock.rare, noted, value)
+}
+
+/** Locks with the same label share this object. A conversion copies it before it changes it. */
+let lastLabel: Rare = {}
+
+function onlyLabel(label: string): Rare {
+  if (lastLabel.label !== label) lastLabel = { label }
+  return lastLabel
 }
 
 export function modeOf({ bits }: SessionLock): LockMode {

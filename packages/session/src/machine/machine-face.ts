@@ -2,6 +2,7 @@
 
 import type { Instant, Machine } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import type { Queued } from '../ledger/ledger.ts'
 import type { SessionCall } from '../messages.ts'
 import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
 import type { DeprecatedMembers, DeprecatedOptions } from './deprecated.ts'
@@ -39,9 +40,12 @@ export interface SessionMachineOptions extends DeprecatedOptions {
 }
 
 /** An `event` or `disconnected` without a connection is about the session as a whole. */
-export type RoutedInput = SessionInput | LineInput
+export type RoutedInput =
+  | SessionInput
+  | LineInput
+  | { readonly kind: 'end'; readonly end: SessionEnd }
 /** A `send` has its connection. */
-export type RoutedOutput = SessionOutput | LineOutput
+export type RoutedOutput = SessionOutput | LineOutput | Queued
 
 /** A session machine that has its connections, too. */
 export interface RoutedSession

@@ -87,6 +87,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     this.#mover = new Mover(options, {
       put: options.first === ONLY ? putPlain : this.#put,
       tell: this.#put,
+      onQueued: options.first === ONLY ? undefined : this.#put,
       hear: (event, now) => this.#hear(event, now),
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
@@ -122,6 +123,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(now)
     else if (kind === 'close') this.#stop({ reason: 'asked' })
+    else if (kind === 'end') this.#stop(input.end)
   }
 
   drain(): readonly RoutedOutput[] {

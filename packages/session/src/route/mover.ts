@@ -59,6 +59,7 @@ export class Mover implements Way {
     this.#owner = owner
     this.ledger = new Ledger({
       put: owner.tell,
+      onQueued: owner.onQueued,
       onSettled: (lock) => this.#outgoing.onSettled(lock),
     })
     this.line = new Line(first, limits.guardMs, owner.put)
@@ -278,11 +279,14 @@ export class Mover implements Way {
     const mayMove = this.#mayMove(now)
     // The next start of a node that is alone would wait for a session that is on its disk.
     const isNeeded = now < trust.until && (!this.ledger.isEmpty || this.#saves.isWanted)
-    if (end !== undefined && (!mayMove || (!isNeeded && this.#next.isInVain)))
-      this.#giveUp(end, now)
+    if (end !== undefined && (!mayMove || (!isNeeded && this.#isInVain))) this.#giveUp(end, now)
     else if (!mayMove && this.canMove && isStalled && trust.pingsInVain > PINGS_IN_VAIN_MAX)
       this.#giveUp('the node answers no more', now)
     else this.#search(mayMove, isStalled, now)
+  }
+
+  get #isInVain(): boolean {
+    return this.#next.isInVain && this.#options.isRelied?.() !== true
   }
 
   #search(mayMove: boolean, isStalled: boolean, now: Instant): void {

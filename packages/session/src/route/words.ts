@@ -1,5 +1,6 @@
 /** The inputs and outputs of the connections of a session, and of a lasting session. */
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
+import type { LedgerContext } from '../ledger/ledger.ts'
 import type { ClientLimits } from '../limits.ts'
 import type { SessionOutput } from '../machine/inputs-outputs.ts'
 import type { StandInNews } from '../machine/session-words.ts'
@@ -69,6 +70,8 @@ export type Put = (output: LineOutput) => void
 export interface MoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
   /** Absent when the port makes the offer, and moves the session by itself. */
   readonly offer?: Offer | undefined
+  /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
+  readonly isRelied?: (() => boolean) | undefined
 }
 
 /** The machine that has a mover. */
@@ -76,6 +79,7 @@ export interface Owner {
   readonly put: Put
   /** Takes what the ledger has for the program. */
   readonly tell: (output: SessionOutput) => void
+  readonly onQueued?: LedgerContext['onQueued']
   /** Takes an event of the session. Gives it to the ledger as soon as the program may hear it. */
   hear(event: SessionEvent, now: Instant): void
   /** Many calls have been sent, so a ping is due. */

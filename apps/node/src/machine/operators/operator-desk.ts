@@ -24,9 +24,11 @@ import {
 import type { NodeInput, SessionNumber } from '../inputs.ts'
 import type { Outbox } from '../outbox.ts'
 import { lockReports } from '../reports.ts'
+import type { RouteTable } from '../routes/route-table.ts'
 import type { SessionOrder, SessionQuery } from '../sessions/desk-context.ts'
 import type { Revocation } from '../sessions/revocations.ts'
 import type { SessionDesk } from '../sessions/session-desk.ts'
+import { addBranches, branchesHere } from './branches.ts'
 import type { ClusterOrders } from './cluster-orders.ts'
 import { inPortions, LeftPrograms } from './left-programs.ts'
 import { knownFieldsOf, portionsOf, withPrograms } from './lock-programs.ts'
@@ -56,12 +58,15 @@ export interface OperatorDeskContext {
   readonly self: NodeName
   readonly release: string | undefined
   readonly desk: SessionDesk
+  readonly routes: RouteTable
   readonly outbox: Outbox
   readonly orders: ClusterOrders
   readonly engine: LockEngine
   /** How many locks a report may have while this node may not act. */
   readonly locksMax: number
   status(now: Instant): NodeStatus
+  /** `undefined` when programs should open no branches. */
+  directory(): Report['directory']
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: QuestionMessage, now: Instant): void
@@ -114,7 +119,9 @@ export class OperatorDesk {
   }
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
-    const tell = (status: NodeStatus): void => this.#tell(session, { kind: 'report', call, status })
+    const directory = this.#knowsIds(session) ? this.#context.directory() : undefined
+    const tell = (status: NodeStatus): void =>
+      this.#tell(session, { kind: 'report', call, status, ...(directory && { directory }) })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
     const wantsCounts = scope === 'cluster' && this.#context.desk.get(session)?.version === 2
@@ -143,14 +150,30 @@ export class OperatorDesk {
       const last = sessions.length < SESSIONS_PER_MESSAGE ? undefined : sessions.at(-1)
       const nextCursor =
         last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
-      this.#tell(session, {
-        kind: 'report',
-        call,
-        sessions: sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session))),
-        ...(nextCursor === undefined ? {} : { next: nextCursor }),
-        ...(answer === undefined || isAlone ? { partial: true } : {}),
-      })
+      const reports = sessions.map((facts) => reportOf(member.node, facts, this.#knowsIds(session)))
+      this.#withBranches(reports, now, (whole) =>
+        this.#tell(session, {
+          kind: 'report',
+          call,
+          sessions: whole,
+          ...(nextCursor === undefined ? {} : { next: nextCursor }),
+          ...(answer === undefined || isAlone ? { partial: true } : {}),
+        }),
+      )
     })
+  }
+
+  #withBranches(
+    reports: readonly SessionReport[],
+    now: Instant,
+    onEnd: Parameters<typeof addBranches>[3],
+  ): void {
+    const nodes = this.#members().map(({ node }) => node)
+    const ask: Parameters<typeof addBranches>[2] = (node, ids, onAnswer) =>
+      this.#ask(node, { kind: 'programs', sessions: [], ids }, now, (answer) =>
+        onAnswer(answer?.branches ?? []),
+      )
+    addBranches(reports, nodes, ask, onEnd)
   }
 
   /** Sends a session a report of locks, when the nodes have named the programs. */
@@ -251,10 +274,11 @@ export class OperatorDesk {
   // --- answering -------------------------------------------------------------------------------------
 
   #answer(question: AnsweredQuestion, now: Instant): Answer {
-    const { desk } = this.#context
+    const { desk, routes, engine } = this.#context
     switch (question.kind) {
       case 'programs':
         return {
+          ...(question.ids && { branches: branchesHere(question.ids, routes, engine) }),
           programs: question.sessions.flatMap((session) => {
             const program = desk.programOf(session)
             return program === undefined
@@ -289,9 +313,16 @@ export class OperatorDesk {
     return page
   }
 
+  /** After a move a node may have several sessions of one program. */
+  #findById(id: string, lock: number | undefined): SessionNumber | undefined {
+    const { desk, engine } = this.#context
+    const all = desk.findById(id)
+    return all.find((one) => lock !== undefined && engine.resourceOf(one, lock)) ?? all[0]
+  }
+
   #revokeHere(revocation: Revocation, now: Instant): Answer {
     const { desk, engine, outbox, self } = this.#context
-    const { id = '', session = desk.findById(id), lock, detail } = revocation
+    const { id = '', lock, detail, session = this.#findById(id, lock) } = revocation
     if (session === undefined) return { fault: NO_SUCH_SESSION }
     const program = this.#nameOf(session)
     const fault = desk.revocations.begin({ ...revocation, session }, now)

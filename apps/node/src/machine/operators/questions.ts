@@ -27,9 +27,15 @@ import type { SessionNumber } from '../inputs.ts'
 /** How many sessions one answer has. They fit into a frame of 64 KiB, whatever the names of their programs. */
 export const SESSIONS_PER_MESSAGE = 100
 
+export const BRANCHES_PER_MESSAGE = 400
+
 export type Question =
-  /** Asks for the programs of these sessions. */
-  | { readonly kind: 'programs'; readonly sessions: readonly SessionNumber[] }
+  /** Asks for the programs of these sessions, and for the branches of the sessions with these `ids`. */
+  | {
+      readonly kind: 'programs'
+      readonly sessions: readonly SessionNumber[]
+      readonly ids?: readonly string[]
+    }
   /** Asks for a page of sessions: those with a higher number than this one. */
   | { readonly kind: 'sessions'; readonly after: SessionNumber }
   /** Asks for the counts of the node. */
@@ -61,6 +67,7 @@ export type Question =
 export interface Answer {
   readonly programs?: readonly SessionProgram[]
   readonly sessions?: readonly SessionFacts[]
+  readonly branches?: readonly BranchFacts[]
   readonly counts?: MemberCounts
   /** The reason why it was not done. */
   readonly fault?: string
@@ -76,6 +83,11 @@ export interface SessionProgram {
 export interface SessionFacts
   extends SessionProgram,
     Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting'> {}
+
+export interface BranchFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
+  /** The id of the program's first session. */
+  readonly id: string
+}
 
 export type QuestionMessage =
   | { readonly kind: 'node-question'; readonly ask: number; readonly question: Question }
@@ -166,7 +178,10 @@ const sessionProgram = { session: number, program: isProgram }
 const isSessionProgram = hasShape<SessionProgram>(sessionProgram, { id: isText(64) })
 
 const isQuestion = isOpenUnion<Question>({
-  programs: [{ sessions: isListOf(number, SESSIONS_PER_MESSAGE) }, {}],
+  programs: [
+    { sessions: isListOf(number, SESSIONS_PER_MESSAGE) },
+    { ids: isListOf(isText(64), SESSIONS_PER_MESSAGE) },
+  ],
   sessions: [{ after: number }, {}],
   counts: [{}, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
@@ -179,11 +194,17 @@ const isSessionFacts = hasShape<SessionFacts>(
   { id: isText(64) },
 )
 
+const isBranchFacts = hasShape<BranchFacts>(
+  { session: number, id: isText(64), held: number, waiting: number },
+  {},
+)
+
 const isAnswer = hasShape<Answer>(
   {},
   {
     programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
     sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
+    branches: isListOf(isBranchFacts, BRANCHES_PER_MESSAGE),
     counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, {}),
     fault: isWords,
   },

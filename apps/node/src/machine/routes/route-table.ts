@@ -7,6 +7,8 @@ export interface Route {
   readonly session: SessionNumber
   readonly id: string
   readonly number: number
+  /** As in `OpenSession`. */
+  readonly branchOf?: string | undefined
   /**
    * `attached`: the node promises, and the client has not confirmed. `moving`: the round `move` runs. `replaying`: the client
    * sends its ledger. `reclaiming`: masters have to answer. `replaced`: a higher route has been confirmed.
@@ -31,9 +33,12 @@ export function isUnfinished({ phase }: Route): boolean {
   return phase !== 'serving' && phase !== 'forgotten'
 }
 
+type Index = Map<string, readonly Route[]>
+
 export class RouteTable {
   readonly #bySession = new Map<SessionNumber, Route>()
-  readonly #byId = new Map<string, readonly Route[]>()
+  readonly #byId: Index = new Map()
+  readonly #byFirst: Index = new Map()
 
   get(session: SessionNumber): Route | undefined {
     return this.#bySession.get(session)
@@ -43,11 +48,16 @@ export class RouteTable {
     return this.#byId.get(id) ?? []
   }
 
+  /** The routes of the branches of that session. */
+  branchesOf(id: string): readonly Route[] {
+    return this.#byFirst.get(id) ?? []
+  }
+
   all(): Iterable<Route> {
     return this.#bySession.values()
   }
 
-  add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase'>, now: Instant): Route {
+  add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase' | 'branchOf'>, now: Instant): Route {
     const route = {
       ...name,
       activeAt: now,
@@ -58,14 +68,21 @@ export class RouteTable {
     }
     this.#bySession.set(route.session, route)
     this.#byId.set(route.id, [...this.ofId(route.id), route])
+    const { branchOf } = route
+    if (branchOf !== undefined) this.#byFirst.set(branchOf, [...this.branchesOf(branchOf), route])
     return route
   }
 
   delete(route: Route): void {
-    const others = this.ofId(route.id).filter((one) => one !== route)
-    if (others.length > 0) this.#byId.set(route.id, others)
-    else this.#byId.delete(route.id)
+    remove(this.#byId, route.id, route)
+    if (route.branchOf !== undefined) remove(this.#byFirst, route.branchOf, route)
     this.#bySession.delete(route.session)
     route.phase = 'forgotten'
   }
+}
+
+function remove(index: Index, id: string, route: Route): void {
+  const others = (index.get(id) ?? []).filter((one) => one !== route)
+  if (others.length > 0) index.set(id, others)
+  else index.delete(id)
 }

@@ -120,7 +120,7 @@ export class Routes {
 
   // --- bans ------------------------------------------------------------------------------------------
 
-  /** Ends the session at all members, and keeps it from going on at any. */
+  /** Ends the session and its branches at all members, and keeps it from going on at any. */
   ban(id: string, detail: string): void {
     for (const to of this.#view?.members ?? [])
       this.#outgoing.push([to, { kind: 'route-ban', id, detail }])
@@ -138,7 +138,8 @@ export class Routes {
       this.#bans.delete(old)
     }
     this.#bans.set(id, { detail, until: now + BAN_MS })
-    for (const { session } of this.table.ofId(id)) this.#node.revoke(session, detail, now)
+    for (const { session } of [...this.table.ofId(id), ...this.table.branchesOf(id)])
+      this.#node.revoke(session, detail, now)
   }
 
   // --- messages --------------------------------------------------------------------------------------

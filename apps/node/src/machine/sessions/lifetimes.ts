@@ -111,10 +111,11 @@ export class Lifetimes {
     this.#onReplaced(session)
   }
 
-  /** Ends a session for good. No other node takes it afterwards. */
+  /** Ends a session for good, with the other sessions of its program. No other node takes them afterwards. */
   revoke(session: SessionNumber, detail: string, now: Instant): void {
     const { routes } = this.#context
-    const id = routes.table.get(session)?.id
+    const route = routes.table.get(session)
+    const id = route?.branchOf ?? route?.id
     if (id !== undefined && routes.banOf(id) === undefined) routes.ban(id, detail)
     if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)
   }

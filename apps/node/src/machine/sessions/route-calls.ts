@@ -2,6 +2,7 @@
 import type { EngineInput, EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
+import { firstSecretIn } from '@holdfast/session/internal'
 import type { SessionNumber } from '../inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
@@ -67,12 +68,19 @@ export class RouteCalls {
     if (idOf === undefined || open.id !== undefined || open.hasCalled) return
     open.id = idOf(offer.secret)
     if (!offer.lasts) return
-    const route = routes.table.add({ session, id: open.id, number: 1, phase: 'serving' }, now)
+    open.branchOf = this.#firstIdIn(offer.secret)
+    const { id, branchOf } = open
+    const route = routes.table.add({ session, id, branchOf, number: 1, phase: 'serving' }, now)
     engine.handle(
       { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },
       now,
     )
     this.#desk.tell(session, { kind: 'attached', id: route.id, ...this.#desk.facts(open) })
+  }
+
+  #firstIdIn(secret: string): string | undefined {
+    const first = firstSecretIn(secret)
+    return first && this.#desk.idOf?.(first)
   }
 
   #attach(
@@ -86,7 +94,8 @@ export class RouteCalls {
     if (idOf === undefined || open.id !== undefined || open.hasCalled || number < 2)
       return 'attach came out of turn'
     const id = idOf(secret)
-    const ban = routes.banOf(id)
+    const branchOf = this.#firstIdIn(secret)
+    const ban = routes.banOf(branchOf ?? id) ?? routes.banOf(id)
     if (ban !== undefined) {
       this.#desk.end(session, 'revoked', ban, now)
       return undefined
@@ -96,8 +105,9 @@ export class RouteCalls {
     const counts = routes.table.ofId(id).map((earlier) => engine.countsOf(earlier.session))
     const here = counts.reduce((sum, { held, waiting }) => sum + held + waiting, 0)
     if (!engine.hasRoomFor(locks - here)) return `node ${self} has no room for ${locks} more locks`
-    Object.assign(open, { id, outliveMs, isSpare: false })
-    routes.limit.begin(routes.table.add({ session, id, number, phase: 'attached' }, now), now)
+    Object.assign(open, { id, branchOf, outliveMs, isSpare: false })
+    const route = routes.table.add({ session, id, branchOf, number, phase: 'attached' }, now)
+    routes.limit.begin(route, now)
     this.#desk.tell(session, { kind: 'attached', id, ...this.#desk.facts(open) })
     return undefined
   }

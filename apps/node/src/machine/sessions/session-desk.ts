@@ -243,21 +243,32 @@ export class SessionDesk {
     return this.#sessions.values()
   }
 
-  /** False for a spare connection, and for a route that its client has not confirmed. */
-  isListed({ session, isSpare }: OpenSession): boolean {
+  /** False for a spare connection, for a branch, and for a route that its client has not confirmed. */
+  isListed(open: OpenSession): boolean {
+    return open.branchOf === undefined && this.#isInUse(open)
+  }
+
+  #isInUse({ session, isSpare }: OpenSession): boolean {
     return !isSpare && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
-  /** The session whose id begins so. One that has lost its connection counts, too, because it may be moving. */
-  findById(id: string): SessionNumber | undefined {
-    const open = [...this.#sessions.values()].filter((one) => this.isListed(one))
+  /** The sessions whose `idOf` begins so. One that has lost its connection counts, too, because it may be moving. */
+  findById(id: string): readonly SessionNumber[] {
+    const open = [...this.#sessions.values()].filter((one) => this.#isInUse(one))
     const ended = [...this.#context.routes.table.all()].filter(({ phase }) => phase !== 'replaced')
-    return [...open, ...ended].find((one) => one.id?.startsWith(id))?.session
+    const found = [...open, ...ended].filter((one) => (one.branchOf ?? one.id)?.startsWith(id))
+    return found.map(({ session }) => session)
   }
 
-  /** The id of an open session, or of an ended one whose route is still there. */
+  /** The id by which operators know an open session, or an ended one whose route is still there. */
   idOf(session: SessionNumber): string | undefined {
-    return this.#sessions.get(session)?.id ?? this.#context.routes.table.get(session)?.id
+    const known = this.#sessions.get(session) ?? this.#context.routes.table.get(session)
+    return known?.branchOf ?? known?.id
+  }
+
+  /** True while branches cannot take the place of another program. */
+  get hasRoomForBranches(): boolean {
+    return this.#sessions.size < this.#context.limits.sessionsMax / 2
   }
 
   get(session: SessionNumber): OpenSession | undefined {

@@ -23,6 +23,8 @@ export interface OpenSession {
   outliveMs: Millis
   /** The session keeps it for life. Absent for a client of version 1. */
   id: string | undefined
+  /** For a branch: the id of its program's first session. Operators see only that id. */
+  branchOf: string | undefined
   /** True for a connection that only waits for an `attach`. */
   isSpare: boolean
   /** True once the engine has got a call. */
@@ -69,6 +71,7 @@ export class Sessions {
       outliveMs: 0,
       version: 1,
       id: undefined,
+      branchOf: undefined,
       isSpare: false,
       hasCalled: false,
       hasHeirs: false,

@@ -1,0 +1,51 @@
+/** Shows operators a program with branches as one session. `@holdfast/client` opens branches to the masters of its names. */
+import type { LockEngine } from '@holdfast/lock-engine'
+import type { NodeName } from '@holdfast/primitives'
+import type { SessionReport } from '@holdfast/session'
+import type { RouteTable } from '../routes/route-table.ts'
+import { BRANCHES_PER_MESSAGE, type BranchFacts } from './questions.ts'
+
+/** The branches that this node has of the sessions with these ids. */
+export function branchesHere(
+  ids: readonly string[],
+  routes: RouteTable,
+  engine: LockEngine,
+): readonly BranchFacts[] {
+  const all = ids.flatMap((id) =>
+    routes
+      .branchesOf(id)
+      .filter(({ phase }) => phase !== 'attached' && phase !== 'replaced')
+      .map(({ session }) => ({ id, session, ...engine.countsOf(session) })),
+  )
+  return all.slice(0, BRANCHES_PER_MESSAGE)
+}
+
+/** Asks each of the nodes, and adds their branches to the reports. */
+export function addBranches(
+  reports: readonly SessionReport[],
+  nodes: readonly NodeName[],
+  ask: (node: NodeName, ids: string[], onAnswer: (found: readonly BranchFacts[]) => void) => void,
+  onEnd: (reports: readonly SessionReport[]) => void,
+): void {
+  const ids = reports.flatMap(({ id }) => id ?? [])
+  let whole = reports
+  let waitsFor = ids.length === 0 ? 0 : nodes.length
+  if (waitsFor === 0) onEnd(whole)
+  for (const node of nodes.slice(0, waitsFor)) {
+    ask(node, ids, (found) => {
+      for (const branch of found)
+        whole = whole.map((one) => (one.id === branch.id ? withBranch(one, node, branch) : one))
+      waitsFor -= 1
+      if (waitsFor === 0) onEnd(whole)
+    })
+  }
+}
+
+function withBranch(report: SessionReport, node: NodeName, branch: BranchFacts): SessionReport {
+  return {
+    ...report,
+    held: report.held + branch.held,
+    waiting: report.waiting + branch.waiting,
+    branches: [...(report.branches ?? []), `${node}/${branch.session}`].sort(),
+  }
+}

@@ -1,0 +1,227 @@
+/** A busy program sends its calls straight to the masters, and nobody notices anything but the speed. */
+import { once } from 'node:events'
+import { connect as connectTcp, createServer } from 'node:net'
+import { type Cluster, connect } from '@holdfast/client'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
+import { createNode, type Node } from '../src/index.ts'
+import { PeerLinks } from '../src/machine/peer-links.ts'
+import { patient } from './memory-nodes.ts'
+
+const token = 'a-token-for-the-clients'
+let nodes: Node[]
+
+async function addNode(name: string): Promise<void> {
+  const peers = nodes.map(({ name: node, address }) => ({ node, address }))
+  const tokens = { clientToken: token, peerToken: 'a-token-for-the-nodes' }
+  const joining = { peers, join: peers.length > 0, quickStart: true }
+  const node = await createNode({ name, listen: { port: 0 }, ...patient, ...tokens, ...joining })
+  nodes.push(node)
+  await using own = await node.connect()
+  await own.ready()
+}
+
+beforeEach(async () => {
+  nodes = []
+  for (const name of ['n1', 'n2', 'n3']) await addNode(name)
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await Promise.all(nodes.map((node) => node.close()))
+})
+
+const namesOf = (stem: string, length = 30) => Array.from({ length }, (_, at) => `${stem}-${at}`)
+const nodeOf = ({ handle }) => handle.session.split('/')[0]
+const allOf = (items) => Array.fromAsync(items)
+
+async function pairs(cluster: Cluster, names: readonly string[], options = {}): Promise<string[]> {
+  const used = new Set<string>()
+  for (const name of names) {
+    await using lock = await cluster.lockspace('s').acquire(name, options)
+    used.add(nodeOf(lock))
+  }
+  return [...used].sort()
+}
+
+async function connectTo(at: number | string, options = {}): Promise<Cluster> {
+  const cluster = await connect(nodes[at]?.address ?? at, { token, name: 'busy', ...options })
+  onTestFinished(() => cluster.close())
+  return cluster
+}
+
+let rounds = 0
+function nextRound(): number {
+  rounds += 1
+  return rounds
+}
+
+async function warm(at = 0): Promise<Cluster> {
+  const cluster = await connectTo(at)
+  const round = () => pairs(cluster, namesOf(`warm-${nextRound()}`))
+  await expect.poll(round).toEqual(['n1', 'n2', 'n3'])
+  return cluster
+}
+
+/** Returns the kinds of the messages about locks that nodes send each other from now on. */
+function watchMessages(): () => string[] {
+  const { mock } = vi.spyOn(PeerLinks.prototype, 'push')
+  const from = mock.calls.length
+  const isOfWork = (message) => !/^node-|warm-/.test(`${message.kind} ${message.key}`)
+  return () => mock.calls.slice(from).flatMap(([, one]) => (isOfWork(one) ? [one.kind] : []))
+}
+
+const holdAll = (cluster: Cluster, names: readonly string[]) =>
+  Promise.all(names.map((name) => cluster.lockspace('s').acquire(name)))
+
+test('a pair causes no message between nodes: on new names, known ones, and those that others used', async () => {
+  const cluster = await warm()
+  const known = namesOf('known')
+  const first = watchMessages()
+  await pairs(cluster, [...known, ...known])
+  expect(first()).toEqual([])
+  await pairs(await connectTo(1, { direct: false }), known)
+  expect(first()).not.toEqual([])
+  const [later, full] = [watchMessages(), vi.spyOn(MasterTable.prototype, 'serveRequest')]
+  await pairs(cluster, known)
+  expect([later(), full.mock.calls.length]).toEqual([[], 0])
+})
+
+test('a name that another node mastered first comes to its directory node', async () => {
+  const [cluster, names] = [await warm(), namesOf('theirs')]
+  await pairs(await connectTo(1, { direct: false }), names)
+  const messagesOfRound = async () => {
+    const messages = watchMessages()
+    await pairs(cluster, names)
+    return messages()
+  }
+  for (let round = 0; round < 4; round += 1) await messagesOfRound()
+  expect(await messagesOfRound()).toEqual([])
+})
+
+test.each([
+  { timeoutMs: 60_000 },
+  { label: 'für Müller' },
+  { signal: new AbortController().signal },
+  { mode: 'PR' },
+])('a call with %o that is granted at once is a lone lock', async (options) => {
+  const cluster = await warm()
+  const full = vi.spyOn(MasterTable.prototype, 'serveRequest')
+  await pairs(cluster, namesOf('lone'), options)
+  await using embedded = await nodes[0].connect()
+  const before = full.mock.calls.length
+  await pairs(embedded, ['own', 'own'])
+  full.mockClear()
+  await pairs(embedded, ['own'], options)
+  expect([before, full.mock.calls.length]).toEqual([0, 0])
+})
+
+test('a hand-off causes no message between nodes, wherever the programs connected and the name began', async () => {
+  const clusters = [await warm(0), await warm(1), await warm(2)]
+  const names = namesOf('hot')
+  await pairs(await connectTo(0, { direct: false }), names)
+  const locks = await holdAll(clusters[0], names)
+  const { name } = locks.find((lock) => nodeOf(lock) !== 'n1')
+  let [turns, isOver] = [0, false]
+  const turn = () => {
+    turns += 1
+  }
+  const work = [...clusters, ...clusters].map(async (cluster) => {
+    while (!isOver) await cluster.lockspace('s').request(name, turn)
+  })
+  await Promise.all(locks.map((lock) => lock.unlock()))
+  const messagesOfTurns = async () => {
+    const [messages, until] = [watchMessages(), turns + 200]
+    await expect.poll(() => turns).toBeGreaterThan(until)
+    return messages()
+  }
+  await expect.poll(messagesOfTurns, { timeout: 60_000 }).toEqual([])
+  isOver = true
+  await Promise.all(work)
+})
+
+test('a quiet program, one with direct: false, and one behind a proxy keep one connection', async () => {
+  const port = Number(new URL(nodes[0].address).port)
+  const proxy = createServer((near) => {
+    const far = connectTcp(port, '127.0.0.1')
+    for (const socket of [near, far]) socket.on('error', () => undefined)
+    near.pipe(far).pipe(near)
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  const proxied = await connectTo(`ws://127.0.0.1:${proxy.address().port}`)
+  expect(await pairs(await connectTo(0), namesOf('quiet', 60))).toEqual(['n1'])
+  expect(await pairs(await connectTo(0, { direct: false }), namesOf('off', 500))).toEqual(['n1'])
+  expect(await pairs(proxied, namesOf('proxied', 500))).toEqual(['n1'])
+})
+
+test('locks of an owner, persistent ones and those of an open lockspace stay on the first connection', async () => {
+  const cluster = await warm()
+  expect(await pairs(cluster, namesOf('a'), { owner: 'me' })).toEqual(['n1'])
+  expect(await pairs(cluster, namesOf('b'), { persistent: true })).toEqual(['n1'])
+  const earlier = await holdAll(cluster, namesOf('c'))
+  const space = await cluster.openLockspace('s')
+  expect(await pairs(cluster, namesOf('d'))).toEqual(['n1'])
+  await Promise.all(earlier.filter((lock) => nodeOf(lock) === 'n1').map((lock) => lock.unlock()))
+  await expect(space.leave()).rejects.toThrow('in this lockspace')
+  await space.leave({ force: 'discard' })
+  expect(earlier.filter(({ held }) => held)).toEqual([])
+})
+
+test('calls on one name keep their order over the connections', async () => {
+  const space = (await warm()).lockspace('s')
+  for (const name of namesOf('order')) {
+    const relayed = space.enqueue({ name, mode: 'EX', alone: true })
+    expect(await space.tryAcquire(name)).toBe(undefined)
+    void relayed.unlock()
+    const direct = await space.tryAcquire(name)
+    const refused = space.enqueue({ name, mode: 'EX', alone: true, noQueue: true })
+    direct.release()
+    expect((await refused.completion).outcome).toBe('denied')
+    const writer = await space.acquire(name, { owner: 'me' })
+    await writer.convert('NL')
+    expect(await space.tryAcquire(name)).toMatchObject({ held: true })
+  }
+})
+
+test('operators see one program with one id, and all its locks', async () => {
+  const [cluster, operator] = [await warm(), await connectTo(1, { name: 'operator' })]
+  await holdAll(cluster, namesOf('seen'))
+  const sessions = (await allOf(operator.sessions())).filter(
+    ({ program }) => program.name === 'busy',
+  )
+  expect(sessions).toMatchObject([{ node: 'n1', held: 30, waiting: 0 }])
+  const [{ id, session }] = sessions
+  const locks = await allOf(operator.locks({ filter: { session: `n1/${session}` } }))
+  expect(locks.map(({ sessionId }) => sessionId)).toEqual(Array(30).fill(id))
+})
+
+test.each(['its id', 'its first connection', 'a branch'])(
+  'an operator revokes one lock, and then the program by %s',
+  async (how) => {
+    const [cluster, operator] = [await warm(), await connectTo(1, { name: 'operator' })]
+    const ends: string[] = []
+    cluster.onClosed(({ reason }) => ends.push(reason))
+    const locks = await holdAll(cluster, namesOf('taken'))
+    const far = locks.find((lock) => nodeOf(lock) === 'n3')
+    const { id, session } = (await allOf(operator.sessions())).find(({ node }) => node === 'n1')
+    await operator.revoke(`${id}#${far.handle.number}`)
+    await expect.poll(() => locks.filter(({ held }) => !held)).toEqual([far])
+    const targets = { 'its id': id, 'a branch': far.handle.session }
+    await operator.revoke(targets[how] ?? `n1/${session}`)
+    await holdAll(operator, namesOf('taken'))
+    expect([locks.filter(({ held }) => held), ends]).toEqual([[], ['revoked']])
+  },
+)
+
+test('a node leaves and another joins: the locks stay, and the program follows', async () => {
+  const cluster = await warm()
+  const locks = await holdAll(cluster, namesOf('kept'))
+  await nodes.pop().close()
+  await addNode('n4')
+  const round = () => pairs(cluster, namesOf(`new-${nextRound()}`))
+  await expect.poll(round).toEqual(['n1', 'n2', 'n4'])
+  expect(locks.filter(({ held }) => !held)).toEqual([])
+  const rival = await connectTo(1)
+  await cluster.close()
+  await holdAll(rival, namesOf('kept'))
+})

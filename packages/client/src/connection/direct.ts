@@ -1,0 +1,52 @@
+/** Finds the direct way to a member, for a branch. Behind a balancer, a proxy or a tunnel a program has none. */
+import type { NodeName } from '@holdfast/primitives'
+import type { NodeStatus, SessionPort } from '@holdfast/session'
+import { isHere } from './addresses.ts'
+import { createPortOpener, type DialOptions } from './dial.ts'
+import { addressFor, isSamePlace, textOfAddress } from './member-addresses.ts'
+
+/** Rejects when there is no direct way to that node. */
+export type DialBranch = (
+  node: NodeName,
+  status: NodeStatus,
+  signal: AbortSignal,
+) => Promise<SessionPort>
+
+/** `follows`: the program may use the addresses that a node names. */
+export function createBranchDial(
+  given: readonly string[],
+  options: DialOptions,
+  follows: boolean,
+): DialBranch {
+  return async (node, status, signal) => {
+    const address = directAddress(given, status, node, follows)
+    if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
+    return await createPortOpener([address], { ...options, patienceMs: 0 })(signal)
+  }
+}
+
+export function directAddress(
+  given: readonly string[],
+  status: NodeStatus,
+  node: NodeName,
+  follows: boolean,
+): string | undefined {
+  const urls = given.flatMap((address) => URL.parse(address) ?? [])
+  const givenFor = (member: NodeName): URL | undefined =>
+    urls.find((url) => {
+      const announced = addressFor(url, status, member)
+      return announced !== undefined && isSamePlace(announced, url)
+    })
+  const own = givenFor(status.node) ?? status.members.map((one) => givenFor(one.node)).find(Boolean)
+  if (own === undefined) return undefined
+  const target = givenFor(node) ?? (follows ? addressFor(own, status, node) : undefined)
+  // Only a node on its own machine frees the locks of a killed program at once, so such a program stays there.
+  if (target === undefined || isHere(target) !== isHere(own)) return undefined
+  // A node takes both protocols at one port.
+  const isAlike = isSecure(target) === isSecure(own) && !urls.includes(target)
+  return textOfAddress(target, isAlike ? own.protocol : target.protocol)
+}
+
+function isSecure({ protocol }: URL): boolean {
+  return protocol === 'wss:' || protocol === 'tls:'
+}

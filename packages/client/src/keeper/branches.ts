@@ -1,0 +1,162 @@
+/**
+ * Sends the requests of a busy program straight to the directory node of their name, which then masters the name. The
+ * program has a *branch* at each such node: a further session, which operators see as a part of the first one.
+ *
+ * The choice is only a hint, because each node relays a request for another master. Each session has its own lease and moves
+ * by itself. But all lose their locks together, as the locks of one session do.
+ */
+import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { AnswerTo, NodeStatus, SessionEnd } from '@holdfast/session'
+import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
+import type { CallOrder } from '../session/call-order.ts'
+import type { Session } from '../session/session.ts'
+
+type Report = AnswerTo<{ readonly kind: 'query' }>
+
+export interface BranchesContext {
+  readonly first: Session
+  readonly order: CallOrder
+  now(): Instant
+  /** Rejects when the program has no direct way to that node. */
+  open(node: NodeName, status: NodeStatus): Promise<Session>
+}
+
+/** A program is busy when it asks for so many locks within this time. It keeps its branches for `staysMs` after that. */
+const BUSY = { requests: 64, withinMs: 10_000, staysMs: 30_000 }
+/** After so many requests for the names of a node, the program opens a branch there. */
+const MISSES_MIN = 8
+const BRANCHES_MAX = 15
+/** How often the program asks for the members again, and closes the branches that it needs no more. */
+const LOOK_MS: Millis = 5_000
+/** The pauses after a dial in vain. */
+const PAUSE_MS = { first: 1_000, most: 60_000 }
+
+interface Target {
+  readonly node: NodeName
+  misses: number
+  /** Infinity during a dial. */
+  dialAt: Instant
+  pauseMs: Millis
+}
+
+export class Branches {
+  readonly #context: BranchesContext
+  /** The first session comes first. */
+  #sessions: readonly Session[]
+  #status: NodeStatus | undefined
+  #directory: NonNullable<Report['directory']> = []
+  /** The members, by their small numbers. */
+  #targets = new Map<number, Target>()
+  #requests = 0
+  #countedAt: Instant
+  #busyAt: Instant = Number.NEGATIVE_INFINITY
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(context: BranchesContext) {
+    this.#context = context
+    this.#sessions = [context.first]
+    this.#countedAt = context.now()
+    context.first.onEnd((end) => this.#endAll(end))
+  }
+
+  /** The branches that have locks or calls. */
+  get inUse(): readonly Session[] {
+    const { hasWaiting } = this.#context.order
+    return this.#sessions.slice(1).filter(({ isIdle }) => hasWaiting || !isIdle)
+  }
+
+  /** Counts a request, and returns the session for it. */
+  sessionFor(space: string, name: string): Session {
+    const { first, order } = this.#context
+    this.#requests += 1
+    if (this.#requests === BUSY.requests) this.#onManyRequests()
+    if (this.#directory.length === 0) return first
+    const target = this.#targets.get(directoryNode(keyOf({ space, name }), this.#directory))
+    if (target === undefined) return first
+    const session = this.#sessionAt(target.node)
+    if (session === undefined) this.#onMiss(target)
+    return session !== undefined && order.isReady ? session : first
+  }
+
+  #sessionAt(node: NodeName): Session | undefined {
+    for (const one of this.#sessions) if (one.opened.node === node && one.canGrant) return one
+    return undefined
+  }
+
+  #onManyRequests(): void {
+    const now = this.#context.now()
+    const isBusy = now - this.#countedAt <= BUSY.withinMs
+    this.#requests = 0
+    this.#countedAt = now
+    if (!isBusy) return
+    this.#busyAt = now
+    if (this.#timer === undefined) this.#look()
+  }
+
+  #look(): void {
+    const { first, order, now } = this.#context
+    const isBusy = now() - this.#busyAt <= BUSY.staysMs
+    for (const branch of this.#sessions.slice(1)) {
+      const isWanted = isBusy && this.#sessionAt(branch.opened.node) === branch
+      if (!isWanted && branch.isIdle && !order.hasWaiting) branch.close()
+    }
+    const goesOn = isBusy || this.#sessions.length > 1
+    this.#timer = goesOn ? setTimeout(() => this.#look(), LOOK_MS).unref() : undefined
+    if (isBusy) void reportOf(first).then((report) => report && this.#learn(report))
+    else this.#directory = []
+  }
+
+  #learn({ status, directory = [] }: Report): void {
+    const known = this.#targets
+    const members = status?.members ?? []
+    this.#status = status
+    this.#directory = directory
+    this.#targets = new Map(
+      members.map(({ id, node }) => {
+        const target = { node, misses: 0, dialAt: Number.NEGATIVE_INFINITY, pauseMs: 0 }
+        return [id, known.get(id)?.node === node ? (known.get(id) ?? target) : target]
+      }),
+    )
+  }
+
+  #onMiss(target: Target): void {
+    target.misses += 1
+    if (target.misses < MISSES_MIN) return
+    target.misses = 0
+    const hasRoom = this.#sessions.length <= BRANCHES_MAX
+    if (hasRoom && this.#context.now() >= target.dialAt) void this.#open(target)
+  }
+
+  async #open(target: Target): Promise<void> {
+    const { first, order, now, open } = this.#context
+    const status = this.#status
+    target.dialAt = Number.POSITIVE_INFINITY
+    const branch = status && (await open(target.node, status).catch(() => undefined))
+    // A node without the directory in its report is of an earlier release, is crowded, or has a quota for this user.
+    const isOffered = branch !== undefined && (await reportOf(branch))?.directory !== undefined
+    const isFit = isOffered && branch.canGrant && branch.opened.node === target.node
+    target.pauseMs = isFit ? 0 : Math.min(PAUSE_MS.most, 2 * target.pauseMs || PAUSE_MS.first)
+    target.dialAt = now() + Math.max(target.pauseMs, PAUSE_MS.first)
+    if (!isFit || first.ended !== undefined) return branch?.close()
+    order.start()
+    this.#sessions = [...this.#sessions, branch]
+    branch.onEnd((end) => this.#onEnd(branch, end))
+    if (this.#timer === undefined) this.#look()
+  }
+
+  #onEnd(branch: Session, end: SessionEnd): void {
+    this.#sessions = this.#sessions.filter((one) => one !== branch)
+    if (end.reason === 'asked') return
+    if (branch.hasLostLocks || end.reason === 'revoked') this.#context.first.endWith(end)
+  }
+
+  #endAll(end: SessionEnd): void {
+    clearTimeout(this.#timer)
+    for (const branch of this.#sessions.slice(1)) branch.endWith(end)
+  }
+}
+
+function reportOf(session: Session): Promise<Report | undefined> {
+  return session.ask({ kind: 'query', what: 'status' }).catch(() => undefined)
+}

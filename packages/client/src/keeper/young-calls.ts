@@ -1,0 +1,43 @@
+/**
+ * The calls with a time limit that have just begun. Most are granted within a moment, and a timer with a signal would
+ * cost them more than the lock. So they share one timer, after which those that still wait get their own.
+ */
+import { type Millis, Queue, type Queued } from '@holdfast/primitives'
+import { waitByTimer } from '@holdfast/transport'
+
+export interface YoungCall extends Queued<YoungCall> {
+  /** The call removes itself from the row, and sets its own timer. */
+  growUp(): void
+}
+
+/** No limit of the client ends sooner. */
+const YOUNG_MS: Millis = 50
+/** How many calls grow up in one turn of the event loop. */
+const PORTION = 2_000
+
+export class YoungCalls {
+  readonly #calls = new Queue<YoungCall>()
+  #stop: (() => void) | undefined
+
+  add(call: YoungCall): void {
+    this.#calls.addLast(call)
+    this.#stop ??= waitByTimer(YOUNG_MS, this.#onTime)
+  }
+
+  remove(call: YoungCall): void {
+    this.#calls.remove(call)
+  }
+
+  /** Call this when all sessions have ended. */
+  close(): void {
+    if (this.#calls.size > 0) return
+    this.#stop?.()
+    this.#stop = undefined
+  }
+
+  readonly #onTime = (): void => {
+    for (let left = Math.min(PORTION, this.#calls.size); left > 0; left -= 1)
+      this.#calls.first?.growUp()
+    this.#stop = this.#calls.size > 0 ? waitByTimer(0, this.#onTime) : undefined
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Keeps the calls of a program in order, although its first session and its branches have a connection each.
+ *
+ * Invariants:
+ *   O1  The unsettled calls on one tree are all of one session. A call is *settled* when it has an answer, or a place in a
+ *       queue of its master. A call of another session waits here until then.
+ *   O2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
+ *       question that follows the conversion to the master.
+ *   O3  Requests wait in one row while their node has much to read.
+ */
+import { keyOf } from '@holdfast/lock-engine/internal'
+import { Fifo, type Instant, type Millis } from '@holdfast/primitives'
+import type { ResourceName } from '@holdfast/session'
+
+/** A session, as the order sees it. */
+export interface Sender {
+  readonly isCrowded: boolean
+  /** Calls `onEnd` when the master of that tree has all that this session has sent, or when the session has ended. */
+  flush(root: ResourceName, onEnd: () => void): void
+}
+
+/** A request for a new lock that waits for its turn. */
+export interface Turn {
+  readonly sender: Pick<Sender, 'isCrowded'>
+  begin(): void
+}
+
+/** The calls on one tree. */
+export interface TreeCalls {
+  sender: Sender
+  unsettled: number
+  waiting: Fifo<Waiting> | undefined
+  readonly name: string
+  readonly names: Map<string, TreeCalls> | undefined
+}
+
+interface Waiting {
+  readonly sender: Sender
+  begin(calls: TreeCalls): void
+}
+
+type Converted = Map<string, Sender>
+
+/** A node that does not pass a conversion on for this long is evicted. */
+const CONVERSION_MS: Millis = 30_000
+/** With more lockspaces than this, the order forgets those without calls. */
+const SPACES_MAX = 64
+
+export class CallOrder {
+  /** How many calls wait here. */
+  #waitingCount = 0
+  readonly #spaces = new Map<string, Map<string, TreeCalls>>()
+  /** Counts all calls until `start`, so that a program without branches needs no table. */
+  #early: TreeCalls | undefined
+  #isStarted = false
+  readonly #turns = new Fifo<Turn>()
+  /** The session of the last conversion on each tree. The newer table replaces the older one from time to time. */
+  #converted: readonly [Converted, Converted] = [new Map(), new Map()]
+  #convertedSince: Instant = 0
+  readonly #mayStart: boolean
+
+  constructor(mayStart: boolean) {
+    this.#mayStart = mayStart
+  }
+
+  /** Call this before the first branch opens. */
+  start(): void {
+    this.#isStarted = true
+  }
+
+  /** True when a second session may make calls. */
+  get isReady(): boolean {
+    return this.#isStarted && (this.#early?.unsettled ?? 0) === 0
+  }
+
+  get hasWaiting(): boolean {
+    return this.#waitingCount + this.#turns.length > 0
+  }
+
+  /** Returns what `leave` needs when the call is settled. `undefined` when the call has to `wait`. */
+  enter(sender: Sender, resource: ResourceName): TreeCalls | undefined {
+    const hasConverted = this.#converted[0].size + this.#converted[1].size > 0
+    if (this.#isStarted && hasConverted) this.#followConversion(sender, resource)
+    const calls = this.#callsOn(sender, resource)
+    if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // O1
+    calls.unsettled += 1
+    return calls
+  }
+
+  wait(sender: Sender, resource: ResourceName, begin: Waiting['begin']): void {
+    this.#push(this.#callsOn(sender, resource), { sender, begin })
+  }
+
+  leave(calls: TreeCalls): void {
+    calls.unsettled -= 1
+    for (let next = calls.waiting?.first; next !== undefined; next = calls.waiting?.first) {
+      if (calls.unsettled > 0 && next.sender !== calls.sender) return
+      calls.waiting?.drop(1)
+      this.#waitingCount -= 1
+      calls.sender = next.sender
+      calls.unsettled += 1
+      next.begin(calls)
+    }
+    // A call that ends within `begin` may have removed this entry, and made the next one.
+    if (calls.unsettled === 0 && calls.names?.get(calls.name) === calls)
+      calls.names.delete(calls.name)
+  }
+
+  /** Runs the action when the present calls of other sessions are settled: those on that tree, or else all. */
+  afterOthers(sender: Sender, resource: ResourceName | undefined, action: () => void): void {
+    const all =
+      resource === undefined
+        ? [...this.#spaces.values()].flatMap((names) => [...names.values()])
+        : [this.#spaces.get(resource.space)?.get(rootOf(resource))]
+    let left = 1
+    const countDown = (): void => {
+      left -= 1
+      if (left === 0) action()
+    }
+    const begin = (calls: TreeCalls): void => {
+      countDown()
+      this.leave(calls)
+    }
+    for (const calls of all) {
+      if (calls === undefined || (calls.sender === sender && !calls.waiting?.first)) continue
+      left += 1
+      this.#push(calls, { sender, begin })
+    }
+    countDown()
+  }
+
+  /** Call this when a conversion is granted. */
+  noteConversion(sender: Sender, resource: ResourceName, now: Instant): void {
+    if (!this.#mayStart) return
+    if (now - this.#convertedSince >= CONVERSION_MS) {
+      this.#converted = [new Map(), this.#converted[0]]
+      this.#convertedSince = now
+    }
+    this.#converted[0].set(keyOf({ space: resource.space, name: rootOf(resource) }), sender)
+  }
+
+  #followConversion(next: Sender, resource: ResourceName): void {
+    const root = { space: resource.space, name: rootOf(resource) }
+    const key = keyOf(root)
+    const [newer, older] = this.#converted
+    const sender = newer.get(key) ?? older.get(key) ?? next
+    if (sender === next) return
+    newer.delete(key)
+    older.delete(key)
+    const flush = (calls: TreeCalls): void => sender.flush(root, () => this.leave(calls)) // O2
+    const calls = this.enter(sender, root)
+    if (calls === undefined) this.wait(sender, root, flush)
+    else flush(calls)
+  }
+
+  /** Begins a request: at once, or when its node has read most of the earlier calls. */
+  inTurn(turn: Turn): void {
+    if (this.#turns.length > 0 || turn.sender.isCrowded)
+      this.#turns.push(turn) // O3
+    else turn.begin()
+  }
+
+  /** Call this when a session has room again, or has ended. */
+  takeTurns(): void {
+    while (this.#turns.first?.sender.isCrowded === false) this.#turns.take()?.begin()
+  }
+
+  #push(calls: TreeCalls, waiting: Waiting): void {
+    calls.waiting ??= new Fifo()
+    calls.waiting.push(waiting)
+    this.#waitingCount += 1
+  }
+
+  #callsOn(sender: Sender, resource: ResourceName): TreeCalls {
+    if (!this.#isStarted) {
+      this.#early ??= { sender, unsettled: 0, waiting: undefined, name: '', names: undefined }
+      return this.#early
+    }
+    const names = this.#spaces.get(resource.space) ?? this.#addSpace(resource.space)
+    const name = rootOf(resource)
+    const known = names.get(name)
+    if (known !== undefined) return known
+    const calls = { sender, unsettled: 0, waiting: undefined, name, names }
+    names.set(name, calls)
+    return calls
+  }
+
+  #addSpace(space: string): Map<string, TreeCalls> {
+    if (this.#spaces.size % SPACES_MAX === SPACES_MAX - 1)
+      for (const [old, { size }] of this.#spaces) if (size === 0) this.#spaces.delete(old)
+    const names = new Map<string, TreeCalls>()
+    this.#spaces.set(space, names)
+    return names
+  }
+}
+
+function rootOf({ name, path }: ResourceName): string {
+  return path?.[0] ?? name
+}

@@ -1,0 +1,8 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+export { textOfUtf8, utf8Of } from './model/names.ts'
+export { isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
+export { candidatesOf, directoryNode } from './model/rendezvous.ts'
+export { keyOf } from './model/resource-key.ts'

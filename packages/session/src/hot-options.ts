@@ -1,0 +1,58 @@
+/** The fixed form that version 3 adds: a request with a time limit, a label or both. `docs/wire.md` has the layout. */
+import { isPlainLabel, isPlainLimit, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
+import type { Draft } from '@holdfast/primitives'
+import type { ByteReader, FixedForms } from '@holdfast/transport'
+import { readRequest, writeRequest } from './hot-calls.ts'
+import { hotCallsWithRanges } from './hot-ranges.ts'
+import type { SessionCall } from './messages.ts'
+
+type Request = Extract<SessionCall, { readonly kind: 'request' }>
+
+const HEAD = 7
+const LABEL_BYTES_MAX = 192
+
+export const hotCallsWithOptions: FixedForms<SessionCall> = {
+  write(to, call) {
+    if (call.kind !== 'request') return hotCallsWithRanges.write(to, call)
+    const { timeoutMs, label } = call
+    if (timeoutMs === undefined && label === undefined) return hotCallsWithRanges.write(to, call)
+    if (!isPlainLimit(timeoutMs) || !isPlainLabel(label)) return 0
+    const fields = writeRequest(to, call, HEAD)
+    if (fields === 0) return 0
+    to.flags(timeoutMs !== undefined, label !== undefined)
+    if (timeoutMs !== undefined) to.millis(timeoutMs)
+    if (label !== undefined) to.latin1(bytesOf(label), LABEL_BYTES_MAX)
+    return fields + Number(timeoutMs !== undefined) + Number(label !== undefined)
+  },
+  read(from, head) {
+    if (head !== HEAD) return hotCallsWithRanges.read(from, head)
+    const request: Draft<Request> = readRequest(from, from.uint())
+    const flags = from.flags(2)
+    if ((flags & 1) !== 0) request.timeoutMs = from.millis()
+    if ((flags & 2) !== 0) request.label = readLabel(from)
+    const isGood = flags !== 0 && isPlainLimit(request.timeoutMs) && isPlainLabel(request.label)
+    return isGood ? request : undefined
+  },
+}
+
+/** Most requests have the same label as the one before. */
+let last = { label: '', bytes: '' }
+
+function bytesOf(label: string): string {
+  if (label !== last.label) last = { label, bytes: isAscii(label) ? label : utf8Of(label) }
+  return last.bytes
+}
+
+/** Bytes that are no UTF-8 give an empty label, which no request may have. */
+function readLabel(from: ByteReader): string {
+  const bytes = from.latin1(LABEL_BYTES_MAX, last.bytes)
+  if (bytes === last.bytes) return last.label
+  const label = isAscii(bytes) ? bytes : textOfUtf8(bytes)
+  if (label !== undefined) last = { label, bytes }
+  return label ?? ''
+}
+
+function isAscii(text: string): boolean {
+  for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x7f) return false
+  return true
+}

@@ -129,14 +129,20 @@ export class CallOrder {
     countDown()
   }
 
-  /** Call this when a conversion is granted. */
-  noteConversion(sender: Sender, resource: ResourceName, now: Instant): void {
+  /** Call this when a conversion has its answer, before `leave`. */
+  noteConversion(calls: TreeCalls, resource: ResourceName, now: Instant): void {
     if (!this.#mayStart) return
+    const root = { space: resource.space, name: rootOf(resource) }
+    if (calls.waiting?.first !== undefined) {
+      calls.unsettled += 1
+      calls.sender.flush(root, () => this.leave(calls)) // O2
+      return
+    }
     if (now - this.#convertedSince >= CONVERSION_MS) {
       this.#converted = [new Map(), this.#converted[0]]
       this.#convertedSince = now
     }
-    this.#converted[0].set(keyOf({ space: resource.space, name: rootOf(resource) }), sender)
+    this.#converted[0].set(keyOf(root), calls.sender)
   }
 
   #followConversion(next: Sender, resource: ResourceName): void {

@@ -38,6 +38,8 @@ const floorsOfCalls: Floors = {
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
+/** In runs of at least this many seeds with programs, busy programs must have opened branches. */
+const BRANCHES_FROM = 50
 
 /** Returns one sentence for each number that was too low. */
 export function findIdleness(
@@ -50,6 +52,8 @@ export function findIdleness(
 ): readonly string[] {
   if (schedule !== undefined) return belowFloors(counts, seeds, floorsOfScript)
   const idle = belowFloors(counts, seeds, floors)
+  if (programs && seeds >= BRANCHES_FROM)
+    idle.push(...belowFloors(counts, seeds, { branches: 0.3 }))
   if (seeds < ALL_KINDS_FROM || programs) return idle
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
   if (never.length > 0) idle.push(`faults that never happened: ${never.join(', ')}`)
@@ -96,7 +100,7 @@ export function reportLines(
     ...(programs ? [] : kindsOfCalls),
     `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,
     `            ${counts.reclaimedRanges} of ranges, ${counts.reclaimedChildren} below others, ${counts.reclaimedPersistent} persistent, ${counts.reclaimedAdopted} adopted`,
-    `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedMoves} moves of blocked programs`}`,
+    `            ${counts.directedReclaims} sent on by a directory; ${programs ? `${counts.branches} branches` : `${counts.blockedMoves} moves of blocked programs`}`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,
   ]

@@ -164,7 +164,8 @@ export class VirtualSession {
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain()) {
       // The checkers must know the new route before the program hears anything of the move.
       for (const output of outputs) if (isForWires(output)) this.wires.carryOut(output)
-      for (const output of outputs) if (!isForWires(output)) this.#execute(output)
+      for (const output of outputs)
+        if (!isForWires(output) && output.kind !== 'queued') this.#execute(output)
     }
     this.#executing = false
     this.#setAlarm(this.#machine.deadline())

@@ -1,3 +1,4 @@
+import { branchPlants } from './branch-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { copyPlants } from './copy-plants.ts'
@@ -22,6 +23,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   client: [...clientPlants, ...restartPlants],
   moves: [...movePlants, ...freeingPlants],
   library: libraryPlants,
+  branches: branchPlants,
 }
 
 /** All bugs that the swarm must find. */

@@ -104,6 +104,8 @@ function createPrograms(
   if (mayLose === undefined) fates.push('stands-still')
   const habits = world.simulation.random('habits')
   const habit = habits.pick(['none', 'threads', 'embedded'])
+  const haste = world.simulation.random('haste')
+  const busyShare = haste.pick([0, 2, 3])
   return Array.from({ length: 2 + shared.below(5) }, (_, at) => {
     const name = `p${at + 1}`
     const random = world.simulation.random(name)
@@ -115,7 +117,7 @@ function createPrograms(
       jobs: menu,
       fate: random.pick(fates),
       bequeaths: mayLose === 'nothing' && at === 0,
-
+      isBusy: haste.chance(busyShare, 3),
       ledger,
       random,
       start: () => new Process(name, neighbours, after),

@@ -2,6 +2,7 @@
 import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
+import { busyJobs, rush } from './busy-jobs.ts'
 import { type Desk, IMPATIENCE, type Job } from './jobs.ts'
 import type { Ledger } from './ledger.ts'
 import { currentProcess, type Process } from './process.ts'
@@ -23,6 +24,8 @@ export interface ProgramSetup {
   readonly random: Random
   /** True when each process takes a persistent lock, and leaves it as an orphan. */
   readonly bequeaths: boolean
+  /** True when each process begins with a rush, and so opens branches. */
+  readonly isBusy: boolean
   start(): Process
   connect(options: ConnectOptions): Promise<Cluster>
   kill(process: Process): void
@@ -39,7 +42,8 @@ export class Program {
   constructor(setup: ProgramSetup) {
     const { jobs, random } = setup
     this.#setup = setup
-    this.#jobs = Array.from({ length: random.pick([1, 3, 10]) }, () => random.pick(jobs))
+    const drawn = Array.from({ length: random.pick([1, 3, 10]) }, () => random.pick(jobs))
+    this.#jobs = setup.isBusy ? [...drawn, ...drawn, ...busyJobs] : drawn
   }
 
   /** Resolves after `end`, when the program has closed its cluster. */
@@ -73,7 +77,7 @@ export class Program {
     const isBrief = fate !== 'stays' && random.chance(1, 3)
     const until = performance.now() + (isBrief ? 3_000 : 100_000)
     const work = Promise.all(
-      Array.from({ length: 1 + random.below(3) }, () => this.#work(desk, until)),
+      Array.from({ length: 1 + random.below(3) }, (_, at) => this.#work(desk, until, at === 0)),
     )
     if (fate === 'stands-still') void this.#standStill(process)
     await Promise.race([work, ...this.#earlyEnd(process)])
@@ -102,10 +106,12 @@ export class Program {
     }
   }
 
-  async #work(desk: Desk, until: number): Promise<void> {
+  async #work(desk: Desk, until: number, isFirst: boolean): Promise<void> {
     const { process, random } = desk
+    let first = isFirst && this.#setup.isBusy ? rush : undefined
     while (!this.#isEnding && !process.isClosed && performance.now() < until) {
-      const entry = { job: random.pick(this.#jobs), since: performance.now() }
+      const entry = { job: first ?? random.pick(this.#jobs), since: performance.now() }
+      first = undefined
       this.running.add(entry)
       await entry.job(desk).catch(this.#judge)
       this.running.delete(entry)

@@ -1,7 +1,8 @@
 /** The connections of the programs to the nodes. Calls and events pass through the real wire form. */
 import type { Millis, Random } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { createCallReader, createEventWriter } from '@holdfast/session/wire'
+import { offerIn, type SessionCall, type SessionEvent } from '@holdfast/session'
+import { firstSecretIn } from '@holdfast/session/internal'
+import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import {
   type Channel,
   type ChannelEvents,
@@ -15,7 +16,6 @@ import type { World } from '../world/world.ts'
 import { currentProcess, type Process } from './process.ts'
 import { delay } from './virtual-system.ts'
 
-const FRAME = { frameBytesMax: SHARED_FRAME_BYTES }
 /** The time limit of a handshake, as in the transport. */
 const HANDSHAKE_MS = 5_000
 /** As in the gateway. */
@@ -84,8 +84,9 @@ export class Socket implements Channel {
   readonly #world: World
   /** What has arrived, and what the program has not read yet. */
   readonly #unread: SessionEvent[] = []
-  readonly #reader = createCallReader(FRAME)
-  readonly #writer = createEventWriter(FRAME)
+  readonly #wire = { frameBytesMax: SHARED_FRAME_BYTES, peer: new PeerVersion() }
+  readonly #reader = createCallReader(this.#wire)
+  readonly #writer = createEventWriter(this.#wire)
   #events: ChannelEvents | undefined
   /** How many more frames the program gets before this connection breaks. */
   #framesLeft: number | undefined
@@ -123,7 +124,7 @@ export class Socket implements Channel {
     if (!this.isDirect && this.#sentBytes > bytesMax) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
     if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
-    if (read.items.some(({ kind }) => kind === 'ticket')) this.#onTicket()
+    for (const call of read.items) if (call.kind === 'ticket') this.#onTicket(call.ticket)
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&
@@ -133,8 +134,9 @@ export class Socket implements Channel {
     return 'sent'
   }
 
-  #onTicket(): void {
-    const { simulation, options } = this.#world
+  #onTicket(ticket: string | undefined): void {
+    const { simulation, options, counts } = this.#world
+    if (firstSecretIn(offerIn(ticket)?.secret ?? '') !== undefined) counts.branches += 1
     const halfMs = options.timing.promiseMs / 2
     const leftMs = this.#node.machine?.membership.leaseRemaining(this.#node.localNow()) ?? 0
     if (leftMs > 0 && leftMs < halfMs) this.process.fortune.mayLoseUntil = simulation.now + halfMs

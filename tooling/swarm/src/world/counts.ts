@@ -27,6 +27,7 @@ const numbers = [
   'rounds',
   'moves',
   'blockedMoves',
+  'branches',
   'movedSpaces',
   'reclaimedLocks',
   'reclaimedPlaces',

@@ -1,0 +1,53 @@
+import type { Bug } from './plant.ts'
+
+const order = 'packages/client/src/session/call-order.ts'
+const branches = 'packages/client/src/keeper/branches.ts'
+
+const bugs: readonly Bug[] = [
+  {
+    name: 'branch-overtakes',
+    file: order,
+    find: 'if (calls.sender !== sender || calls.waiting?.first !== undefined) return undefined // O1',
+    replace: '',
+    note: 'O1: a call in a branch passes an earlier call on its name',
+  },
+  {
+    name: 'branch-overtakes-conversion',
+    file: order,
+    find: 'if (this.#isStarted && hasConverted)',
+    replace: 'if (false)',
+    note: 'O2: a request in a branch comes before the down-conversion that another node has answered',
+  },
+  {
+    name: 'queued-call-never-settles',
+    file: 'packages/session/src/ledger/ledger.ts',
+    find: "this.#context.onQueued?.({ kind: 'queued', asked: open.asked })",
+    replace: '',
+    note: 'the unlock of a lock waits behind the request that waits for it',
+  },
+  {
+    name: 'branch-loses-alone',
+    file: branches,
+    find: "branch.hasLostLocks || end.reason === 'revoked'",
+    replace: "end.reason === 'revoked'",
+    note: 'a program loses only the locks of one branch',
+  },
+  {
+    name: 'branches-outlive-the-first',
+    file: branches,
+    find: 'for (const branch of this.#sessions.slice(1)) branch.endWith(end)',
+    replace: '',
+    note: 'a program loses only the locks of its first session',
+  },
+  {
+    name: 'idle-first-session-gives-up',
+    file: 'packages/session/src/route/mover.ts',
+    find: ' && this.#options.isRelied?.() !== true',
+    replace: '',
+    note: 'a first session without locks ends during the grace, and with it the locks of its branches',
+    schedule: 'all-crash-in-grace',
+  },
+]
+
+/** The mutations of the rules by which a busy program goes straight to the masters. */
+export const branchPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

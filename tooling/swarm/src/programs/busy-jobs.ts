@@ -1,0 +1,75 @@
+/** The jobs of a program that locks so much that it opens branches. They check that it notices nothing of these. */
+import { type Completion, type Lock, LockLostError } from '@holdfast/client'
+import { Violation } from '../checkers/checker.ts'
+import { drawHoldMs, holding, type Job, take } from './jobs.ts'
+import { delay } from './virtual-system.ts'
+
+const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
+/** More than the client library needs to count the program as busy, and to open its branches. */
+const RUSH = 120
+
+/** Takes many locks in a short time, four at once. */
+export const rush: Job = async (desk) => {
+  const { cluster, process, random } = desk
+  const space = cluster.lockspace('rush')
+  const lane = async (): Promise<void> => {
+    for (let left = RUSH / 4; left > 0 && !process.isClosed; left -= 1) {
+      const label = random.chance(1, 2) ? {} : { label: random.pick(['job', 'für']) }
+      const key = `rush/${random.chance(1, 4) ? '' : process.program}${random.pick(NAMES)}`
+      const entry = await take(desk, space, key, { mode: 'EX', ...label })
+      await holding(desk, entry, () => Promise.resolve())
+    }
+  }
+  await Promise.all([0, 1, 2, 3].map(() => lane().catch(desk.judge)))
+}
+
+/** Holds locks in several sessions. When one is lost with its session, all must be lost. */
+const spread: Job = async (desk) => {
+  const { cluster, process, ledger, random } = desk
+  const [space, stem] = [cluster.lockspace('spread'), ledger.newOwner(process.program)]
+  const locks: Lock[] = []
+  const onLoss = ({ signal }: Lock): void => {
+    if (!LockLostError.is(signal.reason) || signal.reason.reason === 'revoked') return
+    const others = [...locks]
+    queueMicrotask(() => {
+      if (!others.some(({ held }) => held)) return
+      throw new Violation('programs', `${process.program} lost only some locks: ${signal.reason}`)
+    })
+  }
+  const hold = async ([name, ...rest]: readonly string[]): Promise<void> => {
+    if (name === undefined) return await delay(drawHoldMs(random) + random.below(5_000))
+    const entry = await take(desk, space, `spread/${stem} ${name}`, { mode: 'EX' })
+    locks.push(entry.lock)
+    entry.lock.signal.addEventListener('abort', () => onLoss(entry.lock))
+    await holding(desk, entry, () => hold(rest))
+  }
+  await hold(NAMES.slice(0, 4))
+}
+
+/** Makes calls on a name of its own without waiting for the earlier ones. Only `acquire` may use a branch. */
+const inOrder: Job = async (desk) => {
+  const { cluster, process, ledger, random } = desk
+  const [space, name] = [cluster.lockspace('order'), ledger.newOwner(process.program)]
+  // This lock shows whether the session has lasted. It also makes the node of its session the master.
+  await using anchor = await space.acquire(name, { mode: 'NL' })
+  const relayed = space.enqueue({ name, mode: 'EX', alone: true })
+  const tryAfter = async (earlier: Promise<Completion>, isFree: boolean): Promise<void> => {
+    const lock = await space.tryAcquire(name)
+    await lock?.unlock()
+    if ((lock !== undefined) === isFree || (await earlier).outcome === 'lost' || !anchor.held)
+      return
+    const result = isFree ? 'denied after its own unlock' : 'granted before its earlier request'
+    throw new Violation('programs', `a request of ${process.program} for ${name} was ${result}`)
+  }
+  try {
+    await tryAfter(relayed.completion, false)
+    if (!relayed.held) return
+    const giving = random.chance(1, 2) ? relayed.unlock() : relayed.convert('NL')
+    if (random.chance(1, 2)) await giving
+    await tryAfter(giving, true)
+  } finally {
+    await relayed.unlock()
+  }
+}
+
+export const busyJobs: readonly Job[] = [rush, spread, spread, inOrder, inOrder]

@@ -11,6 +11,7 @@ import { isSessionCall } from '../src/check-call.ts'
 import { isSessionEvent } from '../src/check-event.ts'
 import { hotCalls } from '../src/hot-calls.ts'
 import { hotEvents } from '../src/hot-events.ts'
+import { hotCallsWithOptions } from '../src/hot-options.ts'
 import { hotCallsWithRanges, hotEventsWithRanges } from '../src/hot-ranges.ts'
 import type { SessionCall, SessionEvent } from '../src/messages.ts'
 
@@ -150,4 +151,13 @@ describe('events with ranges', () =>
     forms: hotEventsWithRanges,
     isItem: isSessionEvent,
     draws: [{ ...completion, range: anyRange }, blocking],
+  }))
+
+const label = mostly(['job', 'für', '\u{1f512}'.repeat(32), undefined], ['', 'x'.repeat(65)])
+const timeoutMs = mostly([1, 0.5, 5_000, undefined], [0, -1, Number.NaN])
+describe('calls with options', () =>
+  describeFixedForms({
+    forms: hotCallsWithOptions,
+    isItem: isSessionCall,
+    draws: [{ ...request, resource: only({ space: 'f', name: 'a' }), label, timeoutMs }, unlock],
   }))

@@ -46,7 +46,27 @@ test('two ends of version 2 use labels, new filters and the forms with ranges', 
     [6, grant],
   ])
   expect([send({ ...request, label: 'why' })[1].label, tell(report)[1]]).toEqual(['why', report])
-  expect(send(asked)).toEqual([0, asked])
+  expect(send(asked)).toEqual([0, { ...asked, version: 3 }])
+})
+
+test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'why' }])(
+  'a request with %o travels in a fixed form',
+  (options) => {
+    const { anyOrder: _, range: __, owner: ___, ...plain } = request
+    expect(connection({}).send({ ...plain, ...options })).toEqual([7, { ...plain, ...options }])
+  },
+)
+
+test('only a client that has named version 3 hears of the directory and of branches', () => {
+  const { send, tell } = connection({})
+  const times = { forMs: 0, silentMs: 0, held: 0, waiting: 0 }
+  const session = { node: 'n', session: '1', program: { name: 'p' }, ...times }
+  const known = { kind: 'report', call: 2, sessions: [session] }
+  const sessions = [{ ...session, branches: ['m/2'] }]
+  const whole = { ...known, sessions, directory: [{ id: 1, weight: 1 }] }
+  expect(tell(whole)[1]).toEqual(known)
+  send(query)
+  expect(tell(whole)[1]).toEqual(whole)
 })
 
 test('a node of version 1 gets none of them', () => {

@@ -1,5 +1,11 @@
 /** Jobs with the calls that few programs make. The programs of a world share some of them, so that they meet. */
-import { type Lock, type LockHandle, type LockMode, OrphanNotFoundError } from '@holdfast/client'
+import {
+  type Lock,
+  type LockHandle,
+  type LockMode,
+  OrphanNotFoundError,
+  SessionClosedError,
+} from '@holdfast/client'
 import { leaderElection, readWriteLock, runOnce } from '@holdfast/client/recipes'
 import { type Lock as WebLock, webLocks } from '@holdfast/client/web-locks'
 import type { Random } from '@holdfast/primitives'
@@ -135,7 +141,8 @@ export const heir: Job = async (desk) => {
   if (random.chance(1, 10)) {
     await space.purge().catch((error: unknown) => {
       // A purge ends without its count when the cluster changes, or when the session moves.
-      if (!/the cluster has changed/.test(String(error))) throw error
+      const isInDoubt = SessionClosedError.is(error) && error.isInDoubt
+      if (!isInDoubt && !/the cluster has changed/.test(String(error))) throw error
     })
   }
   const timeoutMs = 1 + random.below(3_000)

@@ -213,14 +213,15 @@ test.each(['its id', 'its first connection', 'a branch'])(
   },
 )
 
-test('a node leaves and another joins: the locks stay, and the program follows', async () => {
+test('a node joins and another is drained: the locks stay, and the program follows', async () => {
   const cluster = await warm()
   const locks = await holdAll(cluster, namesOf('kept'))
-  await nodes.pop().close()
-  await addNode('n4')
-  await cluster.order('drain n2')
   const round = () => pairs(cluster, namesOf(`new-${nextRound()}`))
-  await expect.poll(round).toEqual(['n1', 'n4'])
+  await addNode('n4')
+  await expect.poll(round).toEqual(['n1', 'n2', 'n3', 'n4'])
+  await cluster.order('drain n3')
+  await expect.poll(round).toEqual(['n1', 'n2', 'n4'])
+  await expect.poll(() => locks.map(nodeOf)).not.toContain('n3')
   expect(locks.filter(({ held }) => !held)).toEqual([])
   const rival = await connectTo(0)
   await cluster.close()

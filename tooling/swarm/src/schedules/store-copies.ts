@@ -165,15 +165,18 @@ const deadMemberRestored = inRounds({
     const { world, random, promiseMs } = stage
     if (world.counts.rounds > 1) return
     const newcomer = stage.node('n2')
+    const putBack = (backup: SimStore['record']): void => {
+      expectNoStop(stage, 2 * promiseMs)
+      world.store.put(backup)
+      newcomer.start()
+      stage.expect(2 * promiseMs, () =>
+        hasMember(first, newcomer) ? undefined : 'n2 is no member',
+      )
+    }
+    // A successor that starts late first watches the record.
+    const runs = (): boolean => isActiveWithout(first, newcomer)
     const restore = (backup: SimStore['record']): void =>
-      stage.after(3 * promiseMs, () => {
-        expectNoStop(stage, 2 * promiseMs)
-        world.store.put(backup)
-        newcomer.start()
-        stage.expect(2 * promiseMs, () =>
-          hasMember(first, newcomer) ? undefined : 'n2 is no member',
-        )
-      })
+      stage.after(3 * promiseMs, () => stage.when(runs, () => putBack(backup)))
     if (random.chance(1, 2)) {
       restore(world.store.record)
       stage.restart(first)

@@ -87,7 +87,10 @@ class VirtualClient implements Client {
       life: this.#life,
       numbers: this.#book.numbers,
       hear: (output) => this.#hear(output, session),
-      onExpired: () => this.#session === session && !session.isTrusted && this.#endBook(),
+      onExpired: () =>
+        this.#session === session &&
+        (!session.isTrusted || this.#process.isAsleep) &&
+        this.#endBook(),
       onMoved: () => this.#book.moved(),
     })
     if (session.wires.connection === undefined) session.cut(undefined)

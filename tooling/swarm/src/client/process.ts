@@ -27,6 +27,8 @@ export class ClientProcess {
   #waitingInThread: (() => void)[] = []
   /** The time that the clock has lost since the driver last noticed a loss. */
   #lostMs: Millis = 0
+  /** The end of a suspension that the driver will notice. */
+  #sleepsUntil: Instant = 0
   /** How often the driver noticed lost time. */
   jumps = 0
 
@@ -52,6 +54,11 @@ export class ClientProcess {
 
   get runs(): boolean {
     return this.#stopsUntil <= this.#setup.now() && this.#waiting.length === 0
+  }
+
+  /** True while the clock stands still. The process will trust nothing afterwards, whatever that clock shows. */
+  get isAsleep(): boolean {
+    return !this.runs && this.#setup.now() < this.#sleepsUntil
   }
 
   /** True when only the main thread of the program stands still. */
@@ -82,6 +89,7 @@ export class ClientProcess {
     if (this.#lostMs <= this.#setup.guardMs) return false
     this.#lostMs = 0
     this.jumps += 1
+    this.#sleepsUntil = this.#stopsUntil
     return true
   }
 

@@ -50,6 +50,10 @@ export function astrayFault(used: string, wanted: string): string {
   return `nodes with these settings may keep this cluster in ${used}, but the settings now lead to ${wanted}. To join those nodes, give the option table=${used}. For a separate cluster, give table=${wanted}`
 }
 
+export function rivalFault(gone: string, rival: string): string {
+  return `while the table ${gone} was gone, new nodes may have begun in ${rival}: start all nodes again with the option table=${rival}, or all with table=${gone}`
+}
+
 export function missingFault({ role, homeName: name, hasHome }: Look, isMarked: boolean): string {
   const quotedSchema = name.slice(0, name.lastIndexOf('.'))
   const schema = hasHome ? '' : `CREATE SCHEMA IF NOT EXISTS ${quotedSchema}; `

@@ -49,7 +49,7 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     values: readonly [cluster: string, ...string[]],
     signal: AbortSignal,
   ): Promise<Answer> => {
-    const { name, opening } = table.place ?? (await table.check(values[0], false, signal))
+    const { name, opening } = table.checkedPlace ?? (await table.check(values[0], false, signal))
     const statements = [...opening, [statementOf(name, change), name, ...values] as const]
     const [answer] = await connections.run<Answer>(change ? 'write' : 'read', statements, signal)
     if ((answer?.records?.length ?? 0) > 1)

@@ -10,6 +10,7 @@ import {
   elsewhereFault,
   keyFault,
   missingFault,
+  rivalFault,
   serverFault,
   tableFault,
 } from './faults.ts'
@@ -26,6 +27,8 @@ export interface Place {
   readonly schema: string
   /** With the schema, and quoted for SQL. */
   readonly name: string
+  /** The table that a node with these settings makes if it finds none. */
+  readonly home: string
   /** A table that is made again gets no mark that it lacked, or the next node might go elsewhere. */
   readonly isMarked: boolean
   /** The statements that each transaction begins with. */
@@ -56,9 +59,16 @@ export class Table {
     return this.#place
   }
 
+  /** The place, unless the table was missing at the last look. */
+  get checkedPlace(): Place | undefined {
+    return this.#missedAtS === undefined ? this.#place : undefined
+  }
+
   /** Rejects with `StoreSetupError` when the server or the table is not fit. */
   async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<Place> {
     const { look, relation, opening } = await this.#find(cluster, signal)
+    if (relation === undefined) this.#missedAtS ??= process.uptime()
+    this.#refuseRival(look)
     if (relation === undefined) {
       if (!mayMake) refuse(`the table ${look.homeName} is missing: start a node, which makes it`)
       await this.#make(look, opening, signal)
@@ -72,7 +82,8 @@ export class Table {
       refuse(keyFault(name, `ALTER TABLE ${name} ${changes}`))
     }
     refuseAny(tableFault(relation, look.role))
-    const place = this.#place ?? { database: look.database, schema, name, isMarked, opening }
+    const { database, homeName: home } = look
+    const place = this.#place ?? { database, schema, name, home, isMarked, opening }
     this.#place = place
     if (relation.hasGrants && !this.#hasSeenGrants) await this.#guard(relation, opening, signal)
     return place
@@ -130,8 +141,24 @@ export class Table {
     // A node of that release may be about to write its first record.
     if (wanted === undefined) return former
     if (former.name === wanted.name && isUsable(wanted)) return undefined
-    if (wanted.isMarked && (await this.#rowIn(wanted, [], cluster, signal))) return undefined
-    return (await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)) ? former : undefined
+    if (former.name === wanted.name) return former
+    const row = await this.#rowIn(wanted, [], cluster, signal)
+    // A restore may lose the mark, but the record still tells which release wrote it.
+    const isInWanted = row !== undefined && (wanted.isMarked || !row.isEarlier)
+    const isInFormer = (await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)) !== undefined
+    if (isInWanted !== isInFormer) return isInWanted ? undefined : former
+    return isInWanted || wanted.isMarked ? refuse(astrayFault(former.name, wanted.name)) : former
+  }
+
+  /**
+   * A node that started while the table was gone has made one at `home`. Both sides make first and look then,
+   * so either that node has seen this table, or this node sees that one.
+   */
+  #refuseRival({ relations }: Look): void {
+    if (this.#place === undefined || this.#missedAtS === undefined) return
+    const { name, home } = this.#place
+    const rival = relations.find((one) => one.name === home && one.fault !== 'foreign')
+    if (rival !== undefined && home !== name) refuse(rivalFault(name, home))
   }
 
   /** Refuses when running nodes with these settings may have the cluster in another table than `wanted`. */
@@ -168,12 +195,11 @@ export class Table {
 
   async #make(look: Look, opening: readonly Statement[], signal: AbortSignal): Promise<void> {
     const { homeName: name } = look
-    this.#missedAtS ??= process.uptime()
     const programs = await this.#connections.run<string>('read', [catalog.RESTORERS], signal)
     const graceS = programs.includes('psql') ? GRACE_S.withPsql : GRACE_S.otherwise
     if (programs.includes('pg_restore'))
       refuse(`the table ${name} is missing while pg_restore runs: wait for its end`)
-    if (this.#place !== undefined && process.uptime() < this.#missedAtS + graceS)
+    if (this.#place !== undefined && process.uptime() < Number(this.#missedAtS) + graceS)
       refuse(
         `the table ${name} is gone: unless a restore brings it, the node makes it within ${graceS} s`,
       )

@@ -200,6 +200,55 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
     expect(await (await checked(url)).read('shop', patient())).toEqual(recordAt('b'))
   })
 
+  test.each([
+    ['stays gone', ''],
+    ['is restored', EARLIER],
+  ])(
+    'nodes yield to a table that a new node made while theirs was gone, and %s',
+    async (_, back) => {
+      watchWarnings()
+      const [pass, url] = [holdClock(), `${urlOf()}?schema=ann`]
+      await sql(EARLIER + OWN_SCHEMAS)
+      const store = await checked(url)
+      await sql('DROP TABLE holdfast')
+      await refusalOf(store.check('shop', patient()))
+      expect((await checked(url)).place?.()).toContain('table=ann.holdfast')
+      await sql(back)
+      pass(4)
+      for (const attempt of [1, 2]) {
+        const sentence = await refusalOf(store.check('shop', patient()))
+        expect([attempt, sentence]).toEqual([
+          attempt,
+          expect.stringContaining('table=ann.holdfast'),
+        ])
+      }
+      await refusalOf(store.swap('shop', 'a', placedAt('b'), patient()))
+    },
+  )
+
+  test.each([
+    [
+      'both have the cluster, and a restore lost the comments',
+      'COMMENT ON TABLE ann.holdfast IS NULL',
+    ],
+    ['both have the cluster', ''],
+    ['neither has the cluster', 'TRUNCATE holdfast, ann.holdfast'],
+  ])('?schema= does not guess between two tables: %s', async (_, change) => {
+    const url = `${urlOf()}?schema=ann`
+    await sql(OWN_SCHEMAS)
+    await (await checked(url)).swap('shop', undefined, placedAt('b'), patient())
+    await sql(EARLIER + change)
+    const sentence = await refusalOf(checked(url))
+    for (const schema of ['public', 'ann']) expect(sentence).toContain(`table=${schema}.holdfast`)
+  })
+
+  test('of two tables of an earlier release, ?schema= keeps the one that it used', async () => {
+    watchWarnings()
+    await sql(`${EARLIER + OWN_SCHEMAS}; CREATE TABLE ann.holdfast (LIKE holdfast INCLUDING ALL);
+      INSERT INTO ann.holdfast TABLE holdfast`)
+    expect((await checked(`${urlOf()}?schema=ann`)).place?.()).toContain('table=public.holdfast')
+  })
+
   test('a new table earlier in search_path does not lead away from the record', async () => {
     watchWarnings()
     await (await checked(urlOf())).swap('shop', undefined, placedAt('a'), patient())

@@ -1,10 +1,17 @@
 /** The fixed forms of the most frequent calls. `docs/wire.md` has the layout. */
 
-import { type ByteReader, type ByteWriter, countFields, type FixedForms } from '@holdfast/transport'
+import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
 import { lockModes, type SessionCall } from './messages.ts'
 
 const HEAD = { request: 2, convert: 3, unlock: 4, ping: 5 } as const
 const NAME_LENGTH_MAX = 255
+export const RESOURCE_FIELDS = ['space', 'name'] as const
+const FIELDS = {
+  request: ['kind', 'call', 'lock', 'resource', 'mode', 'noQueue', 'useValue', 'notify', 'alone'],
+  convert: ['kind', 'call', 'lock', 'mode', 'noQueue', 'queueFair', 'useValue'],
+  unlock: ['kind', 'call', 'lock'],
+  ping: ['kind', 'call', 'sent'],
+} as const
 
 type Request = Extract<SessionCall, { readonly kind: 'request' }>
 
@@ -12,24 +19,24 @@ export const hotCalls: FixedForms<SessionCall> = {
   write(to, call) {
     switch (call.kind) {
       case 'request':
-        return writeRequest(to, call, HEAD.request)
+        return writeRequest(to, call, HEAD.request) ? ifOnly(call, FIELDS.request) : 0
       case 'convert':
         to.byte(HEAD.convert)
         to.uint(call.call)
         to.uint(call.lock)
         to.oneOf(lockModes, call.mode)
         to.flags(call.noQueue, call.queueFair, call.useValue)
-        return 7
+        return ifOnly(call, FIELDS.convert)
       case 'unlock':
         to.byte(HEAD.unlock)
         to.uint(call.call)
         to.uint(call.lock)
-        return 3
+        return ifOnly(call, FIELDS.unlock)
       case 'ping':
         to.byte(HEAD.ping)
         to.uint(call.call)
         to.uint(call.sent)
-        return 3
+        return ifOnly(call, FIELDS.ping)
       default:
         return 0
     }
@@ -58,9 +65,10 @@ export const hotCalls: FixedForms<SessionCall> = {
   },
 }
 
-export function writeRequest(to: ByteWriter, request: Request, head: number): number {
+/** Returns false for a request that no form holds. */
+export function writeRequest(to: ByteWriter, request: Request, head: number): boolean {
   const { resource, alone } = request
-  if (countFields(resource) !== 2) return 0
+  if (ifOnly(resource, RESOURCE_FIELDS) === 0 || (alone ?? true) !== true) return false
   to.byte(head)
   to.uint(request.call)
   to.uint(request.lock)
@@ -68,7 +76,7 @@ export function writeRequest(to: ByteWriter, request: Request, head: number): nu
   to.flags(request.noQueue, request.useValue, request.notify, alone)
   to.latin1(resource.space, NAME_LENGTH_MAX)
   to.latin1(resource.name, NAME_LENGTH_MAX)
-  return alone ? 9 : 8
+  return true
 }
 
 /** Most requests name the same lockspace as the one before. */

@@ -1,9 +1,16 @@
 /** The fixed forms of the most frequent events. `docs/wire.md` has the layout. */
 
-import type { ByteReader, ByteWriter, FixedForms } from '@holdfast/transport'
+import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
 import { lockModes, type SessionEvent } from './messages.ts'
 
 const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7 } as const
+const FIELDS = {
+  granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'token'],
+  unlocked: ['kind', 'call', 'lock', 'outcome'],
+  blocking: ['kind', 'lock', 'mode'],
+  pong: ['kind', 'call', 'sent', 'authorityMs'],
+  queued: ['kind', 'call', 'lock', 'place'],
+} as const
 
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
 
@@ -16,20 +23,20 @@ export const hotEvents: FixedForms<SessionEvent> = {
         to.byte(HEAD.blocking)
         to.uint(event.lock)
         to.oneOf(lockModes, event.mode)
-        return 3
+        return ifOnly(event, FIELDS.blocking)
       case 'queued':
         if (event.place === undefined) return 0
         to.byte(HEAD.queued)
         to.uint(event.call)
         to.uint(event.lock)
         to.uint(event.place)
-        return 4
+        return ifOnly(event, FIELDS.queued)
       case 'pong':
         to.byte(HEAD.pong)
         to.uint(event.call)
         to.uint(event.sent)
         to.millis(event.authorityMs)
-        return 4
+        return ifOnly(event, FIELDS.pong)
       default:
         return 0
     }
@@ -58,7 +65,7 @@ function writeCompletion(to: ByteWriter, event: Completion): number {
     to.byte(HEAD.unlocked)
     to.uint(call)
     to.uint(lock)
-    return 4
+    return ifOnly(event, FIELDS.unlocked)
   }
   if (outcome !== 'granted' || mode === undefined) return 0
   to.byte(HEAD.granted)
@@ -66,9 +73,8 @@ function writeCompletion(to: ByteWriter, event: Completion): number {
   to.uint(lock)
   to.oneOf(lockModes, mode)
   to.flags(token !== undefined)
-  if (token === undefined) return 5
-  to.uint63(token)
-  return 6
+  if (token !== undefined) to.uint63(token)
+  return ifOnly(event, FIELDS.granted)
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The fixed form that version 3 adds: a request with a time limit, a label or both. `docs/wire.md` has the layout. */
 import { isPlainLabel, isPlainLimit, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'
 import type { Draft } from '@holdfast/primitives'
-import type { ByteReader, FixedForms } from '@holdfast/transport'
+import { type ByteReader, type FixedForms, ifOnly } from '@holdfast/transport'
 import { readRequest, writeRequest } from './hot-calls.ts'
 import { hotCallsWithRanges } from './hot-ranges.ts'
 import type { SessionCall } from './messages.ts'
@@ -10,6 +10,19 @@ type Request = Extract<SessionCall, { readonly kind: 'request' }>
 
 const HEAD = 7
 const LABEL_BYTES_MAX = 192
+const FIELDS = [
+  'kind',
+  'call',
+  'lock',
+  'resource',
+  'mode',
+  'noQueue',
+  'useValue',
+  'notify',
+  'alone',
+  'timeoutMs',
+  'label',
+] as const
 
 export const hotCallsWithOptions: FixedForms<SessionCall> = {
   write(to, call) {
@@ -17,12 +30,11 @@ export const hotCallsWithOptions: FixedForms<SessionCall> = {
     const { timeoutMs, label } = call
     if (timeoutMs === undefined && label === undefined) return hotCallsWithRanges.write(to, call)
     if (!isPlainLimit(timeoutMs) || !isPlainLabel(label)) return 0
-    const fields = writeRequest(to, call, HEAD)
-    if (fields === 0) return 0
+    if (!writeRequest(to, call, HEAD)) return 0
     to.flags(timeoutMs !== undefined, label !== undefined)
     if (timeoutMs !== undefined) to.millis(timeoutMs)
     if (label !== undefined) to.latin1(bytesOf(label), LABEL_BYTES_MAX)
-    return fields + Number(timeoutMs !== undefined) + Number(label !== undefined)
+    return ifOnly(call, FIELDS)
   },
   read(from, head) {
     if (head !== HEAD) return hotCallsWithRanges.read(from, head)

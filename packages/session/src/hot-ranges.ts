@@ -1,19 +1,36 @@
 /** The fixed forms that version 2 adds: the request and the grant of a file lock. `docs/wire.md` has the layout. */
-import { type ByteReader, type ByteWriter, countFields, type FixedForms } from '@holdfast/transport'
-import { hotCalls } from './hot-calls.ts'
+import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
+import { hotCalls, RESOURCE_FIELDS } from './hot-calls.ts'
 import { hotEvents } from './hot-events.ts'
 import { type LockRange, lockModes, type SessionCall, type SessionEvent } from './messages.ts'
 
 const HEAD = 6
 const TEXT_LENGTH_MAX = 255
 const LAST_UNIT = 2n ** 64n - 1n
+const FIELDS = {
+  request: [
+    'kind',
+    'call',
+    'lock',
+    'resource',
+    'mode',
+    'noQueue',
+    'useValue',
+    'notify',
+    'anyOrder',
+    'owner',
+    'range',
+  ],
+  granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'range', 'token'],
+  range: ['start', 'end'],
+} as const
 
 export const hotCallsWithRanges: FixedForms<SessionCall> = {
   write(to, call) {
     if (call.kind !== 'request' || call.range === undefined) return hotCalls.write(to, call)
     const { resource, range, owner, anyOrder } = call
     if (owner === undefined || anyOrder !== true) return 0
-    if (countFields(resource) !== 2 || countFields(range) !== 2) return 0
+    if (ifOnly(resource, RESOURCE_FIELDS) === 0 || ifOnly(range, FIELDS.range) === 0) return 0
     to.byte(HEAD)
     to.uint(call.call)
     to.uint(call.lock)
@@ -21,7 +38,7 @@ export const hotCallsWithRanges: FixedForms<SessionCall> = {
     to.flags(call.noQueue, call.useValue, call.notify)
     for (const text of [resource.space, resource.name, owner]) to.latin1(text, TEXT_LENGTH_MAX)
     writeRange(to, range)
-    return 11
+    return ifOnly(call, FIELDS.request)
   },
   read(from, head) {
     if (head !== HEAD) return hotCalls.read(from, head)
@@ -52,16 +69,15 @@ export const hotEventsWithRanges: FixedForms<SessionEvent> = {
   write(to, event) {
     if (event.kind !== 'completion' || event.range === undefined) return hotEvents.write(to, event)
     const { outcome, mode, range, token } = event
-    if (outcome !== 'granted' || mode === undefined || countFields(range) !== 2) return 0
+    if (outcome !== 'granted' || mode === undefined || ifOnly(range, FIELDS.range) === 0) return 0
     to.byte(HEAD)
     to.uint(event.call)
     to.uint(event.lock)
     to.oneOf(lockModes, mode)
     writeRange(to, range)
     to.flags(token !== undefined)
-    if (token === undefined) return 6
-    to.uint63(token)
-    return 7
+    if (token !== undefined) to.uint63(token)
+    return ifOnly(event, FIELDS.granted)
   },
   read(from, head) {
     if (head !== HEAD) return hotEvents.read(from, head)

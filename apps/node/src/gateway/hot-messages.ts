@@ -25,7 +25,7 @@ import {
   type LockMessage,
   lockModes,
 } from '@holdfast/lock-engine'
-import type { ByteReader, ByteWriter, FixedForms } from '@holdfast/transport'
+import { type ByteReader, type ByteWriter, type FixedForms, ifOnly } from '@holdfast/transport'
 import { type ReclaimMessage, readOfReclaim, writeOfReclaim } from './hot-reclaims.ts'
 
 const HEAD = {
@@ -38,6 +38,16 @@ const HEAD = {
   granted: 8,
   unlocked: 9,
   numberedConvert: 10,
+} as const
+
+const FIELDS = {
+  request: ['kind', 'lock', 'takenOver', 'ask', 'session', 'sessionLock', 'key', 'mode', 'flags'],
+  convert: ['kind', 'lock', 'takenOver', 'ask', 'mode', 'flags', 'call'],
+  unlock: ['kind', 'lock', 'takenOver', 'ask', 'invalidate'],
+  'master-is': ['kind', 'lock', 'master', 'takenOver'],
+  appointed: ['kind', 'lock', 'counter'],
+  granted: ['kind', 'lock', 'ask', 'mode', 'token', 'valid', 'sequence', 'takenOver'],
+  unlocked: ['kind', 'lock', 'ask'],
 } as const
 
 type Message<Kind> = Extract<LockMessage, { readonly kind: Kind }>
@@ -58,34 +68,33 @@ export const hotMessages: FixedForms<unknown> = {
         to.uint(message.ask)
         to.uint(message.flags, flagsMax)
         to.oneOf(lockModes, message.mode)
-        if (message.call === undefined) return 6
-        to.uint(message.call)
-        return 7
+        if (message.call !== undefined) to.uint(message.call)
+        return ifOnly(message, FIELDS.convert)
       case 'unlock':
         to.byte(HEAD.unlock)
         to.uint(message.lock)
         to.uint(message.takenOver)
         to.uint(message.ask)
         to.flags(message.invalidate)
-        return 5
+        return ifOnly(message, FIELDS.unlock)
       case 'master-is':
         to.byte(HEAD['master-is'])
         to.uint(message.lock)
         to.uint(message.master)
         to.uint(message.takenOver)
-        return 4
+        return ifOnly(message, FIELDS['master-is'])
       case 'appointed':
         to.byte(HEAD.appointed)
         to.uint(message.lock)
         to.uint(message.counter, counterMax)
-        return 3
+        return ifOnly(message, FIELDS.appointed)
       case 'granted':
         return writeGranted(to, message)
       case 'unlocked':
         to.byte(HEAD.unlocked)
         to.uint(message.lock)
         to.uint(message.ask)
-        return 3
+        return ifOnly(message, FIELDS.unlocked)
       default:
         return writeOfReclaim(to, unchecked as ReclaimMessage)
     }
@@ -141,7 +150,7 @@ function writeRequest(to: ByteWriter, message: Message<'lookup' | 'request'>): n
   to.uint(message.flags, flagsMax)
   to.oneOf(lockModes, message.mode)
   to.latin1(message.key, keyLengthMax)
-  return 9
+  return ifOnly(message, FIELDS.request)
 }
 
 function readRequest(
@@ -169,9 +178,8 @@ function writeGranted(to: ByteWriter, message: Message<'granted'>): number {
   to.uint(message.takenOver)
   to.oneOf(lockModes, message.mode)
   to.flags(message.valid, token !== undefined)
-  if (token === undefined) return 7
-  to.uint63(token)
-  return 8
+  if (token !== undefined) to.uint63(token)
+  return ifOnly(message, FIELDS.granted)
 }
 
 function readGranted(from: ByteReader, lock: number): Message<'granted'> {

@@ -8,10 +8,32 @@
  */
 import { type EngineOutput, flagsMax, isKey, keyLengthMax, lockModes } from '@holdfast/lock-engine'
 import type { Draft } from '@holdfast/primitives'
-import { type ByteReader, type ByteWriter, countFields } from '@holdfast/transport'
+import { type ByteReader, type ByteWriter, ifOnly } from '@holdfast/transport'
 
 const HEAD = { reclaim: 11, 'reclaim-at': 12, reclaimed: 13 } as const
 const ID_LENGTH_MAX = 64
+const FIELDS = {
+  reclaim: ['kind', 'record', 'takenOver'],
+  record: [
+    'kind',
+    'lock',
+    'takenOver',
+    'ask',
+    'session',
+    'sessionLock',
+    'flags',
+    'heldMs',
+    'known',
+    'granted',
+    'key',
+    'route',
+    'token',
+  ],
+  route: ['id', 'number'],
+  'reclaim-at': ['kind', 'lock', 'master', 'takenOver'],
+  reclaimed: ['kind', 'lock', 'takenOver', 'held'],
+  held: ['mode', 'token', 'valid', 'sequence'],
+} as const
 
 type Message<Kind> = Extract<
   Extract<EngineOutput, { readonly kind: 'send' }>['message'],
@@ -19,14 +41,14 @@ type Message<Kind> = Extract<
 >
 export type ReclaimMessage = Message<keyof typeof HEAD>
 
-/** Returns the number of written fields, or 0 for a message without a fixed form. */
+/** As `FixedForms.write`. */
 export function writeOfReclaim(to: ByteWriter, message: ReclaimMessage): number {
   if (message.kind === 'reclaim') return writeReclaim(to, message)
   if (message.kind === 'reclaimed') return writeReclaimed(to, message)
   if (message.kind !== 'reclaim-at') return 0
   to.byte(HEAD['reclaim-at'])
   for (const number of [message.lock, message.master, message.takenOver]) to.uint(number)
-  return 4
+  return ifOnly(message, FIELDS['reclaim-at'])
 }
 
 export function readOfReclaim(
@@ -40,10 +62,11 @@ export function readOfReclaim(
   return { kind: 'reclaim-at', lock, master: from.uint(), takenOver: from.uint() }
 }
 
-function writeReclaim(to: ByteWriter, { record, takenOver }: Message<'reclaim'>): number {
+function writeReclaim(to: ByteWriter, message: Message<'reclaim'>): number {
+  const { record, takenOver } = message
   const { granted, heldMs, route, token } = record
   if (granted === undefined || heldMs === undefined || route === undefined) return 0
-  if (countFields(record) !== (token === undefined ? 12 : 13) || countFields(route) !== 2) return 0
+  if (ifOnly(record, FIELDS.record) === 0 || ifOnly(route, FIELDS.route) === 0) return 0
   to.byte(HEAD.reclaim)
   for (const number of [
     record.lock,
@@ -62,9 +85,8 @@ function writeReclaim(to: ByteWriter, { record, takenOver }: Message<'reclaim'>)
   to.uint(route.number)
   to.flags(token !== undefined, takenOver !== undefined)
   if (token !== undefined) to.uint63(token)
-  if (takenOver === undefined) return 2
-  to.uint(takenOver)
-  return 3
+  if (takenOver !== undefined) to.uint(takenOver)
+  return ifOnly(message, FIELDS.reclaim)
 }
 
 function readReclaim(from: ByteReader, lock: number): Message<'reclaim'> {
@@ -90,14 +112,15 @@ function readReclaim(from: ByteReader, lock: number): Message<'reclaim'> {
     : { kind: 'reclaim', record, takenOver: from.uint() }
 }
 
-function writeReclaimed(to: ByteWriter, { lock, takenOver, held }: Message<'reclaimed'>): number {
-  if (held === undefined || countFields(held) !== (held.token === undefined ? 3 : 4)) return 0
+function writeReclaimed(to: ByteWriter, message: Message<'reclaimed'>): number {
+  const { lock, takenOver, held } = message
+  if (held === undefined || ifOnly(held, FIELDS.held) === 0) return 0
   to.byte(HEAD.reclaimed)
   for (const number of [lock, takenOver, held.sequence]) to.uint(number)
   to.oneOf(lockModes, held.mode)
   to.flags(held.valid, held.token !== undefined)
   if (held.token !== undefined) to.uint63(held.token)
-  return 4
+  return ifOnly(message, FIELDS.reclaimed)
 }
 
 function readReclaimed(from: ByteReader, lock: number): Message<'reclaimed'> {

@@ -19,8 +19,9 @@ export const HEAD = { plain: 0, other: 1, fixed: 2 } as const
  */
 export interface FixedForms<Item> {
   /**
-   * Writes the head and the fields of an item, and returns the number of written fields. 0 when the item has no
-   * fixed form. The item is sent as MessagePack when it has more fields, or a value that the writer refuses.
+   * Writes the head and the fields of an item, and returns what `ifOnly` says of it, or 0 when it has no fixed form.
+   * A form may return the number of its fields instead, which the item must then have. The item is sent as MessagePack
+   * when it does not fit, or has a value that the writer refuses.
    */
   write(to: ByteWriter, item: Item): number
   /**
@@ -56,7 +57,8 @@ export function createItemCodec<Item>({
     write(to, item, isOther = false) {
       const start = to.length
       const fields = isOther ? 0 : forms.write(to, item)
-      if (fields > 0 && fields === countFields(item) && !to.refused) return
+      const fits = fields === FITS || (fields > 0 && fields === countFields(item))
+      if (fits && !to.refused) return
       to.takeBack(start)
       to.byte(isOther ? HEAD.other : HEAD.plain)
       codec.write(to, item)
@@ -86,6 +88,22 @@ export function readItems(
     else take(from.byte())
   }
   return count
+}
+
+const FITS = -1
+
+/**
+ * The result of `FixedForms.write` for a form that holds the fields with these names. 0 when the item has a value in
+ * any other field. It is quickest when the item has its fields in this order.
+ */
+export function ifOnly<Item extends object>(item: Item, names: readonly (keyof Item)[]): number {
+  let next = 0
+  for (const field in item) {
+    const at = next < names.length && names[next] === field ? next : names.indexOf(field)
+    if (at >= 0) next = at + 1
+    else if (item[field] !== undefined) return 0
+  }
+  return FITS
 }
 
 /** Counts the present fields, whatever their values. A form counts the fields of an inner object itself. */

@@ -1,7 +1,11 @@
 /** `pnpm bench`: what Holdfast must reach, measured next to what people use today. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { type Change, hasTarget, lineOfChange, measureBeside } from './beside/beside.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
+import type { Row } from './measure/row.ts'
 import { clusterRows, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
@@ -14,12 +18,16 @@ const { values, positionals } = parseArgs({
     seconds: { type: 'string', default: '4' },
     transport: { type: 'string', default: 'tcp' },
     scale: { type: 'string', default: '1' },
+    beside: { type: 'string' },
+    turns: { type: 'string', default: '3' },
   },
 })
 const forMs = Number(values.seconds) * 1_000
 if (!(forMs > 0)) stop(`--seconds ${values.seconds} must be a number above 0`)
 const scale = Number(values.scale)
 if (!(scale > 0)) stop(`--scale ${values.scale} must be a number above 0`)
+const turns = Number(values.turns)
+if (!Number.isInteger(turns) || turns < 1) stop(`--turns ${values.turns} must be 1, 2, 3 or more`)
 const transport =
   (['tcp', 'unix', 'ws'] as const).find((name) => name === values.transport) ??
   stop(`--transport ${values.transport} must be tcp, unix or ws`)
@@ -29,10 +37,11 @@ if (what === 'ranges') print(measureRanges(forMs), rangeTable)
 else if (what === 'names') print(measureNames(forMs), nameTable)
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)
-else await measureTable()
-process.exit(0)
+else if (values.beside === undefined) await measureTable(chosenRows())
+else compareWith(resolve(values.beside), chosenRows().filter(hasTarget))
+process.exit()
 
-async function measureTable(): Promise<void> {
+function chosenRows(): readonly Row[] {
   const asked = positionals.flatMap((word) =>
     word === 'cluster' ? clusterRows.map(({ name }) => name) : word,
   )
@@ -40,7 +49,26 @@ async function measureTable(): Promise<void> {
   const names = rows.map(({ name }) => name).join(', ')
   if (unknown !== undefined)
     stop(`${unknown} is not measured: there are ${names}; cluster, ranges, names, stages, machine`)
-  const chosen = rows.filter(({ name }) => what === undefined || asked.includes(name))
+  return rows.filter(({ name }) => what === undefined || asked.includes(name))
+}
+
+function compareWith(checkout: string, chosen: readonly Row[]): void {
+  if (!existsSync(join(checkout, 'tooling/bench/node_modules')))
+    stop(`${checkout} is no checkout of Holdfast, or lacks \`pnpm install\``)
+  const flags = (['seconds', 'transport', 'scale'] as const).map((one) => `--${one}=${values[one]}`)
+  const changes: Change[] = []
+  for (const row of chosen) {
+    const change = measureBeside(row, { checkout, turns, flags })
+    changes.push(change)
+    const out = values.json ? process.stderr : process.stdout
+    out.write(lineOfChange(change))
+  }
+  const worse = changes.filter(({ isWorse }) => isWorse).map(({ name }) => name)
+  print(changes, () => `worse by a tenth or more: ${worse.join(', ') || 'no row'}\n`)
+  if (worse.length > 0) process.exitCode = 1
+}
+
+async function measureTable(chosen: readonly Row[]): Promise<void> {
   // One second is enough for a quick look, but not for a million locks.
   const options = { forMs, transport, scale, many: forMs < 2_000 ? 100_000 : 1_000_000 }
   const verdicts: Verdict[] = []
@@ -53,7 +81,7 @@ async function measureTable(): Promise<void> {
   if (values.json || values.markdown) print(verdicts, verdictMarkdown)
 }
 
-function print<Row>(found: readonly Row[], table: (rows: readonly Row[]) => string): void {
+function print<Found>(found: readonly Found[], table: (all: readonly Found[]) => string): void {
   const text = values.json ? `${JSON.stringify({ rows: found }, undefined, 2)}\n` : table(found)
   process.stdout.write(text)
 }

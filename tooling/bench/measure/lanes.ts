@@ -1,6 +1,15 @@
 /** One lock and its unlock, or what the other side has in their place. */
 export type Pair = (lane: number) => Promise<void>
 
+/** Gives each pair a name that none has had. */
+export function onNewNames(pair: Pair, from = 0): Pair {
+  let number = from
+  return () => {
+    number += 1
+    return pair(number)
+  }
+}
+
 export interface Ran {
   readonly pairs: number
   readonly pairsPerSecond: number

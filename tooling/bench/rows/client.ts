@@ -1,5 +1,5 @@
 /** A client and a daemon, each a process of its own, next to Redis, etcd and ZooKeeper with a client each. */
-import { type Cluster, connect, type Lockspace } from '@holdfast/client'
+import { type AcquireOptions, type Cluster, connect, type Lockspace } from '@holdfast/client'
 import { compare, inMs, median } from '../measure/compare.ts'
 import { latencies, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
@@ -92,9 +92,9 @@ async function compareRates(space: Lockspace, redis: RedisLocks, forMs: number):
   return { ratio, detail: `${figures}; Redis without pipelining ${thousands(plain)}/s` }
 }
 
-export function unlocking(space: Lockspace): Pair {
+export function unlocking(space: Lockspace, options?: AcquireOptions): Pair {
   return async (lane) => {
-    const lock = await space.acquire(`lane/${lane}`)
+    const lock = await space.acquire(`lane/${lane}`, options)
     await lock.unlock()
   }
 }
@@ -129,11 +129,15 @@ async function measureProcessorTime({ forMs }: MeasureOptions): Promise<Finding>
 }
 
 /** Processor time of this process and the other one for a pair, µs. */
-export function costOf(pair: Pair, other: Pick<Echo, 'cpuMs'>): (forMs: number) => Promise<number> {
+export function costOf(
+  pair: Pair,
+  other: Pick<Echo, 'cpuMs'>,
+  inFlight: number = MANY,
+): (forMs: number) => Promise<number> {
   return async (forMs) => {
     const otherBefore = await other.cpuMs()
     const before = process.cpuUsage()
-    const { pairs } = await runLanes(pair, MANY, forMs)
+    const { pairs } = await runLanes(pair, inFlight, forMs)
     const { user, system } = process.cpuUsage(before)
     return (user + system + ((await other.cpuMs()) - otherBefore) * 1_000) / pairs
   }

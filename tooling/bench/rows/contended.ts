@@ -29,9 +29,9 @@ export const contendedRows: readonly Row[] = [
   },
   {
     name: 'contended-3',
-    what: 'the same with the clients on three nodes',
+    what: 'the same with clients that start on all three nodes',
     against,
-    atLeast: 1,
+    atLeast: 1.2,
     measure: (options) => withBoth(crowdOf(options), options, compareGrants, 3),
   },
   {

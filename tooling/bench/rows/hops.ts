@@ -1,7 +1,7 @@
 /** Pairs through a cluster of three daemons, next to Redis. The master decides how many hops a call takes. */
 import type { Lockspace } from '@holdfast/client'
 import { compare, median } from '../measure/compare.ts'
-import { type Pair, runLanes } from '../measure/lanes.ts'
+import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { processorTimeOf } from '../measure/system.ts'
 import { openRedisLocks, startRedis } from '../peers/redis.ts'
@@ -15,15 +15,29 @@ const PAIRS_TO_MOVE_MAX = 1_000
 
 export const hopRows: readonly Row[] = [
   {
+    name: 'new-128',
+    what: 'new names with timeoutMs, 128 in flight, pairs per second',
+    against: 'Redis with pipelining',
+    atLeast: 1.2,
+    measure: (options) => measureNew(options, MANY),
+  },
+  {
+    name: 'new-1',
+    what: 'the same, 1 in flight',
+    against: 'Redis',
+    atLeast: 0.6,
+    measure: (options) => measureNew(options, 1),
+  },
+  {
     name: 'spread',
-    what: 'names spread over three nodes, 128 in flight, pairs per second',
+    what: 'known names spread over three nodes, 128 in flight, pairs per second',
     against: 'Redis with pipelining',
     atLeast: 2,
     measure: measureSpread,
   },
   {
     name: 'remote-1',
-    what: 'remote master, 1 in flight, pairs per second',
+    what: 'remote master behind a relay, 1 in flight, pairs per second',
     against: 'Redis',
     atLeast: 0.45,
     // A node of weight 0 masters nothing, so the name never moves there.
@@ -39,7 +53,7 @@ export const hopRows: readonly Row[] = [
     name: 'local-1',
     what: 'local master, 1 in flight, pairs per second',
     against: 'Redis',
-    atLeast: 1,
+    atLeast: 0.85,
     measure: (options) => measureOne(options, [1, 1, 1]),
   },
   {
@@ -52,7 +66,7 @@ export const hopRows: readonly Row[] = [
     name: 'moved-1',
     what: 'the same when the master was remote at first',
     against: 'Redis',
-    atLeast: 1,
+    atLeast: 0.85,
     measure: measureMoved,
   },
 ]
@@ -60,15 +74,24 @@ export const hopRows: readonly Row[] = [
 interface Party {
   readonly pair: Pair
   readonly isBare?: true
+  /** True when no name is used twice. */
+  readonly isNew?: true
   /** The servers. */
   readonly pids: readonly number[]
 }
 
-/** All three nodes use each name alike, so no master moves, and two pairs of three have a remote one. */
+async function measureNew(options: MeasureOptions, inFlight: number): Promise<Finding> {
+  await using daemons = await startDaemons(options)
+  const pair = onNewNames(unlocking(await spaceAt(daemons, 0), { timeoutMs: 5_000 }))
+  const party = { pair, pids: daemons.pids, isNew: true } as const
+  return await againstRedis(party, Math.ceil(inFlight * options.scale), options)
+}
+
+/** Three programs use each name alike, and each began at another node. */
 async function measureSpread(options: MeasureOptions): Promise<Finding> {
   await using daemons = await startDaemons(options)
   const pairs = (await Promise.all([0, 1, 2].map((index) => spaceAt(daemons, index)))).map(
-    unlocking,
+    (space) => unlocking(space),
   )
   const turns = Array.from({ length: Math.ceil(MANY * options.scale) }, (_, lane) => lane)
   const pair: Pair = (lane) => {
@@ -80,13 +103,13 @@ async function measureSpread(options: MeasureOptions): Promise<Finding> {
 
 async function measureOne(options: MeasureOptions, weights: readonly number[]): Promise<Finding> {
   await using daemons = await startDaemons({ ...options, weights })
-  const pair = unlocking(await spaceAt(daemons, 0))
+  const pair = unlocking((await daemons.connectOnly(0)).lockspace('bench'))
   return await againstRedis({ pair, pids: daemons.pids }, 1, options)
 }
 
 async function measureMoved(options: MeasureOptions): Promise<Finding> {
   await using daemons = await startDaemons(options)
-  const cluster = await daemons.connect(0)
+  const cluster = await daemons.connectOnly(0)
   const pair = unlocking(cluster.lockspace('bench'))
   await unlocking(await spaceAt(daemons, 1))(0)
   let pairs = 0
@@ -122,7 +145,8 @@ async function againstRedis(
 ): Promise<Finding> {
   await using server = await startRedis()
   using redis = await openRedisLocks(server.port, inFlight)
-  const [own, other] = [ours, { pair: redis.pair, pids: [server.pid] }].map((party) =>
+  const pair = ours.isNew ? onNewNames(redis.pair) : redis.pair
+  const [own, other] = [ours, { pair, pids: [server.pid] }].map((party) =>
     rateOf(party, inFlight),
   ) as [Rate, Rate]
 

@@ -9,9 +9,11 @@ import { fileRows } from './files.ts'
 import { footprintRows } from './footprint.ts'
 import { hopRows } from './hops.ts'
 import { memoryRows } from './memory.ts'
+import { optionRows } from './options.ts'
 import { reclaimRows } from './reclaim.ts'
 import { recoveryRows } from './recovery.ts'
 import { remoteRows } from './remote.ts'
+import { replicaRows } from './replicas.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
 import { storeRows } from './store.ts'
@@ -19,6 +21,7 @@ import { turnRows } from './turns.ts'
 
 /** The rows of `pnpm bench cluster`. Their nodes are daemons. */
 export const clusterRows: readonly Row[] = [
+  ...optionRows,
   ...hopRows,
   ...contendedRows,
   ...footprintRows,
@@ -35,6 +38,7 @@ export const rows: readonly Row[] = [
   ...coldRows,
   ...remoteRows,
   ...storeRows,
+  ...replicaRows,
   ...clusterRows,
   ...memoryRows,
   ...scaleRows,

@@ -71,9 +71,10 @@ function measureHeld(many: number): Promise<Held> {
   return known
 }
 
-async function holdLocks(many: number): Promise<Held> {
+/** `option`: a name in `USUAL`. */
+export async function holdLocks(many: number, option = ''): Promise<Held> {
   await using node = startSide('node')
-  await using crowd = startSide('crowd', await node.hear(), many)
+  await using crowd = startSide('crowd', await node.hear(), many, option)
   await crowd.hear()
   const before = await node.heapBytes()
   const client = Number(await crowd.hear())

@@ -1,16 +1,17 @@
 /**
  * A client process that holds many locks and tells how much heap each takes. Arguments: the
- * address, how many.
+ * address, how many, and perhaps a name in `USUAL`.
  */
 import { connect } from '@holdfast/client'
 import { heapBytes } from '../measure/heap-bytes.ts'
 import { holdMany, openSessions } from './hold-many.ts'
 import { tell } from './this-side.ts'
 import { CLIENT_TOKEN } from './tokens.ts'
+import { USUAL } from './usual-options.ts'
 
-const [address = '', count = '0'] = process.argv.slice(2)
+const [address = '', count = '0', option = ''] = process.argv.slice(2)
 const clusters = await openSessions(Number(count), () => connect(address, { token: CLIENT_TOKEN }))
 const before = heapBytes()
 tell('connected')
-const locks = await holdMany(Number(count), clusters)
+const locks = await holdMany(Number(count), clusters, USUAL[option])
 tell((heapBytes() - before) / locks.length)

@@ -3,9 +3,9 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { type Cluster, connect } from '@holdfast/client'
 import getPort from 'get-port'
+import { ROOT } from '../beside/root.ts'
 import type { TransportName } from '../measure/row.ts'
 import { makeFolder, removeFolder } from '../peers/folder.ts'
 import { CLIENT_TOKEN, PEER_TOKEN } from './tokens.ts'
@@ -16,6 +16,8 @@ export interface Daemons extends AsyncDisposable {
   readonly addresses: readonly string[]
   /** Opens a session at the node with this index. The session ends with the nodes. */
   connect(index: number): Promise<Cluster>
+  /** The same for a program that stays at this node, as one behind a balancer does. */
+  connectOnly(index: number): Promise<Cluster>
 }
 
 interface DaemonOptions {
@@ -29,7 +31,6 @@ export function warmUpMsOf(forMs: number): number {
   return 5 * forMs
 }
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 let isBuilt = false
 
 /** Resolves when every node has its share of the names. With `unix` the nodes reach each other over TCP. */
@@ -58,8 +59,8 @@ export async function startDaemons({
   const addresses = urls.map((url, index) =>
     transport === 'unix' ? `unix:${socketOf(index)}` : url,
   )
-  const open = (index: number): Promise<Cluster> =>
-    connect(addresses[index], { token: CLIENT_TOKEN, patienceMs: 60_000 })
+  const open = (index: number, follow = true): Promise<Cluster> =>
+    connect(addresses[index], { token: CLIENT_TOKEN, patienceMs: 60_000, follow })
   await Promise.all(
     addresses.map(async (_, index) => untilComplete(await open(index), ports.length)),
   )
@@ -68,6 +69,7 @@ export async function startDaemons({
     pids,
     addresses,
     connect: async (index) => all.use(await open(index)),
+    connectOnly: async (index) => all.use(await open(index, false)),
     [Symbol.asyncDispose]: () => all.disposeAsync(),
   }
 }

@@ -1,4 +1,4 @@
-import type { Cluster, Lock } from '@holdfast/client'
+import type { AcquireOptions, Cluster, Lock } from '@holdfast/client'
 
 /** How many locks each session holds. */
 const PER_SESSION = 50_000
@@ -9,14 +9,19 @@ export function openSessions(many: number, open: () => Promise<Cluster>): Promis
 }
 
 /** Takes locks on that many names, and spreads them over the sessions. */
-export async function holdMany(many: number, clusters: readonly Cluster[]): Promise<Lock[]> {
+export async function holdMany(
+  many: number,
+  clusters: readonly Cluster[],
+  options?: AcquireOptions,
+): Promise<Lock[]> {
   const spaces = clusters.map((cluster) => cluster.lockspace('bench'))
   const locks: Lock[] = []
   while (locks.length < many) {
     const space = spaces[Math.floor(locks.length / PER_SESSION)]
     if (space === undefined) throw new Error('there are too few sessions')
     const names = Array.from({ length: AT_ONCE }, (_, number) => `order/${locks.length + number}`)
-    for (const lock of await Promise.all(names.map((name) => space.acquire(name)))) locks.push(lock)
+    for (const lock of await Promise.all(names.map((name) => space.acquire(name, options))))
+      locks.push(lock)
   }
   return locks
 }

@@ -20,6 +20,7 @@ export type SideName =
   | 'newcomer'
   | 'host'
   | 'joiner'
+  | 'replica'
   | 'names'
 
 /** Another process that takes part in a measurement. */

@@ -24,7 +24,11 @@ const atHome = calm.map((event) =>
   event.kind === 'granted' ? { ...event, isAtHome: true } : event,
 )
 
-const history = [...starts, ...atHome, ...others]
+const onBranch = others.map((event) =>
+  event.kind === 'granted' ? { ...event, isOnBranch: true } : event,
+)
+
+const history = [...starts, ...atHome, ...onBranch]
 const kill: Played = {
   fault: 'kill',
   proof: 'n1 ended by SIGKILL',
@@ -63,6 +67,13 @@ describe('the outcome of a run', () => {
     expect(judgeRun([...starts, ...calm, ...others], [kill], undefined)).toMatchObject({
       isGreen: false,
       error: 'no lock was granted over loopback',
+    })
+  })
+
+  test('is red when no client has opened a branch', () => {
+    expect(judgeRun([...starts, ...atHome, ...others], [kill], undefined)).toMatchObject({
+      isGreen: false,
+      error: 'no lock was granted on a branch',
     })
   })
 

@@ -23,7 +23,7 @@ export type NodeCallKind = Exclude<NumberlessCall['kind'], CallKind>
 /** The fields of a call, without those that the shell fills in. */
 type FieldsOf<Name extends NodeCallKind> = Omit<
   Extract<NumberlessCall, { kind: Name }>,
-  'kind' | 'filter'
+  'kind' | 'filter' | 'version'
 > &
   (Name extends 'query' ? { readonly filter?: Filter } : unknown)
 

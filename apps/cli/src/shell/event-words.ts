@@ -31,7 +31,8 @@ function side<Value, Seen>(
 
 const modeWord = { word: 'mode', kind: modeKind }
 
-const report: EventFields<FieldsOf<'report'>> = {
+/** The directory is only for the client library. */
+const report: EventFields<Omit<FieldsOf<'report'>, 'directory'>> = {
   status: {
     sides: [
       side(textWord('node', 'the node that answered'), ({ node }: NodeStatus) => node),

@@ -7,7 +7,8 @@ const QUEUED_MS: Millis = 25
 
 /**
  * Decides when the events of a client are written: at the end of the turn. Only `queued` waits a moment, because its
- * grant mostly follows soon. A write costs more than the work for a lock.
+ * grant mostly follows soon. A write costs more than the work for a lock. The answer to an unlock is written last,
+ * so that the next holder begins sooner.
  */
 export class NextWrite {
   readonly #write: () => void
@@ -19,14 +20,17 @@ export class NextWrite {
   }
 
   /** Call this for each event that waits to be written. */
-  plan({ kind }: SessionEvent): void {
+  plan(event: SessionEvent): void {
     if (this.#isDue) return
-    if (kind === 'queued') this.#timer ??= setTimeout(this.#run, QUEUED_MS).unref()
+    if (event.kind === 'queued') this.#timer ??= setTimeout(this.#run, QUEUED_MS).unref()
     else {
       this.#isDue = true
-      queueMicrotask(this.#run)
+      const isUnlock = event.kind === 'completion' && event.outcome === 'unlocked'
+      queueMicrotask(isUnlock ? this.#runLast : this.#run)
     }
   }
+
+  readonly #runLast = (): void => queueMicrotask(this.#run)
 
   readonly #run = (): void => {
     if (this.#timer !== undefined) clearTimeout(this.#timer)

@@ -1,13 +1,19 @@
 import type { Port } from '../network/switch.ts'
-import { hostOf, LOOPBACK_URL, type Member, urlOf } from '../processes/crew.ts'
+import { hostOf, LOOPBACK_URL, type Member, peerUrlOf, urlOf } from '../processes/crew.ts'
 
 /**
  * Where a client runs. A local client runs on the machine of a node, given by its index among the members. A remote
- * client has a host of its own, and dials that node first. A negative index counts from the last member.
+ * client has a host of its own, and dials that node first. A negative index counts from the last member. A direct client
+ * has the addresses that the nodes announce, so it opens branches.
  */
 export type Seat =
   | { readonly kind: 'local'; readonly node: number }
-  | { readonly kind: 'remote'; readonly node: number; readonly port: Port }
+  | {
+      readonly kind: 'remote'
+      readonly node: number
+      readonly port: Port
+      readonly isDirect?: true
+    }
 
 /**
  * Two clients share a machine, so that one can wait there for a lock of the other. Each of five nodes has a client.
@@ -18,8 +24,8 @@ export const seats: readonly Seat[] = [
   { kind: 'local', node: 0 },
   { kind: 'local', node: 1 },
   { kind: 'remote', node: -1, port: 101 },
-  { kind: 'remote', node: -2, port: 102 },
-  { kind: 'remote', node: -3, port: 103 },
+  { kind: 'remote', node: -2, port: 102, isDirect: true },
+  { kind: 'remote', node: -3, port: 103, isDirect: true },
 ]
 
 export interface Place {
@@ -32,8 +38,10 @@ export interface Place {
 export function placeOf(seat: Seat, members: readonly Member[]): Place {
   const [first, ...rest] = [...members.slice(seat.node), ...members.slice(0, seat.node)]
   if (first === undefined) throw new Error('the cluster has no nodes')
+  if (seat.kind === 'remote') {
+    const addresses = [first, ...rest].map(seat.isDirect ? peerUrlOf : urlOf)
+    return { host: hostOf(seat.port), addresses }
+  }
   const others = rest.map(urlOf)
-  if (seat.kind === 'remote')
-    return { host: hostOf(seat.port), addresses: [urlOf(first), ...others] }
   return { host: hostOf(first.port), addresses: [LOOPBACK_URL, ...others], home: first.name }
 }

@@ -33,7 +33,8 @@ export async function use(given: Use): Promise<void> {
     const lock = await cluster.lockspace('nemesis').acquire(name, { mode })
     const token = lock.token === undefined ? {} : { token: String(lock.token) }
     const isAtHome = home !== undefined && cluster.node === home
-    pen({ kind: 'granted', at: now(), client, call, ...token, isAtHome })
+    const isOnBranch = !lock.handle.session.startsWith(`${cluster.node}/`)
+    pen({ kind: 'granted', at: now(), client, call, ...token, isAtHome, isOnBranch })
     await workUnder(lock, given)
     await lock.unlock()
   } catch (error) {

@@ -3,8 +3,12 @@
 /** An event of a client. `call` is the number of one use of a lock by this client. */
 type ClientEvent =
   | (Line<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
-  /** `isAtHome`: the session was at the node on the client's own machine. */
-  | (Line<'granted'> & { readonly token?: string; readonly isAtHome?: boolean })
+  /** `isAtHome`: the session was at the node on the client's own machine. `isOnBranch`: it was a branch. */
+  | (Line<'granted'> & {
+      readonly token?: string
+      readonly isAtHome?: boolean
+      readonly isOnBranch?: boolean
+    })
   /** The client asked its lock handle whether the lock is held, and the answer was yes. */
   | Line<'held'>
   /**

@@ -124,4 +124,5 @@ export const LOOPBACK_URL: string = `wss://${LOOPBACK}:${NODE_PORT}`
 export const hostOf = (port: Port): string => `host${port}`
 export const urlOf = ({ port }: Member): string =>
   `wss://${addressOf(port, 'clients')}:${NODE_PORT}`
-const peerUrlOf = ({ port }: Member): string => `wss://${addressOf(port, 'peers')}:${NODE_PORT}`
+export const peerUrlOf = ({ port }: Member): string =>
+  `wss://${addressOf(port, 'peers')}:${NODE_PORT}`

@@ -8,6 +8,8 @@ export interface Census {
   readonly remote: number
   /** The grants that local programs got from their own node, over loopback. */
   readonly loopbackGrants: number
+  /** The grants that programs got at another node than that of their first session. */
+  readonly branchGrants: number
 }
 
 type Started = Extract<Event, { readonly kind: 'started' }>
@@ -21,17 +23,20 @@ const isAsMeant = ({ isLocal, outliveMs }: Started): boolean =>
 export function takeCensus(history: readonly Event[]): Census {
   const starts = startsOf(history).filter(isAsMeant)
   const local = starts.filter(({ isLocal }) => isLocal).length
-  const grants = history.filter((event) => event.kind === 'granted' && event.isAtHome === true)
-  return { local, remote: starts.length - local, loopbackGrants: grants.length }
+  const grants = history.filter((event) => event.kind === 'granted')
+  const loopbackGrants = grants.filter(({ isAtHome }) => isAtHome).length
+  const branchGrants = grants.filter(({ isOnBranch }) => isOnBranch).length
+  return { local, remote: starts.length - local, loopbackGrants, branchGrants }
 }
 
-/** Returns why the run has not tested both kinds of clients, or `undefined`. */
+/** Returns why the run has not tested each kind of client, or `undefined`. */
 export function findMissingKind(history: readonly Event[]): string | undefined {
   const odd = startsOf(history).find((start) => !isAsMeant(start))
   if (odd !== undefined) {
     return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} had outliveMs ${odd.outliveMs}`
   }
-  const { remote, loopbackGrants } = takeCensus(history)
+  const { remote, loopbackGrants, branchGrants } = takeCensus(history)
   if (loopbackGrants === 0) return 'no lock was granted over loopback'
+  if (branchGrants === 0) return 'no lock was granted on a branch'
   return remote === 0 ? 'no client was remote' : undefined
 }

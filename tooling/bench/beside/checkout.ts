@@ -1,0 +1,15 @@
+/** Lets the benchmark measure the packages of another checkout. Each of its processes loads this file first. */
+import { registerHooks } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { ROOT } from './root.ts'
+
+const own = new URL('..', import.meta.url).href
+const parentURL = pathToFileURL(join(ROOT, 'tooling/bench/main.ts')).href
+
+registerHooks({
+  resolve(specifier, context, next) {
+    const isProduct = specifier.startsWith('@holdfast/') && context.parentURL?.startsWith(own)
+    return next(specifier, isProduct ? { ...context, parentURL } : context)
+  },
+})

@@ -1,0 +1,40 @@
+/**
+ * A replica of a service that locks new names. Arguments: whose locks, the port of PostgreSQL, the number of the replica,
+ * and the calls in flight. For each length of time that it hears, it works and tells its pairs per second.
+ */
+import { createNode } from '@holdfast/node'
+import { postgres } from '@holdfast/store-postgres'
+import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
+import { openPostgresLocks, type PostgresLocks } from '../peers/postgres.ts'
+import { hear, tell } from './this-side.ts'
+
+const [whose = '', ...numbers] = process.argv.slice(2)
+const [port = 0, replica = 0, inFlight = 0] = numbers.map(Number)
+const FIRST_NAME = replica * 200_000_000
+
+async function embedded(): Promise<Pair> {
+  const store = postgres(`postgres://postgres@127.0.0.1:${port}/postgres`)
+  const node = await createNode({ store, listen: { port: 0 }, quickStart: true })
+  const cluster = await node.connect()
+  await cluster.ready()
+  const space = cluster.lockspace('bench')
+  return onNewNames(async (number) => {
+    const lock = await space.acquire(`order/${number}`, { timeoutMs: 5_000 })
+    await lock.unlock()
+  }, FIRST_NAME)
+}
+
+async function advisory(): Promise<Pair> {
+  const pool = await Promise.all(Array.from({ length: inFlight }, () => openPostgresLocks(port)))
+  let last = FIRST_NAME
+  return async (lane) => {
+    last += 1
+    const [locks, key] = [pool[lane] as PostgresLocks, last]
+    await locks.lock(key)
+    await locks.unlock(key)
+  }
+}
+
+const pair = await (whose === 'postgres' ? advisory() : embedded())
+tell('ready')
+for (;;) tell((await runLanes(pair, inFlight, Number(await hear()))).pairsPerSecond)

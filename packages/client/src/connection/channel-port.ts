@@ -7,7 +7,7 @@ import {
   type WireOptions,
 } from '@holdfast/session/wire'
 import type { Channel } from '@holdfast/transport'
-import { queueMicrotask } from '@holdfast/transport/timers'
+import { queueMicrotask, setImmediate } from '@holdfast/transport/timers'
 import { tellEvents } from '../base/deprecated.ts'
 
 /** How many calls the port writes before it checks again whether the channel is full. */
@@ -17,6 +17,8 @@ const CALLS_AT_ONCE = 1_024
  * the program makes the others. Each further portion of the turn is twice as long, because each costs a write.
  */
 const FIRST_PORTION = 64
+/** After a turn with so many calls, the next write waits until the event loop has read all sockets. Their answers bring more calls. */
+const BUSY_CALLS = 4
 
 /** The port of a session over a channel. */
 export function createChannelPort(
@@ -80,6 +82,7 @@ class CallQueue {
   readonly #fail: (reason: string) => void
   #waiting: SessionCall[] = []
   #portion = FIRST_PORTION
+  #isBusy = false
   #isFull = false
   #isRefused = false
 
@@ -95,7 +98,8 @@ class CallQueue {
       return
     }
     const count = this.#waiting.push(call)
-    if (count === 1) queueMicrotask(this.#endTurn)
+    if (call.kind === 'ping') queueMicrotask(this.#endTurn)
+    else if (count === 1) (this.#isBusy ? setImmediate : queueMicrotask)(this.#endTurn)
     if (count !== this.#portion) return
     this.#portion *= 2
     this.#flush()
@@ -118,6 +122,7 @@ class CallQueue {
   }
 
   readonly #endTurn = (): void => {
+    this.#isBusy = this.#waiting.length >= BUSY_CALLS || this.#portion > FIRST_PORTION
     this.#portion = FIRST_PORTION
     this.#flush()
   }

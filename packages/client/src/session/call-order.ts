@@ -9,7 +9,7 @@
  *   O3  Requests wait in one row while their node has much to read.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
-import { Fifo, type Instant, type Millis } from '@holdfast/primitives'
+import { BusyMap, Fifo, type Instant, type Millis } from '@holdfast/primitives'
 import type { ResourceName } from '@holdfast/session'
 
 /** A session, as the order sees it. */
@@ -31,7 +31,7 @@ export interface TreeCalls {
   unsettled: number
   waiting: Fifo<Waiting> | undefined
   readonly name: string
-  readonly names: Map<string, TreeCalls> | undefined
+  readonly names: BusyMap<string, TreeCalls> | undefined
 }
 
 interface Waiting {
@@ -49,7 +49,7 @@ const SPACES_MAX = 64
 export class CallOrder {
   /** How many calls wait here. */
   #waitingCount = 0
-  readonly #spaces = new Map<string, Map<string, TreeCalls>>()
+  readonly #spaces = new Map<string, BusyMap<string, TreeCalls>>()
   /** Counts all calls until `start`, so that a program without branches needs no table. */
   #early: TreeCalls | undefined
   #isStarted = false
@@ -191,10 +191,10 @@ export class CallOrder {
     return calls
   }
 
-  #addSpace(space: string): Map<string, TreeCalls> {
+  #addSpace(space: string): BusyMap<string, TreeCalls> {
     if (this.#spaces.size % SPACES_MAX === SPACES_MAX - 1)
       for (const [old, { size }] of this.#spaces) if (size === 0) this.#spaces.delete(old)
-    const names = new Map<string, TreeCalls>()
+    const names = new BusyMap<string, TreeCalls>()
     this.#spaces.set(space, names)
     return names
   }

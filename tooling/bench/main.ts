@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Change, hasTarget, lineOfChange, measureBeside } from './beside/beside.ts'
+import { type Change, hasTarget, lineOfChange, measureBeside } from './beside.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'

@@ -45,12 +45,16 @@ test.each([
   ['wss://n3:7400', []],
 ])('a program at %s follows only to addresses that mean the same there', (given, others) => {
   const members = ['ws://127.0.0.1:1', 'ws://127.0.0.1:2', 'wss://n3:7400'].map((address) => ({
+    node: address,
     address,
   }))
   expect(otherAddresses(given, { members } as never)).toEqual(others)
 })
 
 test('nodes behind one gateway differ by their paths', () => {
-  const members = ['wss://gateway/n1/', 'wss://gateway/n2/'].map((address) => ({ address }))
+  const members = ['wss://gateway/n1/', 'wss://gateway/n2/'].map((address) => ({
+    node: address,
+    address,
+  }))
   expect(otherAddresses('wss://gateway/n1/', { members } as never)).toEqual(['wss://gateway/n2/'])
 })

@@ -15,7 +15,7 @@ export interface FakeNode {
   answers: boolean
   /** Answers pings from now on, and those that were not. */
   answerPings(): void
-  emit(event: SessionEvent): void
+  emit(...frame: readonly SessionEvent[]): void
   /** Resolves when the next call that is not yet taken by `next` has arrived. */
   next<Kind extends SessionCall['kind']>(kind: Kind): Promise<Extract<SessionCall, { kind: Kind }>>
   /** Waits for the next request and grants it. */
@@ -80,7 +80,7 @@ export function createFakeNode(leaseMs = 1_000): FakeNode {
       }
       return port
     },
-    emit: (event) => events?.onEvents([event]),
+    emit: (...frame) => events?.onEvents(frame),
     async next(kind) {
       if (calls.length <= taken) await new Promise<void>((resolve) => arrived.push(resolve))
       const call = calls[taken]

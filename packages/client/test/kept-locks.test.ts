@@ -36,6 +36,20 @@ describe('a kept lock', () => {
     expect(given.node.calls[0]).toMatchObject({ keep: true, notify: true, alone: true })
   })
 
+  test('reports no error when it is wanted and revoked in one frame', async () => {
+    const given = await setting()
+    const lock = await kept(given)
+    given.node.emit(
+      { kind: 'blocking', lock, mode: 'PR' },
+      { kind: 'revoking', locks: [lock], detail: '' },
+    )
+    await given.node.next('give-up')
+    const reason = 'the lock is being unlocked already'
+    given.node.complete(await given.node.next('unlock'), { outcome: 'refused', reason })
+    await turn()
+    expect(given.callbackErrors).toEqual([])
+  })
+
   test('serves a body of `request`, and a try', async () => {
     const given = await setting()
     await kept(given)

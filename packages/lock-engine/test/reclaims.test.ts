@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { entryOf, replace, replay, routed } from './harness/routes.ts'
 import { bytesOf, outcomes, textOf, World } from './harness/world.ts'
+import { leave, open } from './spaces/calls.ts'
 
 /** Node 3 masters the name `a`. The program's first route is at node 1. */
 function start() {
@@ -95,6 +96,42 @@ test('a conversion whose answer was lost is answered again, and its notice comes
     { outcome: 'granted', token: held.completions[1].token },
     { kind: 'blocking', mode: 'EX' },
   ])
+})
+
+test('a repeated request keeps its outcome although the lockspace is no longer mastered by hash', () => {
+  const { world, first } = start()
+  const opener = world.session(1)
+  open(world, opener, { attributes: { mastering: 'hash' } })
+  world.settle()
+  world.hold(first, 'b', 'EX', { masterHere: true })
+  leave(world, opener)
+  world.settle()
+  replace(world, first)
+  const next = routed(world, 2, 2)
+  replay(world, next, [], () => void world.request(next, 'b', 'EX', { masterHere: true }))
+  world.settle()
+  expect(outcomes(next.locks.get(1))).toEqual(['granted EX'])
+})
+
+test('a repeated conversion keeps its outcome although the lockspace now has smaller values', () => {
+  const { world, first, steps } = start()
+  const held = world.hold(first, 'a', 'EX')
+  const write = { useValue: true, value: bytesOf('too long by now') }
+  world.convert(held, 'NL', write)
+  world.settle()
+  open(world, world.session(2), { attributes: { valueBytes: 8 } })
+  world.settle()
+  replace(world, first)
+  const next = routed(world, 2, 2)
+  next.calls = 1
+  const [lock] = replay(
+    world,
+    next,
+    [entryOf(held)],
+    ([one]) => void world.convert(one, 'NL', write),
+  )
+  world.settle()
+  expect([steps, outcomes(lock)]).toEqual([['forgotten', 'reclaimed'], ['granted NL']])
 })
 
 test.each([

@@ -25,7 +25,7 @@ export function createBranchDial(
   }
 }
 
-export function directAddress(
+function directAddress(
   given: readonly string[],
   status: NodeStatus,
   node: NodeName,

@@ -93,6 +93,7 @@ export class KeptLock implements KeptLockLink {
   #use: LockRecord | undefined
   /** `undefined` until the grant, and when the program keeps another lock of that name. */
   #uses: KeptUses | undefined
+  #isLost = false
 
   /** `first` is the lock that the program is asking for. */
   constructor(all: KeptLocks, first: LockRecord) {
@@ -143,7 +144,8 @@ export class KeptLock implements KeptLockLink {
     const home = this.#home
     const call = { kind: 'unlock', call: home.nextNumber(), lock: this.#number } as const
     home.call(call, this, (completion) => {
-      if (completion.outcome === 'unlocked' || completion.outcome === 'lost') return
+      // A revocation may cross the unlock, which the node then refuses.
+      if (completion.outcome === 'unlocked' || completion.outcome === 'lost' || this.#isLost) return
       const subject = { resource: this.resource, mode: this.#mode }
       home.onCallbackError(outcomeError(subject, completion, home.ended))
     })
@@ -166,6 +168,7 @@ export class KeptLock implements KeptLockLink {
   }
 
   heardLost(end: LockEnd): void {
+    this.#isLost = true
     this.leave()
     this.#use?.heardLost(end)
   }

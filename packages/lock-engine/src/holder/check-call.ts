@@ -6,6 +6,7 @@ import { canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
 import { partOrWhole, rangeFault } from '../model/range.ts'
 import { nameBelowFault, nameFault, spaceOf } from '../model/resource-key.ts'
+import { defaultAttributes } from '../model/space-attributes.ts'
 import { valueMove } from '../model/value-block.ts'
 import type { HeldLock } from './lock.ts'
 import type { NewLockCall } from './new-lock.ts'
@@ -13,6 +14,9 @@ import type { NewLockCall } from './new-lock.ts'
 type Request = Extract<EngineCall, { readonly kind: 'request' }>
 type Convert = Extract<EngineCall, { readonly kind: 'convert' }>
 type UnlockCall = Extract<EngineCall, { readonly kind: 'unlock' }>
+
+/** The attributes under which the fewest calls have a fault. */
+export const widestAttributes: SpaceAttributes = { ...defaultAttributes, mastering: 'hash' }
 
 interface NewLockGiven {
   readonly call: NewLockCall

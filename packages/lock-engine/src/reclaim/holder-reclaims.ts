@@ -5,7 +5,7 @@
  * A reclaim takes no part in the lookup of its name (H3), because that lookup may wait until this very reclaim has ended.
  */
 import { defined, isToken, type NodeId } from '@holdfast/primitives'
-import { newLockFault } from '../holder/check-call.ts'
+import { newLockFault, widestAttributes } from '../holder/check-call.ts'
 import { type HeldLock, noValue } from '../holder/lock.ts'
 import { newLock } from '../holder/new-lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
@@ -100,7 +100,9 @@ export class HolderReclaims {
     const key =
       parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
     const attributes = this.#tables.attributesOf(key)
-    const fault = entryFault(entry, locks, key) ?? newLockFault({ call, parent, attributes }, false)
+    const fault =
+      entryFault(entry, locks, key) ??
+      newLockFault({ call, parent, attributes: widestAttributes }, false)
     if (fault !== undefined) return fault
     lone.unfoldKey(rootOf(key))
     const [number, tree] = [holders.registry.nextNumber(), holders.registry.treeFor(rootOf(key))]

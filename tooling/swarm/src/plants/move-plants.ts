@@ -65,9 +65,8 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'move-before-confirm',
     file: routeCalls,
-    find: "routes.limit.begin(routes.table.add({ session, id, number, phase: 'attached' }, now), now)",
-    replace:
-      "routes.rounds.begin('move', routes.table.add({ session, id, number, phase: 'attached' }, now), () => {})",
+    find: 'routes.limit.begin(route, now)',
+    replace: "routes.rounds.begin('move', route, () => {})",
     note: 'an attach ends the last route, on which the client may still rely',
     schedule: 'broken-moves',
   },

@@ -73,7 +73,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   },
   'packages/session': {
     workspace: ['primitives', 'lock-engine', 'transport'],
-    subpathsOnly: { 'lock-engine': ['messages', 'rules'] },
+    subpathsOnly: { 'lock-engine': ['messages', 'rules', 'internal'] },
     registry: [],
   },
   'packages/client': {
@@ -86,7 +86,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
       'session',
       'lock-engine',
     ],
-    subpathsOnly: { 'lock-engine': ['rules'] },
+    subpathsOnly: { 'lock-engine': ['rules', 'internal'] },
     // The kit for tests runs an engine. Other programs do not load it.
     anySubpathIn: 'testing',
     registry: [],

@@ -1,10 +1,10 @@
 /** Measures rows with this checkout and with another one in turn, and finds those that have become worse. */
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { median } from '../measure/compare.ts'
-import type { Row } from '../measure/row.ts'
-import type { Verdict } from '../verdict.ts'
-import { HERE } from './root.ts'
+import { median } from './measure/compare.ts'
+import { HERE } from './measure/root.ts'
+import type { Row } from './measure/row.ts'
+import type { Verdict } from './verdict.ts'
 
 /** The ratios of one row against its peer. `NaN` for a row that could not be measured. */
 export interface Change {
@@ -25,8 +25,8 @@ export interface BesideOptions {
 }
 
 const GAIN_MIN = 0.9
-const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
-const HOOK = new URL('checkout.ts', import.meta.url).href
+const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url))
+const HOOK = new URL('sides/other-checkout.ts', import.meta.url).href
 
 /** Only a row with a target says which direction is better. */
 export function hasTarget({ atLeast, atMost }: Row): boolean {

@@ -2,7 +2,7 @@
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { ROOT } from './root.ts'
+import { ROOT } from '../measure/root.ts'
 
 const own = new URL('..', import.meta.url).href
 const parentURL = pathToFileURL(join(ROOT, 'tooling/bench/main.ts')).href

@@ -4,6 +4,7 @@ import { connect as connectTcp, createServer } from 'node:net'
 import { type Cluster, connect } from '@holdfast/client'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
+import { hotCallsWithOptions } from '../../../packages/session/src/hot-options.ts'
 import { createNode, type Node } from '../src/index.ts'
 import { PeerLinks } from '../src/machine/peer-links.ts'
 import { patient } from './memory-nodes.ts'
@@ -114,6 +115,18 @@ test.each([
   await pairs(embedded, ['own'], options)
   expect([before, full.mock.calls.length]).toEqual([0, 0])
 })
+
+test.each([{ timeoutMs: 60_000 }, { label: 'für Müller' }, { signal: AbortSignal.any([]) }])(
+  'a call with %o reaches its node in a fixed form',
+  async (options) => {
+    const cluster = await warm()
+    const { mock } = vi.spyOn(hotCallsWithOptions, 'read')
+    await pairs(cluster, namesOf('fixed'), options)
+    const requests = mock.results.map(({ value }) => value).filter((one) => one?.kind === 'request')
+    const { signal: _, ...sent } = options
+    expect(requests).toMatchObject(Array(30).fill(sent))
+  },
+)
 
 test('a hand-off causes no message between nodes, wherever the programs connected and the name began', async () => {
   const clusters = [await warm(0), await warm(1), await warm(2)]

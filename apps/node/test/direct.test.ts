@@ -1,6 +1,7 @@
 /** A busy program sends its calls straight to the masters, and nobody notices anything but the speed. */
 import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
@@ -127,6 +128,26 @@ test.each([{ timeoutMs: 60_000 }, { label: 'für Müller' }, { signal: AbortSign
     expect(requests).toMatchObject(Array(30).fill(sent))
   },
 )
+
+test('a call with a time limit keeps its signal when the program uses the options again', async () => {
+  const cluster = await connectTo(0)
+  await holdAll(cluster, ['taken'])
+  const [own, next] = [new AbortController(), new AbortController()]
+  const options = { timeoutMs: 5_000, signal: own.signal }
+  const waiting = cluster.lockspace('s').acquire('taken', options)
+  options.signal = next.signal
+  await delay(150)
+  own.abort('given up')
+  await expect(waiting).rejects.toBe('given up')
+})
+
+test('a wrong name with a time limit only rejects, also behind very many requests', async () => {
+  const cluster = await connectTo(0, { direct: false })
+  const many = holdAll(cluster, namesOf('many', 20_000))
+  const wrong = cluster.lockspace('s').acquire(42, { timeoutMs: 60_000 })
+  await expect(wrong).rejects.toThrow(TypeError)
+  await many
+})
 
 test('a hand-off causes no message between nodes, wherever the programs connected and the name began', async () => {
   const clusters = [await warm(0), await warm(1), await warm(2)]

@@ -50,8 +50,9 @@ export function acquire(
   if (timeoutMs === undefined) return get(context, name, options)
   // Such a call is sent at once, and gets its timer only if it has to wait.
   const isYoung = get === ask && parent === undefined && context.keeper.current !== undefined
+  // The timer reads the options later, when the program may have changed them.
   if (isYoung && isPlainLimit(timeoutMs) && limitClock.isReal())
-    return ask(context, name, options, true)
+    return ask(context, name, { ...options }, true)
   return askInTime(context, name, options, get)
 }
 
@@ -223,6 +224,8 @@ class WaitingAcquire implements Turn, YoungCall {
     this.#signal = call.wanted.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
+    // A wrong name must throw here, and not in the shared timer.
+    if (needsLimit) nameOf(call.wanted.name)
     onAbort(this.#signal, this)
     if (!needsLimit) return
     this.#youngSince = limitClock.now()

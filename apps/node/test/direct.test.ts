@@ -261,3 +261,25 @@ test('a node joins and another is drained: the locks stay, and the program follo
   await cluster.close()
   await holdAll(rival, namesOf('kept'))
 })
+
+test('a node of another cluster at the address of a dead member gets no branch', async () => {
+  const cluster = await warm()
+  const port = Number(new URL(nodes[2].address).port)
+  await nodes[2].close()
+  const other = { ...patient, clientToken: token, peerToken: 'a-token-of-others', quickStart: true }
+  const founder = await createNode({ ...other, name: 'm1', listen: { port: 0 } })
+  const peers = [{ node: 'm1', address: founder.address }]
+  nodes.push(
+    founder,
+    await createNode({ ...other, name: 'n3', listen: { port }, peers, join: true }),
+  )
+  await (await connectTo(4)).ready()
+  // The own cluster still waits for its dead member, and cannot grant its names.
+  const used = new Set<string>()
+  for (const name of namesOf('far', 400)) {
+    const asking = cluster.lockspace('s').acquire(name)
+    asking.then((lock) => used.add(nodeOf(lock))).catch(() => undefined)
+    await delay(10)
+  }
+  expect([...used].sort()).toEqual(['n1', 'n2'])
+})

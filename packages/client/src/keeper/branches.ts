@@ -134,8 +134,9 @@ export class Branches {
     target.dialAt = Number.POSITIVE_INFINITY
     const branch = status && (await open(target.node, status).catch(() => undefined))
     // A node without the directory in its report is of an earlier release, is crowded, or has a quota for this user.
-    const isOffered = branch !== undefined && (await reportOf(branch))?.directory !== undefined
-    const isFit = isOffered && branch.canGrant && branch.opened.node === target.node
+    const report = branch && (await reportOf(branch))
+    const isOffered = report?.directory !== undefined && isOneCluster(status, report.status)
+    const isFit = isOffered && branch?.canGrant === true && branch.opened.node === target.node
     target.pauseMs = isFit ? 0 : Math.min(PAUSE_MS.most, 2 * target.pauseMs || PAUSE_MS.first)
     target.dialAt = now() + Math.max(target.pauseMs, PAUSE_MS.first)
     if (!isFit || first.ended !== undefined) return branch?.close()
@@ -155,6 +156,14 @@ export class Branches {
     clearTimeout(this.#timer)
     for (const branch of this.#sessions.slice(1)) branch.endWith(end)
   }
+}
+
+/** A later process at a member's address may belong to another cluster. That one does not count the first node as its member. */
+function isOneCluster(own: NodeStatus | undefined, other: NodeStatus | undefined): boolean {
+  const first = own?.members.find(({ node }) => node === own.node)
+  return (other?.members ?? []).some(
+    ({ node, address }) => node === first?.node && address === first.address,
+  )
 }
 
 function reportOf(session: Session): Promise<Report | undefined> {

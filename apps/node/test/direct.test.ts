@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
+import { webLocks } from '@holdfast/client/web-locks'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
 import { hotCallsWithOptions } from '../../../packages/session/src/hot-options.ts'
@@ -260,6 +261,16 @@ test('a node joins and another is drained: the locks stay, and the program follo
   const rival = await connectTo(0)
   await cluster.close()
   await holdAll(rival, namesOf('kept'))
+})
+
+test('web locks name the session that operators see', async () => {
+  const cluster = await warm()
+  const [{ node, session }] = (await allOf(cluster.sessions())).filter(({ branches }) => branches)
+  for (const space of namesOf('web', 8)) {
+    const locks = webLocks(cluster, space)
+    const { held } = await locks.request('a', () => locks.query())
+    expect(held).toMatchObject([{ clientId: `${node}/${session}` }])
+  }
 })
 
 test('a node of another cluster at the address of a dead member gets no branch', async () => {

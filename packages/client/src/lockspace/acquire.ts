@@ -122,6 +122,9 @@ function ask(
   }
 }
 
+/** Marks the options of a call that must stay in the first session. */
+export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
+
 /** The locks of an owner, those that outlive their session, and those of an open lockspace stay in the first session. */
 function branchFor(
   { keeper, space, owner }: LockspaceContext,
@@ -129,7 +132,7 @@ function branchFor(
 ): Session | undefined {
   const isOfFirst = (owner ?? options.owner) !== undefined || options.persistent === true
   if (keeper.branches === undefined || isOfFirst || keeper.openSpaces.has(space)) return undefined
-  return keeper.branches.sessionFor(space, nameOf(name))
+  return IN_FIRST_SESSION in options ? undefined : keeper.branches.sessionFor(space, nameOf(name))
 }
 
 function useKept(

@@ -25,6 +25,7 @@ import { isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { IN_FIRST_SESSION } from '../lockspace/acquire.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
 import { WITHOUT_HOLDER } from '../session/who-has.ts'
 import type { LockRequest } from './arguments.ts'
@@ -182,6 +183,8 @@ export class LockTree {
         mode: 'NL',
         anyOrder: true,
         noQueue: true,
+        // A `clientId` names the session that operators see.
+        ...{ [IN_FIRST_SESSION]: true },
       })
       root.signal.addEventListener('abort', () => this.#leaveRoot())
       return root

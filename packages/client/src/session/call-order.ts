@@ -119,7 +119,8 @@ export class CallOrder {
     }
     const begin = (calls: TreeCalls): void => {
       countDown()
-      this.leave(calls)
+      // The loop of `leave` goes on. A further `leave` for each action would fill the stack.
+      calls.unsettled -= 1
     }
     for (const calls of all) {
       if (calls === undefined || (calls.sender === sender && !calls.waiting?.first)) continue

@@ -167,3 +167,9 @@ describe('a time-out names what was in the way', () => {
     expect(await space.whoHas('f', range(500, 600))).toBeUndefined()
   })
 })
+
+test('a program lists the locks of its session', async () => {
+  const { handle } = await cluster.lockspace('s').acquire('own')
+  const locks = await Array.fromAsync(cluster.locks({ filter: { session: handle.session } }))
+  expect(locks).toMatchObject([{ resource: { name: 'own' } }])
+})

@@ -13,6 +13,7 @@ import {
   type SessionEvent,
   type SessionPort,
   type SessionPortEvents,
+  type SessionReport,
 } from '@holdfast/session'
 import {
   clearTimeout,
@@ -94,10 +95,20 @@ export class TestNode {
       this.#put({ kind: 'locks-revoked', session, locks: call.locks })
     else if (call.kind === 'query' && call.what === 'status') {
       this.#tell(session, { kind: 'report', call: call.call, status: STATUS })
+    } else if (call.kind === 'query' && call.what === 'sessions') {
+      this.#tell(session, { kind: 'report', call: call.call, sessions: this.#reports() })
     } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })
     else if (call.kind !== 'ticket') {
       this.#tell(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
     }
+  }
+
+  #reports(): readonly SessionReport[] {
+    return [...this.#lines.keys()].map((session) => {
+      const { held, waiting } = this.#engine.countsOf(session)
+      const program = this.#programs.get(session) ?? { name: NODE }
+      return { node: NODE, session: `${session}`, program, forMs: 0, silentMs: 0, held, waiting }
+    })
   }
 
   #end(session: number): void {

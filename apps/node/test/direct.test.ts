@@ -263,6 +263,12 @@ test('a node joins and another is drained: the locks stay, and the program follo
   await holdAll(rival, namesOf('kept'))
 })
 
+test('the locks of a branch are listed with all others of the program', async () => {
+  const cluster = await warm()
+  const { handle } = (await holdAll(cluster, namesOf('all'))).find((lock) => nodeOf(lock) === 'n3')
+  expect(await allOf(cluster.locks({ filter: { session: handle.session } }))).toHaveLength(30)
+})
+
 test('web locks name the session that operators see', async () => {
   const cluster = await warm()
   const [{ node, session }] = (await allOf(cluster.sessions())).filter(({ branches }) => branches)

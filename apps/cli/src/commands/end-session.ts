@@ -5,16 +5,22 @@ import {
   type LockReport,
   type SessionReport,
 } from '@holdfast/client'
-import { lastingIdOf, nameOfSession, type OfSession, sessionOf } from '@holdfast/console/waits'
+import {
+  keyOfSession,
+  lastingIdOf,
+  nameOfSession,
+  type OfSession,
+  sessionOf,
+} from '@holdfast/console/waits'
 import { confirm } from '../io/confirm.ts'
 import { EXIT, usageError } from '../io/exit-code.ts'
 import type { Terminal } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
 import {
+  connectionsOf,
   findSessions,
   isOtherProgram,
   isSameProgram,
-  keyOfSession,
   locateSession,
 } from './find-sessions.ts'
 import { assertSeesAllSessions } from './limited-user.ts'
@@ -35,7 +41,7 @@ import {
 } from './taken-locks.ts'
 
 /** A session, or one of its locks. */
-type Target = OfSession & Pick<LockReport, 'program'>
+type Target = OfSession & Pick<LockReport, 'program'> & Pick<SessionReport, 'branches'>
 
 /** Resolves with the exit code when each lock of the session is free or an orphan. */
 export async function endSession(
@@ -49,7 +55,7 @@ export async function endSession(
   const filter = { session: await locateSession(cluster, session) }
   const taken = await listTaken(() => findLocks(cluster, filter))
   const all = await findSessions(cluster)
-  const open = all.find((one) => sessionOf(one) === filter.session)
+  const open = all.find((one) => connectionsOf(one).includes(filter.session))
   const target = open ?? taken.locks[0]
   if (target === undefined)
     throw usageError(`there is no session ${session}; see holdfast sessions`)
@@ -102,9 +108,12 @@ async function awaitEnd(
   target: Target,
   taken: Taken,
 ): Promise<readonly LockReport[]> {
+  const own = connectionsOf(target)
   const find = async (): Promise<readonly LockReport[]> => {
     // In this order, the command cannot miss a lock that moves between two queries.
-    const found = [...(await findLocks(cluster, { session: sessionOf(target) }))]
+    const found: LockReport[] = []
+    // An ended session is not listed, so nothing else leads to its branches.
+    for (const session of own) found.push(...(await findLocks(cluster, { session })))
     for (const sibling of siblingsOf(target, await findSessions(cluster))) {
       found.push(...(await findLocks(cluster, { session: sessionOf(sibling) })))
     }
@@ -112,7 +121,7 @@ async function awaitEnd(
   }
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
     const stillHeld = left.filter(({ orphan }) => orphan !== true)
-    const hasMoved = stillHeld.every((lock) => sessionOf(lock) !== sessionOf(target))
+    const hasMoved = stillHeld.every((lock) => !own.includes(sessionOf(lock)))
     if (stillHeld.length === 0 || waitedMs >= (hasMoved ? ANSWER_MS : PATIENCE_MS)) return left
   }
   return await findLookalikes(taken, find)

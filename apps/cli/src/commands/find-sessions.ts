@@ -1,6 +1,6 @@
 /** Finds and compares sessions for the commands of an operator. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/waits'
+import { keyOfSession, lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/waits'
 import { usageError } from '../io/exit-code.ts'
 import { findLocks } from './find-locks.ts'
 
@@ -15,9 +15,9 @@ export async function findSessions(cluster: Cluster): Promise<readonly SessionRe
   return [...found.values()]
 }
 
-/** Equal for all that belongs to one session, also over a move. `revoke` takes it. */
-export function keyOfSession(of: OfSession): string {
-  return lastingIdOf(of) ?? sessionOf(of)
+/** The names of a session and of its branches, as queries take them. */
+export function connectionsOf(of: OfSession & Pick<SessionReport, 'branches'>): readonly string[] {
+  return [sessionOf(of), ...(of.branches ?? [])]
 }
 
 /** True for the beginning of an id, as tables show it. */

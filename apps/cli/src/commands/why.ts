@@ -1,12 +1,12 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
-import { nameOfSession, runsInside, sessionOf } from '@holdfast/console/waits'
+import { keyOfSession, nameOfSession, runsInside, sessionOf } from '@holdfast/console/waits'
 import { writeResource } from '@holdfast/lock-engine/script'
 import { EXIT } from '../io/exit-code.ts'
 import { releaseCommand } from '../io/lock-words.ts'
 import { formatMillis } from '../io/table.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { findLocks } from './find-locks.ts'
-import { findSessions } from './find-sessions.ts'
+import { connectionsOf, findSessions } from './find-sessions.ts'
 import { idOf } from './locks-table.ts'
 import { findMeant, type NamedLock } from './named-lock.ts'
 import { rangeOf, whoHas, whose, whoWants } from './show.ts'
@@ -51,9 +51,8 @@ async function followFrom(
   let inTheWay = await firstInTheWay(cluster, locks)
   while (inTheWay !== undefined && steps.length < STEPS_MAX) {
     const { holder, isAhead } = inTheWay
-    const session = sessionOf(holder)
     // A request that is ahead in the queue depends only on its own grant. A holder depends on its whole session.
-    const party = isAhead ? idOf(holder) : session
+    const party = isAhead ? idOf(holder) : keyOfSession(holder)
     if (seen.has(party)) return { steps, isCircle: true }
     seen.add(party)
     const state = stateOf(holder, sessions, limitedUser)
@@ -73,7 +72,8 @@ function stateOf(
   limitedUser: string | undefined,
 ): Pick<Step, 'isConnected' | 'isHidden'> {
   if (holder.orphan === true) return { isConnected: false }
-  if (sessions.some((one) => sessionOf(one) === sessionOf(holder))) return { isConnected: true }
+  if (sessions.some((one) => connectionsOf(one).includes(sessionOf(holder))))
+    return { isConnected: true }
   const isHidden = limitedUser !== undefined && holder.program?.user === undefined
   return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
 }
@@ -153,7 +153,7 @@ function stepWords({ holder, isAhead, others, waitsFor }: Step): readonly string
 }
 
 function waitWords(holder: LockReport, wait: LockReport): string {
-  const isOwn = wait.node === holder.node && wait.session === holder.session
+  const isOwn = keyOfSession(wait) === keyOfSession(holder)
   const who = isOwn ? `${whose(holder)} waits itself,` : `Its command, ${whose(wait)}, waits`
   const name = writeResource(wait.resource)
   return `  ${who} for ${wait.wanted}${rangeOf(wait)} on ${name} (${formatMillis(wait.forMs)} so far).`

@@ -3,7 +3,7 @@ import type { LockReport, ResourceName } from '@holdfast/client'
 import { visible } from '@holdfast/session'
 import type { Arrow, Box, Chain } from '../model/answers.ts'
 import { type Step, WaitGraph } from '../waits/circles.ts'
-import { keyOf, nameOfSession, sessionOf, type Wait } from '../waits/waits.ts'
+import { keyOf, keyOfSession, nameOfSession, type Wait } from '../waits/waits.ts'
 import { linkOf, shortProgramOf } from './rows.ts'
 import type { Look } from './use.ts'
 
@@ -70,7 +70,7 @@ class Drawing {
     const waits = this.#graph.waitsOf(from)
     this.follow(waits)
     for (const wait of waits) {
-      if (sessionOf(wait.call) === from || !this.#due.has(wait)) continue
+      if (keyOfSession(wait.call) === from || !this.#due.has(wait)) continue
       const isInCircle = this.#steps.has(wait.call)
       this.#addArrow({ from, to: this.#addProgram(wait.call), words: 'runs', isInCircle })
     }
@@ -84,11 +84,11 @@ class Drawing {
     this.followHolders(holders, step?.blocker)
     if (behind === undefined) return
     this.#addArrow({ from, to: this.#addProgram(behind), words: 'queues behind', isInCircle })
-    this.follow(this.#graph.waitsOf(sessionOf(behind)).filter((wait) => wait.call === behind))
+    this.follow(this.#graph.waitsOf(keyOfSession(behind)).filter((wait) => wait.call === behind))
   }
 
   #addProgram(lock: LockReport): string {
-    const id = sessionOf(lock)
+    const id = keyOfSession(lock)
     const { host, pid } = lock.program ?? {}
     const facts = [nameOfSession(lock), pid && `pid ${pid}`, host && visible(host)]
     const detail = facts.filter(Boolean).join(' · ')

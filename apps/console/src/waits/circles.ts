@@ -4,7 +4,7 @@
  */
 import type { LockReport, SessionReport } from '@holdfast/client'
 import { runsInside } from './runs.ts'
-import { sessionOf, type Wait } from './waits.ts'
+import { keyOfSession, type Wait } from './waits.ts'
 
 /** A call, and the holder or the earlier call that it waits for. */
 export interface Step {
@@ -42,29 +42,29 @@ export class WaitGraph {
 
   constructor(waits: readonly Wait[], sessions: readonly SessionReport[]) {
     this.#waits = new Map(waits.map((wait) => [wait.call, wait]))
-    this.#bySession = Map.groupBy(waits, ({ call }) => sessionOf(call))
-    this.#sessions = new Map(sessions.map((session) => [sessionOf(session), session]))
+    this.#bySession = Map.groupBy(waits, ({ call }) => keyOfSession(call))
+    this.#sessions = new Map(sessions.map((session) => [keyOfSession(session), session]))
     this.#nestedRuns = sessions.filter(({ program }) => program.name.includes(' under run '))
   }
 
   waitsOf(session: string): readonly Wait[] {
     const program = this.#sessions.get(session)?.program
     const inside = program === undefined ? [] : runsInside(program, this.#nestedRuns)
-    return [session, ...inside.map(sessionOf)].flatMap((id) => this.#bySession.get(id) ?? [])
+    return [session, ...inside.map(keyOfSession)].flatMap((id) => this.#bySession.get(id) ?? [])
   }
 
   next(vertex: Vertex): readonly Vertex[] {
     if (typeof vertex === 'string') return this.waitsOf(vertex).map(({ call }) => call)
     const { holders = [], behind } = this.#waits.get(vertex) ?? {}
-    const others = holders.filter(({ orphan }) => orphan !== true).map(sessionOf)
-    return behind === undefined ? others.filter((id) => id !== sessionOf(vertex)) : [behind]
+    const others = holders.filter(({ orphan }) => orphan !== true).map(keyOfSession)
+    return behind === undefined ? others.filter((id) => id !== keyOfSession(vertex)) : [behind]
   }
 
   /** `undefined` for the edge from a session to its call. */
   stepOf(call: Vertex, next: Vertex | undefined): Step | undefined {
     if (typeof call === 'string') return undefined
     const { holders = [], behind } = this.#waits.get(call) ?? {}
-    const blocker = behind ?? holders.find((holder) => sessionOf(holder) === next)
+    const blocker = behind ?? holders.find((holder) => keyOfSession(holder) === next)
     return blocker && { call, blocker }
   }
 }

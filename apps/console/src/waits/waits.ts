@@ -15,8 +15,8 @@ const HOLDERS_MAX = 8
 
 /** The waits among these locks. The longest comes first. */
 export function findWaits(locks: readonly LockReport[]): readonly Wait[] {
-  const waiting = new Set(locks.filter(isWaiting).map(sessionOf))
-  const rank = (lock: LockReport): number => Number(waiting.has(sessionOf(lock)))
+  const waiting = new Set(locks.filter(isWaiting).map(keyOfSession))
+  const rank = (lock: LockReport): number => Number(waiting.has(keyOfSession(lock)))
   const waits = [...Map.groupBy(locks, ({ resource }) => keyOf(resource)).values()].flatMap((all) =>
     waitsOn(
       all.filter(isWaiting).sort(byPlace),
@@ -67,6 +67,11 @@ export type OfSession = Pick<LockReport, 'node' | 'session' | 'sessionId' | 'orp
 /** The id that the session keeps for life. An orphan has outlived its session, and an older client has no id. */
 export function lastingIdOf({ id, sessionId, orphan }: OfSession): string | undefined {
   return orphan === true ? undefined : (id ?? sessionId)
+}
+
+/** Equal for all that belongs to one session, also over a move and in its branches. `revoke` takes it. */
+export function keyOfSession(of: OfSession): string {
+  return lastingIdOf(of) ?? sessionOf(of)
 }
 
 /** The name of a session for people: the first 8 digits of its id, or else `n1/3`. */

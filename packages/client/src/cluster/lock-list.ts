@@ -50,7 +50,7 @@ export async function* listLocks(
   }
 }
 
-/** The locks of a session include those of its branches. */
+/** A first session and its branches count as one, whichever of them the filter names. */
 async function* pagesWithBranches(
   openSession: () => Promise<Session>,
   asked: Query,
@@ -59,8 +59,10 @@ async function* pagesWithBranches(
   const { session: wanted, node } = asked.filter ?? {}
   if (wanted === undefined || node !== undefined) return
   for await (const { sessions = [] } of pagesOf(openSession, { kind: 'query', what: 'sessions' })) {
-    const found = sessions.find((one) => `${one.node}/${one.session}` === wanted)
-    for (const session of found?.branches ?? [])
+    const found = sessions
+      .map((one) => [`${one.node}/${one.session}`, ...(one.branches ?? [])])
+      .find((names) => names.includes(wanted))
+    for (const session of found?.filter((name) => name !== wanted) ?? [])
       yield* pagesOf(openSession, { ...asked, filter: { ...asked.filter, session } })
     if (found !== undefined) return
   }

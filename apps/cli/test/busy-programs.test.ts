@@ -89,3 +89,12 @@ test.each(['its id', 'a branch'])('`end-session` by %s waits for all branches', 
   expect((await holdfast('locks', '--wide')).stdout).not.toContain(near.name)
   expect([code, stderr]).toEqual([0, expect.stringMatching(`which loses .*${near.name}`)])
 })
+
+test('the log has one id for a program, and marks its branches', async () => {
+  const { cluster } = await busyProgram('logged')
+  const { id } = (await Array.fromAsync(cluster.sessions())).find(({ branches }) => branches)
+  const opened = events.filter(
+    (one) => one.kind === 'session-opened' && one.id && one.client.startsWith('logged'),
+  )
+  expect(opened).toMatchObject([{ id }, { id, isBranch: true }, { id, isBranch: true }])
+})

@@ -6,6 +6,7 @@ import {
   visible,
   wordsOfProgram,
 } from '@holdfast/session'
+import { firstSecretIn } from '@holdfast/session/internal'
 import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import { idOfSecret } from './session-id.ts'
@@ -33,6 +34,8 @@ interface SessionProgram {
   readonly session: string
   /** The session keeps it for life. Commands show its first 8 digits. Absent for a client of version 1. */
   readonly id?: string
+  /** Present for a further connection of a busy program. `id` is then that of its first session. */
+  readonly isBranch?: true
   /** The program that has the session, in words: `billing-7 on host-3 (pid 412)`. */
   readonly client: string
   /** The address of its connection. Absent when the transport does not know it. */
@@ -40,6 +43,11 @@ interface SessionProgram {
   /** With an access file: the user, and the id of the token that the client has shown. */
   readonly user?: string
   readonly tokenId?: string
+}
+
+function idsOf(secret: string): Pick<SessionProgram, 'id' | 'isBranch'> {
+  const first = firstSecretIn(secret)
+  return { id: idOfSecret(first ?? secret), ...(first !== undefined && { isBranch: true }) }
 }
 
 /** Reports the opening of a channel's session, and its end, once each. */
@@ -52,7 +60,7 @@ export class SessionWatch {
   #isAnnounced = false
   /** True for a spare connection and for an `attach`. These have no session until the client confirms. */
   #isMoving = false
-  #id: string | undefined
+  #ids: Pick<SessionProgram, 'id' | 'isBranch'> = {}
 
   constructor(channel: Channel, tell: (news: SessionNews) => void) {
     this.#channel = channel
@@ -64,7 +72,7 @@ export class SessionWatch {
     if (this.#isAnnounced) return
     const offer = call.kind === 'ticket' ? offerIn(call.ticket) : undefined
     const secret = call.kind === 'attach' ? call.secret : offer?.secret
-    if (secret !== undefined) this.#id = idOfSecret(secret)
+    if (secret !== undefined) this.#ids = idsOf(secret)
     if (call.kind === 'introduce') this.#client = wordsOfProgram(call)
     else if (call.kind === 'spare' || call.kind === 'attach') this.#isMoving = true
     else if (call.kind === 'confirm' || !this.#isMoving) this.#announce()
@@ -100,6 +108,6 @@ export class SessionWatch {
     const { from } = this.#channel
     if (this.#opened === undefined) return undefined
     const { session } = this.#opened
-    return defined<SessionProgram>({ session, id: this.#id, client: this.#client, from })
+    return defined<SessionProgram>({ session, ...this.#ids, client: this.#client, from })
   }
 }

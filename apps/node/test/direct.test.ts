@@ -1,9 +1,12 @@
 /** A busy program sends its calls straight to the masters, and nobody notices anything but the speed. */
 import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
+import { webLocks } from '@holdfast/client/web-locks'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
+import { hotCallsWithOptions } from '../../../packages/session/src/hot-options.ts'
 import { createNode, type Node } from '../src/index.ts'
 import { PeerLinks } from '../src/machine/peer-links.ts'
 import { patient } from './memory-nodes.ts'
@@ -113,6 +116,38 @@ test.each([
   full.mockClear()
   await pairs(embedded, ['own'], options)
   expect([before, full.mock.calls.length]).toEqual([0, 0])
+})
+
+test.each([{ timeoutMs: 60_000 }, { label: 'für Müller' }, { signal: AbortSignal.any([]) }])(
+  'a call with %o reaches its node in a fixed form',
+  async (options) => {
+    const cluster = await warm()
+    const { mock } = vi.spyOn(hotCallsWithOptions, 'read')
+    await pairs(cluster, namesOf('fixed'), options)
+    const requests = mock.results.map(({ value }) => value).filter((one) => one?.kind === 'request')
+    const { signal: _, ...sent } = options
+    expect(requests).toMatchObject(Array(30).fill(sent))
+  },
+)
+
+test('a call with a time limit keeps its signal when the program uses the options again', async () => {
+  const cluster = await connectTo(0)
+  await holdAll(cluster, ['taken'])
+  const [own, next] = [new AbortController(), new AbortController()]
+  const options = { timeoutMs: 5_000, signal: own.signal }
+  const waiting = cluster.lockspace('s').acquire('taken', options)
+  options.signal = next.signal
+  await delay(150)
+  own.abort('given up')
+  await expect(waiting).rejects.toBe('given up')
+})
+
+test('a wrong name with a time limit only rejects, also behind very many requests', async () => {
+  const cluster = await connectTo(0, { direct: false })
+  const many = holdAll(cluster, namesOf('many', 20_000))
+  const wrong = cluster.lockspace('s').acquire(42, { timeoutMs: 60_000 })
+  await expect(wrong).rejects.toThrow(TypeError)
+  await many
 })
 
 test('a hand-off causes no message between nodes, wherever the programs connected and the name began', async () => {
@@ -226,4 +261,42 @@ test('a node joins and another is drained: the locks stay, and the program follo
   const rival = await connectTo(0)
   await cluster.close()
   await holdAll(rival, namesOf('kept'))
+})
+
+test('the locks of a branch are listed with all others of the program', async () => {
+  const cluster = await warm()
+  const { handle } = (await holdAll(cluster, namesOf('all'))).find((lock) => nodeOf(lock) === 'n3')
+  expect(await allOf(cluster.locks({ filter: { session: handle.session } }))).toHaveLength(30)
+})
+
+test('web locks name the session that operators see', async () => {
+  const cluster = await warm()
+  const [{ node, session }] = (await allOf(cluster.sessions())).filter(({ branches }) => branches)
+  for (const space of namesOf('web', 8)) {
+    const locks = webLocks(cluster, space)
+    const { held } = await locks.request('a', () => locks.query())
+    expect(held).toMatchObject([{ clientId: `${node}/${session}` }])
+  }
+})
+
+test('a node of another cluster at the address of a dead member gets no branch', async () => {
+  const cluster = await warm()
+  const port = Number(new URL(nodes[2].address).port)
+  await nodes[2].close()
+  const other = { ...patient, clientToken: token, peerToken: 'a-token-of-others', quickStart: true }
+  const founder = await createNode({ ...other, name: 'm1', listen: { port: 0 } })
+  const peers = [{ node: 'm1', address: founder.address }]
+  nodes.push(
+    founder,
+    await createNode({ ...other, name: 'n3', listen: { port }, peers, join: true }),
+  )
+  await (await connectTo(4)).ready()
+  // The own cluster still waits for its dead member, and cannot grant its names.
+  const used = new Set<string>()
+  for (const name of namesOf('far', 400)) {
+    const asking = cluster.lockspace('s').acquire(name)
+    asking.then((lock) => used.add(nodeOf(lock))).catch(() => undefined)
+    await delay(10)
+  }
+  expect([...used].sort()).toEqual(['n1', 'n2'])
 })

@@ -50,8 +50,9 @@ export function acquire(
   if (timeoutMs === undefined) return get(context, name, options)
   // Such a call is sent at once, and gets its timer only if it has to wait.
   const isYoung = get === ask && parent === undefined && context.keeper.current !== undefined
+  // The timer reads the options later, when the program may have changed them.
   if (isYoung && isPlainLimit(timeoutMs) && limitClock.isReal())
-    return ask(context, name, options, true)
+    return ask(context, name, { ...options }, true)
   return askInTime(context, name, options, get)
 }
 
@@ -121,6 +122,9 @@ function ask(
   }
 }
 
+/** Marks the options of a call that must stay in the first session. */
+export const IN_FIRST_SESSION: unique symbol = Symbol('in the first session')
+
 /** The locks of an owner, those that outlive their session, and those of an open lockspace stay in the first session. */
 function branchFor(
   { keeper, space, owner }: LockspaceContext,
@@ -128,7 +132,7 @@ function branchFor(
 ): Session | undefined {
   const isOfFirst = (owner ?? options.owner) !== undefined || options.persistent === true
   if (keeper.branches === undefined || isOfFirst || keeper.openSpaces.has(space)) return undefined
-  return keeper.branches.sessionFor(space, nameOf(name))
+  return IN_FIRST_SESSION in options ? undefined : keeper.branches.sessionFor(space, nameOf(name))
 }
 
 function useKept(
@@ -223,6 +227,8 @@ class WaitingAcquire implements Turn, YoungCall {
     this.#signal = call.wanted.options.signal
     // The signal may have aborted while a session was opened.
     this.#signal?.throwIfAborted()
+    // A wrong name must throw here, and not in the shared timer.
+    if (needsLimit) nameOf(call.wanted.name)
     onAbort(this.#signal, this)
     if (!needsLimit) return
     this.#youngSince = limitClock.now()

@@ -4,9 +4,8 @@ import { connect as connectTcp, createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
 import { webLocks } from '@holdfast/client/web-locks'
+import { ByteReader } from '@holdfast/transport'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { MasterTable } from '../../../packages/lock-engine/src/master/master-table.ts'
-import { hotCallsWithOptions } from '../../../packages/session/src/hot-options.ts'
 import { createNode, type Node } from '../src/index.ts'
 import { PeerLinks } from '../src/machine/peer-links.ts'
 import { patient } from './memory-nodes.ts'
@@ -76,6 +75,17 @@ function watchMessages(): () => string[] {
 const holdAll = (cluster: Cluster, names: readonly string[]) =>
   Promise.all(names.map((name) => cluster.lockspace('s').acquire(name)))
 
+/** Holds the names for a moment. A lone lock takes one row in the tables of all nodes, and any other lock more. */
+async function rowsFor(cluster: Cluster, names: readonly string[], options = {}): Promise<number> {
+  const rows = () => nodes.reduce((sum, node) => sum + node.rowCount(), 0)
+  const before = rows()
+  const space = cluster.lockspace('s')
+  const locks = await Promise.all(names.map((name) => space.acquire(name, options)))
+  const more = rows() - before
+  await Promise.all(locks.map((lock) => lock.unlock()))
+  return more
+}
+
 test('a pair causes no message between nodes: on new names, known ones, and those that others used', async () => {
   const cluster = await warm()
   const known = namesOf('known')
@@ -84,9 +94,9 @@ test('a pair causes no message between nodes: on new names, known ones, and thos
   expect(first()).toEqual([])
   await pairs(await connectTo(1, { direct: false }), known)
   expect(first()).not.toEqual([])
-  const [later, full] = [watchMessages(), vi.spyOn(MasterTable.prototype, 'serveRequest')]
+  const later = watchMessages()
   await pairs(cluster, known)
-  expect([later(), full.mock.calls.length]).toEqual([[], 0])
+  expect([later(), await rowsFor(cluster, known)]).toEqual([[], 0])
 })
 
 test('a name that another node mastered first comes to its directory node', async () => {
@@ -108,27 +118,41 @@ test.each([
   { mode: 'PR' },
 ])('a call with %o that is granted at once is a lone lock', async (options) => {
   const cluster = await warm()
-  const full = vi.spyOn(MasterTable.prototype, 'serveRequest')
-  await pairs(cluster, namesOf('lone'), options)
+  expect(await rowsFor(cluster, namesOf('lone'), options)).toBeLessThanOrEqual(30)
+  expect(await rowsFor(cluster, namesOf('full'), { useValue: true })).toBeGreaterThan(60)
   await using embedded = await nodes[0].connect()
-  const before = full.mock.calls.length
   await pairs(embedded, ['own', 'own'])
-  full.mockClear()
-  await pairs(embedded, ['own'], options)
-  expect([before, full.mock.calls.length]).toEqual([0, 0])
+  expect(await rowsFor(embedded, ['own'], options)).toBeLessThanOrEqual(0)
 })
 
-test.each([{ timeoutMs: 60_000 }, { label: 'für Müller' }, { signal: AbortSignal.any([]) }])(
-  'a call with %o reaches its node in a fixed form',
-  async (options) => {
-    const cluster = await warm()
-    const { mock } = vi.spyOn(hotCallsWithOptions, 'read')
-    await pairs(cluster, namesOf('fixed'), options)
-    const requests = mock.results.map(({ value }) => value).filter((one) => one?.kind === 'request')
-    const { signal: _, ...sent } = options
-    expect(requests).toMatchObject(Array(30).fill(sent))
-  },
-)
+test.each([
+  [{ timeoutMs: 60_000 }, 0],
+  [{ label: 'für Müller' }, 0],
+  [{ signal: AbortSignal.any([]) }, 0],
+  [{ priority: 7 }, 30],
+])('of 30 calls with %o, %i name their fields on the wire', async (options, count) => {
+  const cluster = await warm()
+  const frames: string[] = []
+  const { open } = ByteReader.prototype
+  vi.spyOn(ByteReader.prototype, 'open').mockImplementation(function (frame, ...rest) {
+    frames.push(Buffer.from(frame).toString('latin1'))
+    open.call(this, frame, ...rest)
+  })
+  await pairs(cluster, namesOf('fixed'), options)
+  const requests = frames.filter((frame) => frame.includes('fixed-'))
+  const named = requests.filter((frame) => frame.includes('resource'))
+  expect([requests.length, named.length]).toEqual([30, count])
+})
+
+test('a program that enqueues below an acquired lock takes its further locks on the first connection', async () => {
+  const cluster = await warm()
+  const space = cluster.lockspace('s')
+  await using parent = await space.acquire('parent')
+  await space.enqueue({ name: 'task', mode: 'EX', parent, alone: true }).unlock()
+  expect(await pairs(cluster, namesOf('before'))).toEqual(['n1', 'n2', 'n3'])
+  await space.enqueue({ name: 'child', mode: 'EX', parent }).unlock()
+  expect(await pairs(cluster, namesOf('after'))).toEqual(['n1'])
+})
 
 test('a call with a time limit keeps its signal when the program uses the options again', async () => {
   const cluster = await connectTo(0)

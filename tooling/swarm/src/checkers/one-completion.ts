@@ -44,7 +44,8 @@ export function createOneCompletion(): Checker {
         return
       const record = sessions.of(process.incarnation).of(session)
       record.open.set(call.call, call)
-      if (isWanting(call)) record.pending.add(call.lock)
+      // A call behind the unlock of its lock may also end behind it.
+      if (isWanting(call) && !isUnlocking(record, call.lock)) record.pending.add(call.lock)
     },
     onEvent({ process, session, event }) {
       const record = sessions.of(process.incarnation).of(session)
@@ -65,6 +66,12 @@ function isAnswer(event: SessionEvent): event is Extract<SessionEvent, { readonl
 
 function isWanting(call: SessionCall): call is Extract<SessionCall, { readonly mode: LockMode }> {
   return call.kind === 'request' || call.kind === 'convert' || call.kind === 'adopt'
+}
+
+function isUnlocking({ open }: SessionRecord, lock: number): boolean {
+  return open
+    .values()
+    .some((call) => call.kind === 'unlock' && call.lock === lock && call.subtree !== 'below')
 }
 
 /** Takes the open call that a completion belongs to. */

@@ -16,12 +16,19 @@ interface RecordShape {
  */
 export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   if (world.votersShrinkUntil > world.simulation.now) return false
-  const views = [...knownViews(world)]
+  const views = [...knownViews(world)].flatMap((view) => [view, withoutLeavers(world, view)])
   // A tie breaker without a vote may get one at any moment, and each quorum may need it then.
   const isDue = ({ tieBreaker, voters }: View): boolean =>
     tieBreaker === victim.name && voters.every(({ node }) => node !== tieBreaker)
   if (views.some(isDue)) return false
   return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
+}
+
+/** The leader may have heard the other voters already, and be about to drop the votes of those that leave. */
+function withoutLeavers({ nodes }: World, view: View): View {
+  const leavers = nodes.filter((one) => one.machine?.status(one.localNow()).state === 'leaving')
+  const voters = view.voters.filter(({ node }) => leavers.every(({ name }) => name !== node))
+  return { ...view, voters }
 }
 
 /** True when the founders without a view could found a second cluster, once the others are out of reach. `limits.md` rules that out. */

@@ -79,6 +79,8 @@ export async function cutOffPrograms(
   // A shorter promise has no time for several moves.
   const brokenMoves = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_MOVES
   await pass(3 * promiseMs)
+  // A node that is alone may still wait for the sessions of its last start before it leaves.
+  if (world.nodes.some((one) => one.machine?.status(one.localNow()).state === 'leaving')) return
   for (let outage = 0; outage <= brokenMoves; outage += 1) {
     const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
     // In the last outage a program hears of its spare connection first.

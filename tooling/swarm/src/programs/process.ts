@@ -20,7 +20,7 @@ export function currentProcess(): Process {
 interface Fortune {
   /** Resolves at the first `confirm`. */
   readonly move: PromiseWithResolvers<void>
-  /** True from a `confirm` until `resumed`. */
+  /** True from a `confirm` of the first session until `resumed`. */
   isMoving: boolean
   /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
   mayLoseUntil: Instant

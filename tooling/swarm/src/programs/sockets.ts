@@ -92,6 +92,7 @@ export class Socket implements Channel {
   #framesLeft: number | undefined
   #sentBytes = 0
   #isEndUnheard = false
+  #isOfBranch = false
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -123,6 +124,7 @@ export class Socket implements Channel {
     const bytesMax = this.#sockets.proxied.get(this.process.program) ?? Number.POSITIVE_INFINITY
     if (!this.isDirect && this.#sentBytes > bytesMax) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
+    this.#isOfBranch ||= read.items.some(attachesBranch)
     if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
     for (const call of read.items) if (call.kind === 'ticket') this.#onTicket(call.ticket)
     if (
@@ -143,8 +145,12 @@ export class Socket implements Channel {
   }
 
   #onConfirm(): void {
-    this.process.fortune.isMoving = true
+    this.#noteMoving(true)
     this.process.fortune.move.resolve()
+  }
+
+  #noteMoving(isMoving: boolean): void {
+    if (!this.#isOfBranch) this.process.fortune.isMoving = isMoving
   }
 
   /** The client library reads without a pause. */
@@ -196,7 +202,7 @@ export class Socket implements Channel {
   #read(): void {
     const events = this.#events === undefined ? [] : this.#unread.splice(0)
     if (events.length === 0) return
-    if (events.some(({ kind }) => kind === 'resumed')) this.process.fortune.isMoving = false
+    if (events.some(({ kind }) => kind === 'resumed')) this.#noteMoving(false)
     if (this.#framesLeft === 0) {
       this.cut(undefined)
       return
@@ -213,6 +219,10 @@ export class Socket implements Channel {
     const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
     return { ...event, status: { ...event.status, members } }
   }
+}
+
+function attachesBranch(call: SessionCall): boolean {
+  return call.kind === 'attach' && firstSecretIn(call.secret) !== undefined
 }
 
 /** A run must not depend on the process that plays it. */

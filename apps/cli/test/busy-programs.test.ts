@@ -1,13 +1,16 @@
 /** The commands and the log treat a program with branches as one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
-import { createNode, type Node } from '@holdfast/node'
+import { createNode, type Node, TIMING_WAN } from '@holdfast/node'
+import { Mover } from '@holdfast/session/internal'
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { Mover } from '../../../packages/session/src/route/mover.ts'
-import { patient } from '../../node/test/memory-nodes.ts'
 import { holdfast } from './in-process.ts'
 
 const token = 'a-token-for-the-clients'
+const patient = {
+  timing: { ...TIMING_WAN, promiseMs: 120_000 },
+  limits: { sessionLeaseMs: 120_000 },
+}
 const nodes: Node[] = []
 const events: object[] = []
 const onEvent = (event: object): void => void events.push(event)

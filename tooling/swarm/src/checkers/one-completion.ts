@@ -69,9 +69,9 @@ function isWanting(call: SessionCall): call is Extract<SessionCall, { readonly m
 }
 
 function isUnlocking({ open }: SessionRecord, lock: number): boolean {
-  return open
-    .values()
-    .some((call) => call.kind === 'unlock' && call.lock === lock && call.subtree !== 'below')
+  return [...open.values()].some(
+    (call) => call.kind === 'unlock' && call.lock === lock && call.subtree !== 'below',
+  )
 }
 
 /** Takes the open call that a completion belongs to. */

@@ -56,8 +56,10 @@ const inOrder: Job = async (desk) => {
   const tryAfter = async (earlier: Promise<Completion>, isFree: boolean): Promise<void> => {
     const lock = await space.tryAcquire(name)
     await lock?.unlock()
-    if ((lock !== undefined) === isFree || (await earlier).outcome === 'lost' || !anchor.held)
-      return
+    if ((lock !== undefined) === isFree) return
+    // A node that leaves refuses a new request.
+    const { outcome } = await earlier
+    if (outcome === 'lost' || (outcome === 'refused' && !isFree) || !anchor.held) return
     const result = isFree ? 'denied after its own unlock' : 'granted before its earlier request'
     throw new Violation('programs', `a request of ${process.program} for ${name} was ${result}`)
   }

@@ -1,14 +1,15 @@
 /** The commands and the log treat a program with branches as one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
-import { createNode, type Node, TIMING_WAN } from '@holdfast/node'
-import { Mover } from '@holdfast/session/internal'
+import { createNode, type Node } from '@holdfast/node'
+import { clientLimits } from '@holdfast/session'
+import { createRoutedSession } from '@holdfast/session/internal'
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { holdfast } from './in-process.ts'
 
 const token = 'a-token-for-the-clients'
 const patient = {
-  timing: { ...TIMING_WAN, promiseMs: 120_000 },
+  timing: 'wan promiseMs=120000',
   limits: { sessionLeaseMs: 120_000 },
 }
 const nodes: Node[] = []
@@ -47,10 +48,12 @@ async function busyProgram(name: string, options = {}) {
 
 /** From now on no program hears that an operator takes its locks. */
 function deafen(): void {
-  const { take } = Mover.prototype
-  vi.spyOn(Mover.prototype, 'take').mockImplementation(function (this: Mover, input, now) {
+  const first = { connection: 1, outliveMs: 0, mayBreak: true }
+  const sessions = Object.getPrototypeOf(createRoutedSession({ limits: clientLimits(), first }))
+  const { handle } = sessions
+  vi.spyOn(sessions, 'handle').mockImplementation(function (input, now) {
     const { kind, reason } = input.event ?? {}
-    if (kind !== 'revoking' && reason !== 'revoked') take.call(this, input, now)
+    if (kind !== 'revoking' && reason !== 'revoked') handle.call(this, input, now)
   })
 }
 

@@ -5,6 +5,5 @@
 export type { Queued } from './ledger/ledger.ts'
 export type { RoutedInput, RoutedOutput, RoutedSession } from './machine/machine-face.ts'
 export { createRoutedSession } from './machine/session-machine.ts'
-export { Mover } from './route/mover.ts'
 export type { Connection, LineInput, LineOutput } from './route/words.ts'
 export { firstSecretIn, secretOfBranch } from './ticket.ts'

@@ -14,7 +14,7 @@ import type {
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
 import type { RouteCall, RouteEvent } from './route/messages.ts'
-import type { Program, SessionReport } from './session-report.ts'
+import type { DirectoryShare, Program, SessionReport } from './session-report.ts'
 
 export type {
   GrantTerms,
@@ -46,7 +46,7 @@ export type {
   VoteCount,
   WitnessReport,
 } from './node-status.ts'
-export type { Program, SessionReport } from './session-report.ts'
+export type { DirectoryShare, Program, SessionReport } from './session-report.ts'
 
 type EngineQuery = Extract<EngineCall, { readonly kind: 'query' }>
 type EngineReport = Extract<EngineEvent, { readonly kind: 'report' }>
@@ -183,7 +183,7 @@ export type SessionEvent =
       readonly kind: 'report'
       readonly status?: NodeStatus
       /** With the status, if the program may open branches: the nodes among which a hash divides the names. */
-      readonly directory?: readonly { readonly id: number; readonly weight: number }[]
+      readonly directory?: readonly DirectoryShare[]
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
     } & Omit<EngineReport, 'locks'>)

@@ -36,3 +36,11 @@ export interface SessionReport {
   /** The further connections of a busy program, each as `n2/7`. `held` and `waiting` include their locks. */
   readonly branches?: readonly string[]
 }
+
+/** A node among which a hash divides the names. */
+export interface DirectoryShare {
+  /** The small number of the member. */
+  readonly id: number
+  /** How large its share is. */
+  readonly weight: number
+}

@@ -11,6 +11,7 @@ export type ResourceKey = string
 /** The most characters of a key: the names of a path, and one character before each. */
 export const keyLengthMax: number = pathBytesMax + levelsMax + 1
 
+/** The key of a resource without a parent. */
 export function keyOf({ space, name }: ResourceName): ResourceKey {
   return encoded(space) + encoded(name)
 }

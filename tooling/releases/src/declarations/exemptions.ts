@@ -15,7 +15,7 @@ export const exemptions: Exemptions = {
     // The third argument of `createPortOpener` is for the client's own thread. No release has exported its type.
     'Dial',
   ],
-  handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace'],
+  handedOut: ['Cluster', 'Lock', 'LockHandle', 'Lockspace', 'Node', 'OpenLockspace', 'PeerVersion'],
 }
 
 /** Breaks that stay, by release. The other release relies on the opposite, so no type can serve both. */

@@ -5,6 +5,7 @@ import {
   type ConvertOptions,
   type Lock,
   LockInDoubtError,
+  LockLostError,
   type LockMode,
   type Lockspace,
 } from '@holdfast/client'
@@ -101,16 +102,24 @@ export async function holding(
   entry: Entry<Lock>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { ledger, random } = desk
-  const { key, lock } = entry
+  const { ledger, process } = desk
   try {
     await work()
   } finally {
     ledger.leave(entry)
-    if (mayWrite(lock)) await ledger.write(key, (value) => lock.unlock({ value }))
-    else if (random.chance(1, 4)) lock.release()
-    else await lock.unlock()
+    const { stoodMs } = process
+    await unlock(desk, entry).catch((error: unknown) => {
+      // The thread may have had the answer, and have ended its empty session since.
+      const isUnheard = process.stoodMs - stoodMs > ledger.promiseMs
+      if (!(isUnheard && LockLostError.is(error))) throw error
+    })
   }
+}
+
+async function unlock({ ledger, random }: Desk, { key, lock }: Entry<Lock>): Promise<void> {
+  if (mayWrite(lock)) await ledger.write(key, (value) => lock.unlock({ value }))
+  else if (random.chance(1, 4)) lock.release()
+  else await lock.unlock()
 }
 
 function mayWrite({ mode, value }: Lock): boolean {

@@ -83,6 +83,10 @@ export class Ledger {
     )
   }
 
+  get promiseMs(): number {
+    return this.#world.options.timing.promiseMs
+  }
+
   leave(entry: Entry): void {
     this.note(entry.process.program, 'unlocks', entry.key)
     this.#entries.delete(entry)

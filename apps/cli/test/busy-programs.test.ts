@@ -8,10 +8,19 @@ import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { holdfast } from './in-process.ts'
 
 const token = 'a-token-for-the-clients'
-const patient = {
-  timing: 'wan promiseMs=120000',
-  limits: { sessionLeaseMs: 120_000 },
+const timing = {
+  heartbeatMs: 1_000,
+  suspectMs: 5_000,
+  promiseMs: 120_000,
+  rho: 0.002,
+  guardMs: 100,
+  electionMs: 3_000,
+  batchMs: 100,
+  installMs: 5_000,
+  retryMs: 200,
+  notesMs: 10_000,
 }
+const patient = { timing, limits: { sessionLeaseMs: 120_000 } }
 const nodes: Node[] = []
 const events: object[] = []
 const onEvent = (event: object): void => void events.push(event)

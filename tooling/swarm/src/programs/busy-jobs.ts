@@ -74,4 +74,13 @@ const inOrder: Job = async (desk) => {
   }
 }
 
-export const busyJobs: readonly Job[] = [rush, spread, spread, inOrder, inOrder]
+/** Waits on a branch for a lock that it holds on its first connection. The unlock must not wait for that grant. */
+const behindItself: Job = async ({ cluster, process, ledger }) => {
+  const [space, name] = [cluster.lockspace('order'), ledger.newOwner(process.program)]
+  const relayed = space.enqueue({ name, mode: 'EX', alone: true })
+  await relayed.completion
+  const [next] = await Promise.all([space.acquire(name), relayed.unlock()])
+  await next.unlock()
+}
+
+export const busyJobs: readonly Job[] = [rush, spread, spread, inOrder, inOrder, behindItself]

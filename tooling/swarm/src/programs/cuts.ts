@@ -48,6 +48,28 @@ export function addProxy({ simulation, options }: World, sockets: Sockets, until
   simulation.at(until, () => sockets.proxied.clear())
 }
 
+/** In some worlds single sessions of a busy program find no node any more, while its other sessions go on. */
+export function banSessions(
+  { simulation, options }: World,
+  sockets: Sockets,
+  until: Instant,
+): void {
+  const random = simulation.random('bans')
+  if (options.mayLose !== undefined || random.chance(1, 2)) return
+  const ban = (): void => {
+    if (simulation.now >= until) return sockets.banned.clear()
+    simulation.after(Math.min(until - simulation.now, 1 + random.below(3_000)), ban)
+    const open = [...sockets.open]
+    const busy = new Set(open.filter(({ isOfBranch }) => isOfBranch).map(({ process }) => process))
+    const fit = open.filter(({ process, secret }) => busy.has(process) && secret !== undefined)
+    if (fit.length === 0) return
+    const { process, secret = '' } = random.pick(fit)
+    simulation.trace.add(simulation.now, process.program, 'is banned with', secret)
+    sockets.banned.add(secret)
+  }
+  ban()
+}
+
 /** Returns the function with which a job has its connections cut, once they have carried its last calls. */
 export function cutsOfJobs(
   { simulation, options }: World,

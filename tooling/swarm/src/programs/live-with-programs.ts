@@ -9,7 +9,7 @@ import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import type { World } from '../world/world.ts'
-import { addProxy, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
+import { addProxy, banSessions, cutConnections, cutOffPrograms, cutsOfJobs } from './cuts.ts'
 import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
@@ -46,6 +46,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   const endFaults = runFaults(world)
   cutConnections(world, sockets, simulation.now + options.faultMs)
   addProxy(world, sockets, simulation.now + options.faultMs)
+  banSessions(world, sockets, simulation.now + options.faultMs)
   await loop.run(simulation.now + options.faultMs)
   endFaults()
   for (const node of world.nodes) node.start()

@@ -30,6 +30,8 @@ export class Sockets {
   readonly fragile = new Map<Process, number[]>()
   /** The programs behind a proxy that ends each connection after so many bytes. */
   readonly proxied = new Map<string, number>()
+  /** The secrets of the sessions whose connections a device ends at once. */
+  readonly banned = new Set<string>()
   readonly #world: World
   readonly #random: Random
   readonly #domain: string
@@ -77,6 +79,8 @@ export class Socket implements Channel {
   readonly queuedBytes = 0
   readonly process: Process = currentProcess()
   readonly isDirect: boolean
+  /** That of the session on this connection. A spare connection has none. */
+  secret: string | undefined
   readonly #sockets: Sockets
   readonly #connection: Connection
   readonly #random: Random
@@ -92,7 +96,6 @@ export class Socket implements Channel {
   #framesLeft: number | undefined
   #sentBytes = 0
   #isEndUnheard = false
-  #isOfBranch = false
 
   constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
     this.#sockets = sockets
@@ -110,6 +113,10 @@ export class Socket implements Channel {
     sockets.open.add(this)
   }
 
+  get isOfBranch(): boolean {
+    return firstSecretIn(this.secret ?? '') !== undefined
+  }
+
   receive(events: ChannelEvents): void {
     this.#events = events
     // A channel keeps its end until somebody receives, as the contract of a transport says.
@@ -122,11 +129,12 @@ export class Socket implements Channel {
     if (!read.ok) throw new Violation('programs', `a node refuses a frame: ${read.reason}`)
     this.#sentBytes += frame.length
     const bytesMax = this.#sockets.proxied.get(this.process.program) ?? Number.POSITIVE_INFINITY
-    if (!this.isDirect && this.#sentBytes > bytesMax) this.cut(0)
+    for (const call of read.items) this.secret ??= secretIn(call)
+    const isBanned = this.#sockets.banned.has(this.secret ?? '')
+    if (!this.isDirect && (isBanned || this.#sentBytes > bytesMax)) this.cut(0)
     for (const call of read.items) this.#connection.call(withoutProcess(call))
-    this.#isOfBranch ||= read.items.some(attachesBranch)
     if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
-    for (const call of read.items) if (call.kind === 'ticket') this.#onTicket(call.ticket)
+    for (const call of read.items) if (call.kind === 'ticket') this.#onTicket()
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&
@@ -136,9 +144,9 @@ export class Socket implements Channel {
     return 'sent'
   }
 
-  #onTicket(ticket: string | undefined): void {
+  #onTicket(): void {
     const { simulation, options, counts } = this.#world
-    if (firstSecretIn(offerIn(ticket)?.secret ?? '') !== undefined) counts.branches += 1
+    if (this.isOfBranch) counts.branches += 1
     const halfMs = options.timing.promiseMs / 2
     const leftMs = this.#node.machine?.membership.leaseRemaining(this.#node.localNow()) ?? 0
     if (leftMs > 0 && leftMs < halfMs) this.process.fortune.mayLoseUntil = simulation.now + halfMs
@@ -150,7 +158,7 @@ export class Socket implements Channel {
   }
 
   #noteMoving(isMoving: boolean): void {
-    if (!this.#isOfBranch) this.process.fortune.isMoving = isMoving
+    if (!this.isOfBranch) this.process.fortune.isMoving = isMoving
   }
 
   /** The client library reads without a pause. */
@@ -221,8 +229,9 @@ export class Socket implements Channel {
   }
 }
 
-function attachesBranch(call: SessionCall): boolean {
-  return call.kind === 'attach' && firstSecretIn(call.secret) !== undefined
+function secretIn(call: SessionCall): string | undefined {
+  if (call.kind === 'attach') return call.secret
+  return call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
 }
 
 /** A run must not depend on the process that plays it. */

@@ -57,8 +57,8 @@ export function banSessions(
   const random = simulation.random('bans')
   if (options.mayLose !== undefined || random.chance(1, 2)) return
   const ban = (): void => {
-    if (simulation.now >= until) return sockets.banned.clear()
-    simulation.after(Math.min(until - simulation.now, 1 + random.below(3_000)), ban)
+    if (simulation.now >= until) return
+    simulation.after(1 + random.below(3_000), ban)
     const open = [...sockets.open]
     const busy = new Set(open.filter(({ isOfBranch }) => isOfBranch).map(({ process }) => process))
     const fit = open.filter(({ process, secret }) => busy.has(process) && secret !== undefined)
@@ -67,6 +67,7 @@ export function banSessions(
     simulation.trace.add(simulation.now, process.program, 'is banned with', secret)
     sockets.banned.add(secret)
   }
+  simulation.at(until, () => sockets.banned.clear())
   ban()
 }
 

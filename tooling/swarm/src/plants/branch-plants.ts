@@ -27,6 +27,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-loses-alone',
+    seed: 5,
     file: branches,
     find: "branch.hasLostLocks || end.reason === 'revoked'",
     replace: "end.reason === 'revoked'",
@@ -34,6 +35,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branches-outlive-the-first',
+    seed: 16,
     file: branches,
     find: 'for (const branch of this.#sessions.slice(1)) branch.endWith(end)',
     replace: '',

@@ -65,6 +65,16 @@ describe('one-completion', () => {
     expect(() => hear(checker, gone)).toThrow(/but not of its call/)
   })
 
+  test('a conversion behind the unlock of its lock may be answered behind it', () => {
+    const checker = createOneCompletion()
+    request(checker, 1)
+    call(checker, { kind: 'unlock', call: 3, lock: 1 })
+    call(checker, { kind: 'convert', call: 4, lock: 1, mode: 'EX', queueFair: false, ...plain })
+    hear(checker, { kind: 'completion', call: 3, lock: 1, outcome: 'unlocked' })
+    const late = { kind: 'completion', call: 4, lock: 1, outcome: 'granted', mode: 'EX' } as const
+    expect(() => hear(checker, late)).toThrow(/after it was unlocked/)
+  })
+
   test('a cancel of a subtree names only what was cancelled', () => {
     const checker = createOneCompletion()
     request(checker, 1)

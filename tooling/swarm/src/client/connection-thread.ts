@@ -23,6 +23,8 @@ export interface ConnectionThreadSetup extends ClientSetup {
   readonly wires: Wires
   /** Gives the session machine an input, as soon as the program runs. */
   readonly tellProgram: (input: SessionInput) => void
+  /** As in `ConnectionEvents`. */
+  readonly onExpired: () => void
 }
 
 /** A program may block for so many of its longest pauses between two pings. */
@@ -72,8 +74,14 @@ export class ConnectionThread {
     this.#setAlarm(this.#machine.deadline())
     for (const output of outputs) {
       if (output.kind === 'event') this.#tell(output.event)
-      if (output.kind === 'ended') this.#tellLater({ kind: 'disconnected', reason: output.reason })
+      if (output.kind === 'ended') this.#onEnded(output.reason)
     }
+  }
+
+  /** A request that was granted unheard may be an orphan long before the program runs again. */
+  #onEnded(reason: string): void {
+    if (this.#setup.process.isBlocked) this.#setup.onExpired()
+    this.#tellLater({ kind: 'disconnected', reason })
   }
 
   #onNews(news: StandInNews): void {

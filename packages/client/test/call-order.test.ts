@@ -1,5 +1,8 @@
-import { expect, test } from 'vitest'
+import { clientLimits } from '@holdfast/session'
+import { expect, test, vi } from 'vitest'
 import { CallOrder } from '../src/session/call-order.ts'
+import { openSession } from '../src/session/session.ts'
+import { createFakeNode } from './fake-node.ts'
 
 test('very many lists may wait for one call of a branch', () => {
   const order = new CallOrder(true)
@@ -12,4 +15,18 @@ test('very many lists may wait for one call of a branch', () => {
   order.leave(calls)
   expect([begun.length, order.hasWaiting]).toEqual([50_000, false])
   expect(order.enter(branch, resource)).toBeDefined()
+})
+
+test('the question behind a conversion is asked again when the members change', async () => {
+  const [node, onEnd] = [createFakeNode(), vi.fn()]
+  const clock = { now: () => node.now, jumps: () => node.jumps }
+  const own = { clock, limits: clientLimits(), order: new CallOrder(true), onCallbackError: onEnd }
+  const session = await openSession({ ...own, port: await node.openPort() })
+  session.flush({ space: 's', name: 'a' }, onEnd)
+  const { call } = await node.next('query')
+  node.emit({ kind: 'refused', call, code: 'changed', reason: 'the cluster has changed' })
+  expect(onEnd).not.toHaveBeenCalled()
+  node.emit({ kind: 'report', call: (await node.next('query')).call, locks: [] })
+  expect(onEnd).toHaveBeenCalledOnce()
+  session.close()
 })

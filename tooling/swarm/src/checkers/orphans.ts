@@ -121,13 +121,16 @@ function adopt(left: Left, { at, belief }: GrantFact, mode: LockMode): void {
       (belief.owner === undefined || belief.owner === orphan.owner),
   )
   const [first] = alike
-  if (first !== undefined && alike.every(([, incarnation]) => incarnation === first[1])) {
+  if (
+    first !== undefined &&
+    alike.every(([{ owner }, incarnation]) => incarnation === first[1] && owner === first[0].owner)
+  ) {
     left.certain.delete(first[0])
     first[0].mode = undefined
     return
   }
   // The completion does not tell which orphan was adopted. A purge of one node would drop some of them and not
-  // others.
+  // others, and an orphan does not block its own owner.
   for (const [orphan] of alike) doubt(left, orphan)
   left.doubtful -= 1
   if (left.doubtful >= 0) return

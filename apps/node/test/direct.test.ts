@@ -144,14 +144,56 @@ test.each([
   expect([requests.length, named.length]).toEqual([30, count])
 })
 
-test('a program that enqueues below an acquired lock takes its further locks on the first connection', async () => {
-  const cluster = await warm()
+/** Holds shared roots on each of the program's connections. Returns one for each node. */
+async function rootsOf(cluster: Cluster) {
   const space = cluster.lockspace('s')
-  await using parent = await space.acquire('parent')
-  await space.enqueue({ name: 'task', mode: 'EX', parent, alone: true }).unlock()
-  expect(await pairs(cluster, namesOf('before'))).toEqual(['n1', 'n2', 'n3'])
-  await space.enqueue({ name: 'child', mode: 'EX', parent }).unlock()
-  expect(await pairs(cluster, namesOf('after'))).toEqual(['n1'])
+  const roots = await Promise.all(
+    namesOf('root').map((name) => space.acquire(name, { mode: 'CR' })),
+  )
+  return Object.fromEntries(roots.map((root) => [nodeOf(root), root]))
+}
+
+const below = (cluster: Cluster, parent) =>
+  cluster.lockspace('s').enqueue({ name: 'child', mode: 'EX', parent })
+
+test.each([
+  ['n1', 'n2'],
+  ['n2', 'n3'],
+])(
+  'the deadlock search takes the locks of programs on %s and %s as one task each',
+  async (a, b) => {
+    const programs = await Promise.all([0, 1].map(warm))
+    const [one, two] = await Promise.all(programs.map(rootsOf))
+    await Promise.all([
+      below(programs[0], one[a]).completion,
+      below(programs[1], two[b]).completion,
+    ])
+    const waiting = [below(programs[0], one[b]), below(programs[1], two[a])]
+    expect(await Promise.race(waiting.map(({ completion }) => completion))).toMatchObject({
+      outcome: 'deadlock',
+      reason: expect.stringMatching(/^program \w{8} waits for EX/),
+    })
+    expect(await pairs(programs[0], namesOf('after'))).toEqual(['n1', 'n2', 'n3'])
+  },
+)
+
+test('a call that waits for a lock of its program on another connection is a deadlock', async () => {
+  const cluster = await warm()
+  const { n2: onBranch } = await rootsOf(cluster)
+  const onFirst = cluster.lockspace('s').enqueue({ name: onBranch.name, mode: 'CR' })
+  await onFirst.completion
+  await below(cluster, onFirst).completion
+  expect(await below(cluster, onBranch).completion).toMatchObject({ outcome: 'deadlock' })
+})
+
+test('a refused leave keeps the NL locks on all connections', async () => {
+  const cluster = await warm()
+  const locks = await holdAll(cluster, namesOf('idle'))
+  const used = locks.find((lock) => nodeOf(lock) === 'n1')
+  await Promise.all(locks.filter((lock) => lock !== used).map((lock) => lock.convert('NL')))
+  const space = await cluster.openLockspace('s')
+  await expect(space.leave({ force: 'idle' })).rejects.toThrow('in this lockspace')
+  expect(locks.filter(({ held }) => !held)).toEqual([])
 })
 
 test('a call with a time limit keeps its signal when the program uses the options again', async () => {

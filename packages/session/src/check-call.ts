@@ -175,7 +175,10 @@ const calls: Shapes<SessionCall> = {
     { call: isCount, locks: isListOf(isCount, REVOKED_MAX) },
     { lost: isListOf(isCount, REVOKED_MAX) },
   ],
-  ping: [{ call: isCount, sent: isCount }, { version: isCount }],
+  ping: [
+    { call: isCount, sent: isCount },
+    { version: isCount, isJoint: isFlag },
+  ],
   save: [{ call: isCount }, {}],
   close: [{ call: isCount }, {}],
   ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isTicket }],

@@ -130,6 +130,8 @@ export type SessionCall =
       readonly call: number
       readonly sent: number
       readonly version?: number
+      /** The deadlock search takes all sessions of the program that say so as one party. Only for a node of version 3. */
+      readonly isJoint?: boolean
     }
   /** Ends the session and frees its locks. After `closed`, it confirms that the program has heard of the end. */
   | { readonly kind: 'close'; readonly call: number }

@@ -46,6 +46,8 @@ export class PeerVersion {
       this.#owesVersion = false
       return { ...call, version: VERSION }
     }
+    if (call.kind === 'ping' && !this.#isNewest)
+      return { kind: 'ping', call: call.call, sent: call.sent }
     if (this.isNew) return call
     if (call.kind === 'request' && call.label !== undefined) {
       const { label: _, ...known } = call

@@ -79,6 +79,13 @@ export class Branches {
     return session !== undefined && order.isReady ? session : first
   }
 
+  /** A lock below a parent is in the parent's session. The deadlock search must count it to the whole program. */
+  onLockOfSession(home: Session): void {
+    if (home === this.#context.first || !this.#sessions.includes(home)) return
+    home.join()
+    this.#context.first.join()
+  }
+
   #sessionAt(node: NodeName): Session | undefined {
     for (const one of this.#sessions) if (one.opened.node === node && one.canGrant) return one
     return undefined

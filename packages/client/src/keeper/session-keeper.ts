@@ -28,8 +28,6 @@ export class SessionKeeper {
   readonly young: YoungCalls = new YoungCalls()
   /** Those of the present session. */
   branches: Branches | undefined
-  /** True once the program has made a call for which its branches must get no further locks. */
-  staysOnFirst = false
   readonly #options: ClusterOptions
   readonly #opener: SessionOpener
   readonly #closedCallbacks = new Set<(end: SessionEnd) => unknown>()

@@ -132,7 +132,7 @@ function branchFor(
 ): Session | undefined {
   const isOfFirst = (owner ?? options.owner) !== undefined || options.persistent === true
   if (keeper.branches === undefined || isOfFirst || keeper.openSpaces.has(space)) return undefined
-  if (keeper.staysOnFirst || IN_FIRST_SESSION in options) return undefined
+  if (IN_FIRST_SESSION in options) return undefined
   return keeper.branches.sessionFor(space, nameOf(name))
 }
 

@@ -183,10 +183,8 @@ export class NamedLockspace implements Lockspace {
     const wanted = { kind, name: options.name, options, notify, alone: false }
     const lock = newLock(context, context.keeper.last(), wanted)
     const call = firstCall(context, lock, wanted)
-    // The deadlock search counts such a lock to the session of its parent, and knows nothing of branches.
-    const isBelowAcquired = options.parent !== undefined && 'handle' in options.parent
     const isOfSession = call.owner === undefined && !('alone' in call && call.alone)
-    if (isBelowAcquired && isOfSession) context.keeper.staysOnFirst = true
+    if (isOfSession) context.keeper.branches?.onLockOfSession(lock.home)
     lock.enqueue(call, options)
     if (isTraced()) traceEnqueued(lock, options.mode)
     return lock

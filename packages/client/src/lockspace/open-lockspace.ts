@@ -194,7 +194,11 @@ class SpaceKeeper implements ReopenableSpace {
     const all = present === undefined ? earlier : [...earlier, present]
     if (options.force === 'discard')
       await Promise.all(all.map((one) => this.#leaveIn(one, options)))
-    else for (const session of all) await this.#leaveIn(session, options)
+    else {
+      // A session that will refuse comes first, so that no other one has dropped its NL locks by then.
+      const using = all.length > 1 ? all.filter((one) => one.usesSpace(this.space)) : []
+      for (const session of new Set([...using, ...all])) await this.#leaveIn(session, options)
+    }
     this.#end()
   }
 

@@ -12,7 +12,7 @@ import {
   waitsPerMessageMax,
   waitWordsMax,
 } from '../protocol/deadlock-messages.ts'
-import type { Blocker, Party, QueuedCall, Wait } from '../protocol/waits.ts'
+import type { Blocker, Member, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import { bytesOf } from './cycle-words.ts'
 import { crowdMark, type WaitFound, type WaitGraph } from './graph.ts'
 
@@ -57,12 +57,12 @@ export class Answer {
       yield undefined
       if (found !== undefined) yield* this.#tellWait(found)
     }
-    for (const party of parties) yield* this.#tellCalls(party)
+    for (const party of parties) yield* this.#tellParty(party)
     for (const [place, party] of fresh.entries()) {
       yield undefined
       if (this.#graph.hasOneLock(party)) continue
       this.#busy.push(place)
-      yield* this.#tellCalls(party)
+      yield* this.#tellParty(party)
     }
     this.#turnPage(true)
   }
@@ -95,6 +95,18 @@ export class Answer {
     return { ...name, held: true }
   }
 
+  *#tellParty(asked: Party): Generator<undefined, void> {
+    for (const found of this.#graph.membersOf(asked)) {
+      if (found === undefined) {
+        yield undefined
+        continue
+      }
+      const { party, joint } = found
+      if (joint !== undefined) this.#turnPage(false, { party, joint })
+      yield* this.#tellCalls(party)
+    }
+  }
+
   *#tellCalls(party: Party): Generator<undefined, void> {
     for (const call of this.#graph.waitsOf(party)) {
       yield undefined
@@ -116,9 +128,15 @@ export class Answer {
     invariant(this.#page.tryAdd(wait, blockers), 'one wait fits into a message')
   }
 
-  #turnPage(last: boolean): void {
+  #turnPage(last: boolean, member?: Member): void {
     const { waits, blockers } = this.#page
-    const found = { waits, blockers, calls: this.#calls, busy: this.#busy }
+    const found = {
+      waits,
+      blockers,
+      calls: this.#calls,
+      busy: this.#busy,
+      ...(member && { member }),
+    }
     const { ask } = this.#ask
     this.#send({
       kind: 'deadlock-told',

@@ -23,6 +23,7 @@ import type { LockVersion } from '../protocol/waits.ts'
 import { wordsOfCycle } from './cycle-words.ts'
 import { type Deadlock, findCycles } from './cycles.ts'
 import type { Suspect } from './graph.ts'
+import { findOwnWaits } from './joint.ts'
 import { Reading } from './reading.ts'
 import type { SearchLimits } from './search-limits.ts'
 
@@ -152,7 +153,9 @@ export class Batch {
   }
 
   *#check(): Generator<undefined, void> {
-    this.#deadlocks = yield* findCycles(this.#reading.waits)
+    const { waits } = this.#reading
+    const own = yield* findOwnWaits(waits)
+    this.#deadlocks = own.length > 0 ? own : yield* findCycles(waits)
     if (this.#deadlocks.length === 0) {
       this.#phase = 'over'
       return

@@ -48,7 +48,12 @@ export interface WaitGraph {
   deadline(): Instant | undefined
   /** The pending calls of this party, if a master was asked. The master may not have queued them yet. */
   waitsOf(party: Party): Looked<QueuedCall>
-  /** True for a session of this node that has at most one lock. */
+  /**
+   * The sessions of this node that have calls of this party: the party itself, or the members of a joint party. A session
+   * that is in a joint party comes with that one's name.
+   */
+  membersOf(party: Party): Looked<{ readonly party: Party; readonly joint?: Party | undefined }>
+  /** True for a session of this node that has at most one lock, and is in no joint party. */
   hasOneLock(party: Party): boolean
   /**
    * Finds the calls that are queued here and wait. Leaves out calls with `noDeadlockWait`, calls in a lockspace
@@ -65,13 +70,21 @@ export interface WaitGraph {
   deny(lock: LockVersion, cycle: readonly string[]): boolean
 }
 
-/** The only node where the party can wait; `undefined` for an owner, which can wait at any node. */
+/** The only node where the party can wait; `undefined` for an owner or a joint party, which can wait at any node. */
 export function nodeOfParty(party: Party): NodeId | undefined {
-  return party.startsWith('=') ? undefined : Number.parseInt(party, 10)
+  return party.startsWith('=') || isJoint(party) ? undefined : Number.parseInt(party, 10)
 }
 
 export function wordsOfParty(party: Party): string {
+  if (isJoint(party)) return `program ${party.slice(1, 9)}`
   return party.startsWith('=') ? `owner ${party.slice(1)}` : `n${party}`
+}
+
+/** The first character of the name of a joint party (`joint.ts`). */
+export const jointMark = '&'
+
+export function isJoint(party: Party): boolean {
+  return party.startsWith(jointMark)
 }
 
 /**

@@ -4,6 +4,7 @@ import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { Party } from '../protocol/waits.ts'
 import type { ReadWait } from './cycles.ts'
 import { isCrowd, nodeOfParty, type Suspect } from './graph.ts'
+import { withJointParties } from './joint.ts'
 import type { SearchLimits } from './search-limits.ts'
 
 type Told = Extract<DeadlockMessage, { readonly kind: 'deadlock-told' }>
@@ -42,6 +43,8 @@ export class Reading {
   readonly #calls = new Set<string>()
   readonly #parties = new Set<Party>()
   readonly #fresh = new Set<Party>()
+  /** The joint parties, by their sessions. */
+  readonly #joints = new Map<Party, Party>()
   readonly #clocks = new Map<NodeId, MasterClock>()
   #next = new Map<NodeId, Questions>()
   /** True when a limit was reached, or an answer was not complete. */
@@ -54,7 +57,7 @@ export class Reading {
 
   get waits(): readonly ReadWait[] {
     return [...this.#waits.values()].map(({ clock, since, ...read }) => {
-      return { ...read, since: since + clock.behindBy }
+      return withJointParties({ ...read, since: since + clock.behindBy }, this.#joints)
     })
   }
 
@@ -135,6 +138,9 @@ export class Reading {
     }
     for (const { lock, master } of told.calls) this.#addCall({ holder: from, lock, master })
     if (told.cut) this.cut = true
+    if (told.member === undefined || nodeOfParty(told.member.party) !== from) return
+    this.#joints.set(told.member.party, told.member.joint)
+    this.#addParty(told.member.joint)
   }
 
   #clockOf(master: NodeId, behindBy: number): MasterClock {

@@ -1,8 +1,8 @@
 /** The wait-for graph as the tables of one node know it. */
 import type { Instant } from '@holdfast/primitives'
-import { Schedule } from '@holdfast/primitives'
+import { earliestOf, Schedule } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
-import type { LockRegistry } from '../holder/registry.ts'
+import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, WantingCopy } from '../master/resource.ts'
 import { wordsOfOwnLock } from '../master/self-wait.ts'
@@ -10,12 +10,20 @@ import { flag, has } from '../model/flags.ts'
 import { deadlockMsDefault } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { showKey } from '../model/resource-key.ts'
-import { waitWordsMax } from '../protocol/deadlock-messages.ts'
+import { partyLengthMax, waitWordsMax } from '../protocol/deadlock-messages.ts'
 import { wordsLengthMax } from '../protocol/lock-messages.ts'
 import type { LockVersion, Party, QueuedCall, Wait } from '../protocol/waits.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { Crowds } from './crowds.ts'
-import { type Looked, nodeOfParty, type Suspect, type WaitFound, type WaitGraph } from './graph.ts'
+import {
+  isJoint,
+  jointMark,
+  type Looked,
+  nodeOfParty,
+  type Suspect,
+  type WaitFound,
+  type WaitGraph,
+} from './graph.ts'
 import { Line } from './line.ts'
 import { isWaitSeen, partyOf } from './seen.ts'
 
@@ -32,6 +40,8 @@ export class TablesGraph implements WaitGraph {
   readonly #watched = new Schedule<Watched>(
     ({ copy, wanted }) => copy.placed && copy.wanted === wanted,
   )
+  /** The joint parties that have got a further session, which may have closed a cycle. */
+  readonly #joined = new Schedule<Suspect>(() => true)
 
   constructor(engine: Services & ClusterView, masters: MasterTable, registry: LockRegistry) {
     this.#engine = engine
@@ -54,9 +64,22 @@ export class TablesGraph implements WaitGraph {
     this.#watched.add(watched, this.#engine.now + waitMs)
   }
 
+  /** Makes the session a member of the joint party of that program. */
+  join(session: number, program: string): void {
+    const entry = this.#registry.sessions.get(session)
+    if (entry === undefined || entry.joint !== undefined) return
+    entry.joint = `${jointMark}${program}`.slice(0, partyLengthMax)
+    this.#joined.add({ party: entry.joint, isNew: false }, this.#engine.now)
+  }
+
   due(now: Instant, limit: number): readonly Suspect[] {
-    const due: Watched[] = []
+    const due: Suspect[] = []
     for (let looks = 0; looks < limit; looks += 1) {
+      const joined = this.#joined.takeDue(now)
+      if (joined !== undefined) {
+        due.push(joined)
+        continue
+      }
       const watched = this.#watched.takeDue(now)
       if (watched === undefined) break
       const { copy } = watched
@@ -69,14 +92,36 @@ export class TablesGraph implements WaitGraph {
   }
 
   dueAgain(suspects: readonly Suspect[]): void {
-    for (const watched of suspects as readonly Watched[]) {
-      const waitMs = deadlockMsOf(watched.copy)
-      if (waitMs !== undefined) this.#watched.add(watched, this.#engine.now + waitMs)
+    const { now } = this.#engine
+    for (const suspect of suspects as readonly (Watched | Suspect)[]) {
+      if (!('copy' in suspect)) {
+        this.#joined.add(suspect, now + deadlockMsDefault)
+        continue
+      }
+      const waitMs = deadlockMsOf(suspect.copy)
+      if (waitMs !== undefined) this.#watched.add(suspect, now + waitMs)
     }
   }
 
   deadline(): Instant | undefined {
-    return this.#watched.next()
+    return earliestOf(this.#watched.next(), this.#joined.next())
+  }
+
+  *membersOf(party: Party): ReturnType<WaitGraph['membersOf']> {
+    if (!isJoint(party)) {
+      yield { party, joint: this.#sessionOf(party)?.joint }
+      return
+    }
+    for (const [session, { joint }] of this.#registry.sessions) {
+      yield joint === party ? { party: `${this.#engine.view.self}/${session}`, joint } : undefined
+    }
+  }
+
+  /** `undefined` for any party but a session of this node. */
+  #sessionOf(party: Party): SessionLocks | undefined {
+    const [node, session = 0, lock] = party.split('/').map(Number)
+    const isOwn = node === this.#engine.view.self && lock === undefined
+    return isOwn ? this.#registry.sessions.get(session) : undefined
   }
 
   *waitsOf(party: Party): Looked<QueuedCall> {
@@ -105,7 +150,8 @@ export class TablesGraph implements WaitGraph {
   hasOneLock(party: Party): boolean {
     const [node, session = 0] = party.split('/').map(Number)
     if (node !== this.#engine.view.self) return false
-    return (this.#registry.sessions.get(session)?.locks.size ?? 0) <= 1
+    const entry = this.#registry.sessions.get(session)
+    return entry?.joint === undefined && (entry?.locks.size ?? 0) <= 1
   }
 
   /** One answer shares its crowds between calls that want the same. */

@@ -131,6 +131,7 @@ class Engine implements LockEngine {
     if (input.kind === 'session-opened') tables.holders.openSession(input.session, input.label)
     else if (input.kind === 'session-ticket') return
     else if (input.kind === 'session-quota') tables.holders.registry.quotas.set(input)
+    else if (input.kind === 'session-joint') tables.join(input.session, input.program)
     else if (input.kind === 'session-route')
       tables.reclaims.begin(input.session, input.route, input.replays)
     else {

@@ -28,6 +28,8 @@ export type EngineInput =
     }
   /** Limits the locks of all sessions of one user together. The last `locksMax` of a user counts. */
   | ({ readonly kind: 'session-quota' } & SessionQuota)
+  /** The deadlock search takes all sessions with this `program` as one party, on whichever node they are. The first name counts. */
+  | { readonly kind: 'session-joint'; readonly session: number; readonly program: string }
   /**
    * The session can move to another node. Give this before its first call. With `replays` the session has moved here: it
    * names its granted locks in `reclaim`, repeats its unanswered calls, and names their places. `reclaims-end` follows.

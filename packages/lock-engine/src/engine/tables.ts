@@ -173,6 +173,10 @@ export class Tables implements MasterServices, LockTables {
     return this.takeover.holder.endedAdopters
   }
 
+  join(session: number, program: string): void {
+    this.#graph.join(session, program)
+  }
+
   // --- what the master reports --------------------------------------------------------------------------
 
   watch(copy: MasterCopy): void {

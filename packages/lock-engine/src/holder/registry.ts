@@ -20,6 +20,8 @@ export interface SessionLocks {
   /** `replaying`: the client repeats its unanswered calls. `replaced`: the session has moved, and gets no more events. */
   phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
+  /** The name of the session's joint party in the deadlock search. */
+  joint?: string
 }
 
 /** The route of a session of this node. */

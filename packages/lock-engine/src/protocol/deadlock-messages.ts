@@ -10,7 +10,7 @@
  */
 import { hasShape, isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives'
 import type { LockId } from '../model/lock-id.ts'
-import type { Blocker, LockVersion, Party, QueuedCall, Wait } from './waits.ts'
+import type { Blocker, LockVersion, Member, Party, QueuedCall, Wait } from './waits.ts'
 
 /** The most locks in one `ask`, which then has no parties; and the most parties in one `due` or `ask`. */
 export const waitsPerMessageMax = 1_000
@@ -24,7 +24,7 @@ export const callsPerAskMax = 16_000
 /** An upper bound for the bytes of the calls and blockers in one `told`. */
 export const toldBytesMax = 48_000
 
-const partyLengthMax = 65
+export const partyLengthMax = 65
 export const waitWordsMax = 160
 export const blockerWordsMax = 60
 /** The bytes of one line of a cycle, and of all lines, in UTF-8. */
@@ -68,6 +68,8 @@ export type DeadlockMessage =
       readonly calls: readonly QueuedCall[]
       /** Places in `fresh` of the question: the parties that have another lock. */
       readonly busy: readonly number[]
+      /** A session of the sender, and the joint party that it is a member of. */
+      readonly member?: Member
       /** The clock of the sender, whole ms. `waitedMs` counts back from it. */
       readonly now: number
       readonly last: boolean
@@ -135,7 +137,7 @@ const isMessage = isOpenUnion<DeadlockMessage>({
       last: isFlag,
       cut: isFlag,
     },
-    {},
+    { member: hasShape<Member>({ party, joint: party }, {}) },
   ],
   'deadlock-check': [{ ask: number, locks: isListOf(isVersion, locksPerCheckMax) }, {}],
   'deadlock-checked': [{ ask: number, changed: isListOf(isRef, locksPerCheckMax) }, {}],

@@ -4,9 +4,15 @@ import type { LockId } from '../model/lock-id.ts'
 
 /**
  * The party that a lock belongs to. `=<owner>` is an owner, `<node>/<session>` a session, and
- * `<node>/<session>/<lock>` a lock that is alone.
+ * `<node>/<session>/<lock>` a lock that is alone. `&<program>` is a joint party: several sessions of one program.
  */
 export type Party = string
+
+/** A session that is in a joint party. */
+export interface Member {
+  readonly party: Party
+  readonly joint: Party
+}
 
 /**
  * A lock at its master at one moment. The version covers everything that decides whether two locks block each

@@ -130,6 +130,7 @@ describe('a message fits into a frame', () => {
         lock: lock + party.length,
         master: 2 ** 53 - 1,
       })),
+    membersOf: (party) => [{ party }],
     hasOneLock: () => false,
     *waits(locks) {
       for (const { holder, lock } of locks) {

@@ -50,7 +50,12 @@ export type RoutedOutput = SessionOutput | LineOutput | Queued
 /** A session machine that has its connections, too. */
 export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
-    Machine<RoutedInput, RoutedOutput> {}
+    Machine<RoutedInput, RoutedOutput> {
+  /** True while the session holds a lock above NL in that lockspace. */
+  usesSpace(space: string): boolean
+  /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
+  join(now: Instant): void
+}
 
 export interface RoutedOptions extends SessionMachineOptions, MoverOptions {
   /** The call `introduce`, which each node gets first. */

@@ -19,6 +19,7 @@ import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
 import type { Ledger } from '../ledger/ledger.ts'
+import { modeOf } from '../ledger/session-lock.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
 import { Mover } from '../route/mover.ts'
@@ -74,6 +75,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
   #isLeaving = false
   #isMoving = false
   #wasCrowded = false
+  #isJoint = false
   #pingAt: Instant = 0
   #openedAt: Instant | undefined
 
@@ -168,6 +170,20 @@ class Session extends DeprecatedMembers implements RoutedSession {
     return this.#ledger.heldCount + this.#ledger.calls.size === 0
   }
 
+  usesSpace(space: string): boolean {
+    for (const lock of this.#ledger.locks.values()) {
+      if (lock.state === 'held' && lock.resource.space === space && modeOf(lock) !== 'NL')
+        return true
+    }
+    return false
+  }
+
+  join(now: Instant): void {
+    if (this.#isJoint) return
+    this.#isJoint = true
+    this.#pingAt = now
+  }
+
   get isCrowded(): boolean {
     return this.#wasCrowded && this.#ended === undefined
   }
@@ -209,7 +225,7 @@ class Session extends DeprecatedMembers implements RoutedSession {
     const { opened } = this.#mover.line
     if (opened === undefined || this.#ended !== undefined) return
     this.#pingAt = now + pingPause(opened.leaseMs, this.#options.limits)
-    this.#mover.ping(this.nextNumber(), now)
+    this.#mover.ping(this.nextNumber(), now, this.#isJoint)
   }
 
   // --- events --------------------------------------------------------------------------------------

@@ -56,13 +56,13 @@ export class Line {
     return this.#sent - this.#pinged >= CALLS_PER_PING
   }
 
-  ping(now: Instant, call: number = OWN_CALL): void {
+  ping(now: Instant, call: number = OWN_CALL, isJoint = false): void {
     if (this.end !== undefined) return
     // The instant is rounded down, because a later one would extend the trust.
     const sent = Math.floor(now)
     this.#pinged = this.#sent
     this.trust.asked({ call, at: sent, after: this.#sent })
-    this.send({ kind: 'ping', call, sent })
+    this.send({ kind: 'ping', call, sent, ...(isJoint && { isJoint }) })
   }
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */

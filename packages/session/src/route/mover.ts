@@ -108,8 +108,8 @@ export class Mover implements Way {
     else this.#outgoing.put(open, now) // R4
   }
 
-  ping(call: number, now: Instant): void {
-    this.line.ping(now, call)
+  ping(call: number, now: Instant, isJoint = false): void {
+    this.line.ping(now, call, isJoint)
     this.#next.onPing(now)
     this.#busySince = this.ledger.isEmpty ? undefined : (this.#busySince ?? now)
     const isBusy = now - (this.#busySince ?? now) >= this.#options.limits.backUpAfterMs

@@ -202,7 +202,10 @@ export class SessionDesk {
     }
   }
 
-  #pong(session: SessionNumber, { call, sent }: Ping, now: Instant): void {
+  #pong(session: SessionNumber, { call, sent, isJoint }: Ping, now: Instant): void {
+    const program = isJoint === true ? this.idOf(session) : undefined
+    if (program !== undefined)
+      this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
     const trustedMs = this.lifetimes.promise(session, now)
     // The program's trust ends before the lease does, so the program must know the cause beforehand.
     const threat = this.#context.threat(now)

@@ -1,0 +1,41 @@
+/**
+ * Several sessions of one program may be one *joint* party. Masters know only the sessions, so the searcher puts them
+ * together after the nodes of these sessions have told it.
+ */
+import { lockKey } from '../model/lock-id.ts'
+import type { Blocker, Party } from '../protocol/waits.ts'
+import type { Deadlock, ReadWait } from './cycles.ts'
+import { isCrowd, isJoint } from './graph.ts'
+
+/** The call and its blockers, with each session under the name of its joint party. */
+export function withJointParties(read: ReadWait, joints: ReadonlyMap<Party, Party>): ReadWait {
+  if (joints.size === 0) return read
+  const rename = <Lock extends { readonly party: Party }>(lock: Lock): Lock => ({
+    ...lock,
+    party: joints.get(lock.party) ?? lock.party,
+  })
+  return { ...read, wait: rename(read.wait), blockers: read.blockers.map(rename) }
+}
+
+/** Finds the calls that wait for a granted lock of their own joint party. Within one session the master sees that itself. */
+export function* findOwnWaits(reads: readonly ReadWait[]): Generator<undefined, Deadlock[]> {
+  const joint = reads.filter(({ wait }) => isJoint(wait.party))
+  if (joint.length === 0) return []
+  const crowds = Map.groupBy(reads, ({ wait }) => (isCrowd(wait.party) ? wait.party : undefined))
+  const found: Deadlock[] = []
+  for (const read of joint) {
+    const isOwn = (lock: Blocker): boolean =>
+      lock.held && lock.party === read.wait.party && lockKey(lock) !== lockKey(read.wait)
+    for (const { blockers } of [
+      read,
+      ...read.blockers.flatMap(({ party }) => crowds.get(party) ?? []),
+    ]) {
+      yield undefined
+      const blocker = blockers.find(isOwn)
+      if (blocker === undefined) continue
+      found.push({ cycle: [{ read, blocker }], grounds: [{ read, blocker }] })
+      break
+    }
+  }
+  return found
+}

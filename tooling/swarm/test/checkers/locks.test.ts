@@ -86,6 +86,28 @@ describe('compatible-grants', () => {
     }
   })
 
+  test.each(['x', 'y'])(
+    'of like orphans with several owners, the adopter may have left that of %s',
+    (owner) => {
+      const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
+      for (const left of ['x', 'y'].map((one) => belief('nobody', { mode: 'PR', owner: one }))) {
+        const fact = {
+          at: 80,
+          belief: left,
+          former: belief('a'),
+          certain: true,
+          incarnation: 'n1-1',
+        }
+        for (const one of [orphans, checker]) one.onOrphan?.(fact)
+      }
+      const adopt = () => orphans.onGrant?.(grant(belief('adopter'), 'PR', { adopted: true }))
+      adopt()
+      checker.onGrant?.(grant(belief('c', { owner }), 'EX'))
+      adopt()
+      expect(adopt).toThrow(/somebody has adopted before/)
+    },
+  )
+
   test('an adopter takes none that was left at a node without power, if there is another one', () => {
     const [checker, orphans] = [createCompatibleGrants(), createOrphans()]
     for (const [until, incarnation] of [

@@ -136,3 +136,7 @@ export function codeOf(error: unknown): string {
   const { code } = error as { readonly code?: unknown }
   return typeof code === 'string' ? code : ''
 }
+
+export function refuse(sentence: string): never {
+  throw new StoreSetupError(sentence)
+}

@@ -44,16 +44,21 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
   const settings = readSettings(database)
   const connections = new Connections(settings)
   const table = new Table(connections, settings, options.table ?? settings.table ?? 'holdfast')
+  /** The clusters whose record this store has had. To put such a record back founds nothing. */
+  const seen = new Set<string>()
   const ask = async (
     change: Change | undefined,
     values: readonly [cluster: string, ...string[]],
     signal: AbortSignal,
   ): Promise<Answer> => {
-    const { name, opening } = table.checkedPlace ?? (await table.check(values[0], false, signal))
+    const place = table.checkedPlace ?? (await table.check(values[0], false, signal))
+    const { name, opening } = place
+    if (change === insert && !seen.has(values[0])) await table.confirm(values[0], place, signal)
     const statements = [...opening, [statementOf(name, change), name, ...values] as const]
     const [answer] = await connections.run<Answer>(change ? 'write' : 'read', statements, signal)
     if ((answer?.records?.length ?? 0) > 1)
       throw new StoreSetupError(keyFault(name, `REINDEX TABLE ${name}`))
+    if (answer?.isWritten || answer?.records) seen.add(values[0])
     if (answer?.isFit) return answer
     await table.check(values[0], false, signal)
     throw new Error(`the table ${name} was not fit for a moment: try again`)

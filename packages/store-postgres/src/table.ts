@@ -2,14 +2,15 @@
 import { StoreSetupError } from '@holdfast/store'
 import type { Look, Relation, Row, Stranger } from './catalog.ts'
 import * as catalog from './catalog.ts'
+import { type Choice, choose, isUsable, type Sight, tableIn } from './choice.ts'
 import type { Connections } from './driver/connections.ts'
 import type { Statement } from './driver/transaction.ts'
 import {
   astrayFault,
   codeOf,
-  elsewhereFault,
   keyFault,
   missingFault,
+  refuse,
   rivalFault,
   serverFault,
   tableFault,
@@ -27,8 +28,6 @@ export interface Place {
   readonly schema: string
   /** With the schema, and quoted for SQL. */
   readonly name: string
-  /** The table that a node with these settings makes if it finds none. */
-  readonly home: string
   /** A table that is made again gets no mark that it lacked, or the next node might go elsewhere. */
   readonly isMarked: boolean
   /** The statements that each transaction begins with. */
@@ -66,11 +65,14 @@ export class Table {
 
   /** Rejects with `StoreSetupError` when the server or the table is not fit. */
   async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<Place> {
-    const { look, relation, opening } = await this.#find(cluster, signal)
+    const sight = await this.#look(cluster, this.#place, signal)
+    const { look } = sight
+    const { relation, opening } = this.#kept(look) ?? (await choose(sight))
     if (relation === undefined) this.#missedAtS ??= process.uptime()
-    this.#refuseRival(look)
+    const isUrgent = await this.#meetsNewcomer(cluster, signal)
     if (relation === undefined) {
       if (!mayMake) refuse(`the table ${look.homeName} is missing: start a node, which makes it`)
+      if (!isUrgent) await this.#awaitRestore(look.homeName, signal)
       await this.#make(look, opening, signal)
       return await this.check(cluster, false, signal)
     }
@@ -82,119 +84,55 @@ export class Table {
       refuse(keyFault(name, `ALTER TABLE ${name} ${changes}`))
     }
     refuseAny(tableFault(relation, look.role))
-    const { database, homeName: home } = look
-    const place = this.#place ?? { database, schema, name, home, isMarked, opening }
+    const { database } = look
+    const place = this.#place ?? { database, schema, name, isMarked, opening }
     this.#place = place
     if (relation.hasGrants && !this.#hasSeenGrants) await this.#guard(relation, opening, signal)
     return place
   }
 
-  /** The schema that the user has named, or that was found before. */
-  #fixedSchema(): string | undefined {
-    return this.#place?.schema ?? this.#schema ?? this.#settings.schema
+  /**
+   * Call this before the write that founds a cluster. The node has watched its empty table for some seconds by then. Members
+   * whose own table was gone have made theirs again meanwhile, so the choice must still be the same.
+   */
+  async confirm(cluster: string, { name }: Place, signal: AbortSignal): Promise<void> {
+    const { relation } = await choose(await this.#look(cluster, undefined, signal))
+    if (relation !== undefined && relation.name !== name) refuse(astrayFault(relation.name, name))
   }
 
-  async #find(
-    cluster: string,
-    signal: AbortSignal,
-  ): Promise<{ look: Look; relation: Relation | undefined; opening: readonly Statement[] }> {
-    const schema = this.#fixedSchema()
-    const opening = this.#place?.opening ?? []
-    const question = catalog.look(this.#bareName, schema)
-    const again = this.#settings.hasHooks() ? [...catalog.AS_LOGIN, question] : []
-    const looks = await this.#connections.run<Look>(
-      'read',
-      [...opening, question, ...again],
-      signal,
-    )
+  #kept(look: Look): Choice | undefined {
+    const place = this.#place
+    return place && { relation: tableIn(look, place.schema), opening: place.opening }
+  }
+
+  async #look(cluster: string, place: Place | undefined, signal: AbortSignal): Promise<Sight> {
+    const [connections, settings] = [this.#connections, this.#settings]
+    const question = catalog.look(this.#bareName, place?.schema ?? this.#schema ?? settings.schema)
+    const again = settings.hasHooks() ? [...catalog.AS_LOGIN, question] : []
+    const statements = [...(place?.opening ?? []), question, ...again]
+    const looks = await connections.run<Look>('read', statements, signal)
     const [look, bare = look] = looks as [Look, Look?]
     refuseAny(serverFault({ ...look, commit: bare.commit }))
-    const relation = look.relations.find((one) => (schema ? one.schema === schema : one.isVisible))
-    const former = this.#place ? undefined : await this.#former(bare, relation, cluster, signal)
-    if (former !== undefined) {
-      const usable = look.relations.find((one) => one.name === former.name && isUsable(one))
-      this.#settings.warn(
-        `the record stays in ${former.name}, where an earlier release put it without regard to ?schema= or the pool's hooks: give table=${former.name}, and grant it to ${look.role}`,
-      )
-      return { look, relation: usable ?? former, opening: usable ? [] : catalog.AS_LOGIN }
-    }
-    if (this.#place === undefined) await this.#refuseAstray([look, bare], relation, cluster, signal)
-    const other = look.relations.find((one) => one !== relation && one.fault !== 'foreign')
-    if (schema !== undefined || other === undefined) return { look, relation, opening }
-    if (relation === undefined) refuse(elsewhereFault(other, look))
-    this.#settings.warn(
-      `the nodes of ${relation.name} and of ${other.name} share no locks: name the right one with the option table`,
-    )
-    return { look, relation, opening }
-  }
-
-  /** The table that an earlier release uses for the cluster, if these settings would lead away from it. */
-  async #former(
-    bare: Look,
-    wanted: Relation | undefined,
-    cluster: string,
-    signal: AbortSignal,
-  ): Promise<Relation | undefined> {
-    const schema = this.#schema
-    const former = bare.relations.find((one) => (schema ? one.schema === schema : one.isVisible))
-    if (former === undefined || former.isMarked || !isUsable(former)) return undefined
-    // A node of that release may be about to write its first record.
-    if (wanted === undefined) return former
-    if (former.name === wanted.name && isUsable(wanted)) return undefined
-    if (former.name === wanted.name) return former
-    const row = await this.#rowIn(wanted, [], cluster, signal)
-    // A restore may lose the mark, but the record still tells which release wrote it.
-    const isInWanted = row !== undefined && (wanted.isMarked || !row.isEarlier)
-    const isInFormer = (await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)) !== undefined
-    if (isInWanted !== isInFormer) return isInWanted ? undefined : former
-    return isInWanted || wanted.isMarked ? refuse(astrayFault(former.name, wanted.name)) : former
+    const rowIn: Sight['rowIn'] = async (name, opening) =>
+      (await connections.run<Row>('read', [...opening, catalog.rowOf(name, cluster)], signal))[0]
+    return { look, bare, settings, schema: this.#schema, rowIn }
   }
 
   /**
-   * A node that started while the table was gone has made one at `home`. Both sides make first and look then,
-   * so either that node has seen this table, or this node sees that one.
+   * True when a node has started while this table was gone, and has made one elsewhere. That node founds nothing there
+   * once this table is back. Refuses when it has founded a cluster already.
    */
-  #refuseRival({ relations }: Look): void {
-    if (this.#place === undefined || this.#missedAtS === undefined) return
-    const { name, home } = this.#place
-    const rival = relations.find((one) => one.name === home && one.fault !== 'foreign')
-    if (rival !== undefined && home !== name) refuse(rivalFault(name, home))
+  async #meetsNewcomer(cluster: string, signal: AbortSignal): Promise<boolean> {
+    if (this.#place === undefined || this.#missedAtS === undefined) return false
+    const { name } = this.#place
+    const { look, rowIn } = await this.#look(cluster, undefined, signal)
+    const rival = tableIn(look, this.#schema ?? this.#settings.schema)
+    if (rival === undefined || rival.name === name || !isUsable(rival)) return false
+    return (await rowIn(rival.name, [])) === undefined || refuse(rivalFault(name, rival.name))
   }
 
-  /** Refuses when running nodes with these settings may have the cluster in another table than `wanted`. */
-  async #refuseAstray(
-    [look, bare = look]: readonly [Look, Look?],
-    wanted: Relation | undefined,
-    cluster: string,
-    signal: AbortSignal,
-  ): Promise<void> {
-    if (this.#schema !== undefined) return
-    // An earlier release also uses a table that this one has made.
-    const former = bare.relations.find((one) => one.isVisible && one.name !== wanted?.name)
-    const row = await this.#rowIn(former, catalog.AS_LOGIN, cluster, signal)
-    if (former && row?.isEarlier && !(await this.#rowIn(wanted, [], cluster, signal)))
-      refuse(astrayFault(former.name, wanted?.name ?? look.homeName))
-    if (this.#settings.schema !== undefined || !wanted?.isMarked) return
-    // A new table hides those that come later in `search_path`.
-    for (const older of look.relations.filter((one) => one.isOnPath && one.oid < wanted.oid)) {
-      if (await this.#rowIn(older, [], cluster, signal))
-        refuse(astrayFault(older.name, wanted.name))
-    }
-  }
-
-  async #rowIn(
-    relation: Relation | undefined,
-    opening: readonly Statement[],
-    cluster: string,
-    signal: AbortSignal,
-  ): Promise<Row | undefined> {
-    if (relation === undefined || !isUsable(relation)) return undefined
-    const statements = [...opening, catalog.rowOf(relation.name, cluster)]
-    return (await this.#connections.run<Row>('read', statements, signal))[0]
-  }
-
-  async #make(look: Look, opening: readonly Statement[], signal: AbortSignal): Promise<void> {
-    const { homeName: name } = look
+  /** Refuses while a restore may still bring the table. */
+  async #awaitRestore(name: string, signal: AbortSignal): Promise<void> {
     const programs = await this.#connections.run<string>('read', [catalog.RESTORERS], signal)
     const graceS = programs.includes('psql') ? GRACE_S.withPsql : GRACE_S.otherwise
     if (programs.includes('pg_restore'))
@@ -203,9 +141,14 @@ export class Table {
       refuse(
         `the table ${name} is gone: unless a restore brings it, the node makes it within ${graceS} s`,
       )
+  }
+
+  async #make(look: Look, opening: readonly Statement[], signal: AbortSignal): Promise<void> {
+    const { homeName: name } = look
     if (look.home === null)
       refuse(`the search_path of ${look.role} has no schema to use: give the option table=${name}`)
-    const rival = this.#fixedSchema() === undefined ? this.#bareName : undefined
+    const schema = this.#place?.schema ?? this.#schema ?? this.#settings.schema
+    const rival = schema === undefined ? this.#bareName : undefined
     const isMarked = this.#place?.isMarked ?? true
     const statements = [...opening, ...catalog.create(name, rival, isMarked)]
     await this.#connections.run('write', statements, signal).catch((cause: unknown) => {
@@ -242,14 +185,6 @@ export class Table {
       `${name} holds the secret of the nodes, and is open to ${listOf(left)}: unless nodes depend on that, run ${revoke(left)}`,
     )
   }
-}
-
-function isUsable({ mayEnter, mayUse, fault }: Relation): boolean {
-  return mayEnter && mayUse && fault !== 'foreign'
-}
-
-function refuse(sentence: string): never {
-  throw new StoreSetupError(sentence)
 }
 
 function refuseAny(sentence: string | undefined): void {

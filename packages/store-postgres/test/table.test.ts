@@ -187,42 +187,72 @@ describe.skipIf(!hasPostgres)('the table (skipped where PostgreSQL is not instal
     expect((await checked(`${urlOf()}?schema=ann`)).place?.()).toContain('table=public.holdfast')
   })
 
-  test('an earlier table that a node has made again still counts', async () => {
+  /** Two ways in which a new node would make its table beside the one that members had. */
+  const LAYOUTS = {
+    '?schema=': { before: EARLIER + OWN_SCHEMAS, after: '', query: '?schema=ann' },
+    search_path: { before: '', after: 'CREATE SCHEMA admin', query: '' },
+  }
+
+  /** Gives the store of a member that has just missed its table in `public`. */
+  async function afterDrop({ before, after, query }) {
     watchWarnings()
-    const [pass, url] = [holdClock(), `${urlOf()}?schema=ann`]
-    await sql(EARLIER + OWN_SCHEMAS)
-    const store = await checked(url)
+    const [pass, url] = [holdClock(), urlOf() + query]
+    await sql(before)
+    const member = await checked(url)
+    await member.swap('shop', undefined, placedAt('a'), patient())
+    await member.read('shop', patient())
+    await sql(after)
+    onTestFinished(async () => void (await sql('DROP SCHEMA IF EXISTS admin CASCADE')))
+    await member.close()
     await sql('DROP TABLE holdfast')
-    await refusalOf(store.check('shop', patient()))
+    await refusalOf(member.check('shop', patient()))
+    return { member, url, pass }
+  }
+
+  test('an earlier table that a node has made again still counts', async () => {
+    const { member, url, pass } = await afterDrop(LAYOUTS['?schema='])
     pass(4)
-    await store.check('shop', patient())
-    expect(await store.swap('shop', undefined, recordAt('b'), patient())).toBe(true)
+    await member.check('shop', patient())
+    expect(await member.swap('shop', undefined, recordAt('b'), patient())).toBe(true)
     expect(await (await checked(url)).read('shop', patient())).toEqual(recordAt('b'))
   })
 
-  test.each([
-    ['stays gone', ''],
-    ['is restored', EARLIER],
-  ])(
-    'nodes yield to a table that a new node made while theirs was gone, and %s',
-    async (_, back) => {
-      watchWarnings()
-      const [pass, url] = [holdClock(), `${urlOf()}?schema=ann`]
-      await sql(EARLIER + OWN_SCHEMAS)
-      const store = await checked(url)
-      await sql('DROP TABLE holdfast')
-      await refusalOf(store.check('shop', patient()))
-      expect((await checked(url)).place?.()).toContain('table=ann.holdfast')
-      await sql(back)
-      pass(4)
-      for (const attempt of [1, 2]) {
-        const sentence = await refusalOf(store.check('shop', patient()))
-        expect([attempt, sentence]).toEqual([
-          attempt,
-          expect.stringContaining('table=ann.holdfast'),
-        ])
-      }
-      await refusalOf(store.swap('shop', 'a', placedAt('b'), patient()))
+  describe.each(Object.entries(LAYOUTS))(
+    'a node that starts while the table is gone, with %s',
+    (_, layout) => {
+      test('founds nothing elsewhere, because the members make their table again at once', async () => {
+        const { member, url } = await afterDrop(layout)
+        const newcomer = await checked(url)
+        const found = () => refusalOf(newcomer.swap('shop', undefined, placedAt('c'), patient()))
+        expect(newcomer.place?.()).not.toContain('table=public.holdfast')
+        await member.check('shop', patient())
+        expect(await found()).toContain('table=public.holdfast')
+        expect(await member.swap('shop', undefined, placedAt('b'), patient())).toBe(true)
+        expect(await found()).toContain('table=public.holdfast')
+      })
+
+      test('founds nothing elsewhere after a restore that no member has noticed', async () => {
+        const { url } = await afterDrop(layout)
+        const newcomer = await checked(url)
+        await sql(EARLIER.replaceAll(' holdfast', ' public.holdfast'))
+        const founding = newcomer.swap('shop', undefined, placedAt('c'), patient())
+        expect(await refusalOf(founding)).toContain('table=public.holdfast')
+      })
+
+      test.each(['', EARLIER.replaceAll(' holdfast', ' public.holdfast')])(
+        'makes members that come too late give way (%#)',
+        async (back) => {
+          const { member, url, pass } = await afterDrop(layout)
+          const newcomer = await checked(url)
+          expect(await newcomer.swap('shop', undefined, placedAt('c'), patient())).toBe(true)
+          await sql(back)
+          pass(4)
+          expect(await refusalOf(member.check('shop', patient()))).toContain(
+            'new nodes may have begun',
+          )
+          await refusalOf(member.swap('shop', 'a', placedAt('b'), patient()))
+        },
+      )
     },
   )
 

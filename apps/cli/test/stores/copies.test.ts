@@ -83,6 +83,27 @@ describe('skipped where PostgreSQL is not installed', () => {
   )
 
   needs('initdb')(
+    'a node that starts while the table of an earlier release is dropped founds no second cluster',
+    async () => {
+      const { port, sql } = await startPostgres()
+      sql(`CREATE SCHEMA app; CREATE TABLE holdfast (cluster text PRIMARY KEY, stamp text NOT NULL,
+        record text NOT NULL, written timestamptz NOT NULL)`)
+      const service = new Service({ url: `${urlAt(port)}?schema=app`, outageMs: OUTAGE_MS })
+      for (let added = 0; added < 3; added += 1) service.add()
+      await service.goesOn()
+      sql('DROP TABLE holdfast')
+      service.add()
+      const rowsIn = (schema: string) => sql(`SELECT count(*) FROM ${schema}.holdfast`)
+      await expect.poll(() => rowsIn('public')).toBe('1')
+      await delay(10_000)
+      expect(sql("SELECT to_regclass('app.holdfast') IS NOT NULL")).toBe('t')
+      expect(rowsIn('app')).toBe('0')
+      service.expectNoHarm()
+      service.expectOneHolder()
+    },
+  )
+
+  needs('initdb')(
     'two roles with schemas of their own get a refusal, and then one cluster',
     async () => {
       const { port, sql } = await startPostgres()

@@ -1,0 +1,104 @@
+/**
+ * Chooses the table for a node that has none yet. The same settings may mean several tables: an earlier release ignored
+ * `?schema=` and the hooks of a pool, and `search_path` has several schemas.
+ *
+ * One rule holds: the node takes no table while nodes with its settings may keep the cluster in another one. It takes that
+ * other table if it is sure of it, and refuses otherwise.
+ */
+import type { Look, Relation, Row } from './catalog.ts'
+import * as catalog from './catalog.ts'
+import type { Statement } from './driver/transaction.ts'
+import { astrayFault, elsewhereFault, refuse } from './faults.ts'
+import type { Settings } from './settings.ts'
+
+export interface Choice {
+  /** `undefined`: the table is still to be made. */
+  readonly relation: Relation | undefined
+  /** The statements that each transaction begins with. */
+  readonly opening: readonly Statement[]
+}
+
+/** What the node sees of the database. */
+export interface Sight {
+  readonly look: Look
+  /** The same without the hooks of a pool. */
+  readonly bare: Look
+  readonly settings: Settings
+  /** The schema in the option `table`. */
+  readonly schema: string | undefined
+  /** Reads the row of the cluster. */
+  rowIn(name: string, opening: readonly Statement[]): Promise<Row | undefined>
+}
+
+export async function choose(sight: Sight): Promise<Choice> {
+  const { look, settings } = sight
+  const schema = sight.schema ?? settings.schema
+  const relation = tableIn(look, schema)
+  const former = await formerTable(sight, relation)
+  if (former !== undefined) {
+    const usable = look.relations.find((one) => one.name === former.name && isUsable(one))
+    settings.warn(
+      `the record stays in ${former.name}, where an earlier release put it without regard to ?schema= or the pool's hooks: give table=${former.name}, and grant it to ${look.role}`,
+    )
+    return { relation: usable ?? former, opening: usable ? [] : catalog.AS_LOGIN }
+  }
+  const rival = await rivalOf(sight, relation)
+  if (rival !== undefined) refuse(astrayFault(rival.name, relation?.name ?? look.homeName))
+  const other = look.relations.find((one) => one !== relation && one.fault !== 'foreign')
+  if (schema !== undefined || other === undefined) return { relation, opening: [] }
+  if (relation === undefined) refuse(elsewhereFault(other, look))
+  settings.warn(
+    `the nodes of ${relation.name} and of ${other.name} share no locks: name the right one with the option table`,
+  )
+  return { relation, opening: [] }
+}
+
+/** The table in that schema, or else the one that `search_path` finds. */
+export function tableIn({ relations }: Look, schema: string | undefined): Relation | undefined {
+  return relations.find((one) => (schema ? one.schema === schema : one.isVisible))
+}
+
+/** The table that an earlier release uses for the cluster, if these settings would lead away from it. */
+async function formerTable(sight: Sight, wanted?: Relation): Promise<Relation | undefined> {
+  const former = tableIn(sight.bare, sight.schema)
+  if (former === undefined || former.isMarked || !isUsable(former)) return undefined
+  // A node of that release may be about to write its first record.
+  if (wanted === undefined) return former
+  if (former.name === wanted.name) return isUsable(wanted) ? undefined : former
+  const row = await rowIn(sight, wanted)
+  // A restore may lose the mark, but the record still tells which release wrote it.
+  const isInWanted = row !== undefined && (wanted.isMarked || !row.isEarlier)
+  const isInFormer = (await rowIn(sight, former, catalog.AS_LOGIN)) !== undefined
+  if (isInWanted !== isInFormer) return isInWanted ? undefined : former
+  return isInWanted || wanted.isMarked ? refuse(astrayFault(former.name, wanted.name)) : former
+}
+
+/** Another table than `wanted` in which running nodes with these settings may have the cluster. */
+async function rivalOf(sight: Sight, wanted?: Relation): Promise<Relation | undefined> {
+  if (sight.schema !== undefined) return undefined
+  const isOther = (one: Relation): boolean => one.name !== wanted?.name && isUsable(one)
+  const hasCluster = async (): Promise<boolean> => (await rowIn(sight, wanted)) !== undefined
+  // An earlier release also uses a table that this one has made.
+  const former = sight.bare.relations.find((one) => one.isVisible && isOther(one))
+  const row = await rowIn(sight, former, catalog.AS_LOGIN)
+  if (row?.isEarlier && !(await hasCluster())) return former
+  if (sight.settings.schema !== undefined || !wanted?.isMarked) return undefined
+  // A new table hides those that come later in `search_path`. Their nodes make a lost table again, which is then the newer one.
+  for (const hidden of sight.look.relations.filter((one) => one.isOnPath && isOther(one))) {
+    const isUsed = hidden.oid < wanted.oid ? await rowIn(sight, hidden) : !(await hasCluster())
+    if (isUsed) return hidden
+  }
+  return undefined
+}
+
+async function rowIn(
+  sight: Sight,
+  relation: Relation | undefined,
+  opening: readonly Statement[] = [],
+): Promise<Row | undefined> {
+  return relation && isUsable(relation) ? await sight.rowIn(relation.name, opening) : undefined
+}
+
+export function isUsable({ mayEnter, mayUse, fault }: Relation): boolean {
+  return mayEnter && mayUse && fault !== 'foreign'
+}

@@ -66,7 +66,8 @@ export class Table {
   /** Rejects with `StoreSetupError` when the server or the table is not fit. */
   async check(cluster: string, mayMake: boolean, signal: AbortSignal): Promise<Place> {
     const sight = await this.#look(cluster, this.#place, signal)
-    const { look } = sight
+    const { look, bare } = sight
+    refuseAny(serverFault({ ...look, commit: bare.commit }))
     const { relation, opening } = this.#kept(look) ?? (await choose(sight))
     if (relation === undefined) this.#missedAtS ??= process.uptime()
     const isUrgent = await this.#meetsNewcomer(cluster, signal)
@@ -112,7 +113,6 @@ export class Table {
     const statements = [...(place?.opening ?? []), question, ...again]
     const looks = await connections.run<Look>('read', statements, signal)
     const [look, bare = look] = looks as [Look, Look?]
-    refuseAny(serverFault({ ...look, commit: bare.commit }))
     const rowIn: Sight['rowIn'] = async (name, opening) =>
       (await connections.run<Row>('read', [...opening, catalog.rowOf(name, cluster)], signal))[0]
     return { look, bare, settings, schema: this.#schema, rowIn }

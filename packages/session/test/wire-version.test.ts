@@ -96,3 +96,9 @@ test('a node of version 2 gets no version in a ping', () => {
   peer.heardEvent({ kind: 'pong', call: 1, sent: 1, authorityMs: 1, version: 2 })
   expect(peer.callFor({ kind: 'ping', call: 2, sent: 1 })).not.toHaveProperty('version')
 })
+
+test('only a node of version 3 hears that a session is in a joint party', () => {
+  const ping = { kind: 'ping', call: 2, sent: 1, isJoint: true }
+  expect(connection({}).send(ping)[1].isJoint).toBe(true)
+  expect(connection({ node: 1 }).send(ping)[1]).not.toHaveProperty('isJoint')
+})

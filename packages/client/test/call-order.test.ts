@@ -17,7 +17,7 @@ test('very many lists may wait for one call of a branch', () => {
   expect(order.enter(branch, resource)).toBeDefined()
 })
 
-test('the question behind a conversion is asked again when the members change', async () => {
+test('the question behind a conversion is asked again until the members have changed and recovered', async () => {
   const [node, onEnd] = [createFakeNode(), vi.fn()]
   const clock = { now: () => node.now, jumps: () => node.jumps }
   const own = { clock, limits: clientLimits(), order: new CallOrder(true), onCallbackError: onEnd }
@@ -25,6 +25,7 @@ test('the question behind a conversion is asked again when the members change', 
   session.flush({ space: 's', name: 'a' }, onEnd)
   const { call } = await node.next('query')
   node.emit({ kind: 'refused', call, code: 'changed', reason: 'the cluster has changed' })
+  node.emit({ kind: 'report', call: (await node.next('query')).call, locks: [], partial: true })
   expect(onEnd).not.toHaveBeenCalled()
   node.emit({ kind: 'report', call: (await node.next('query')).call, locks: [] })
   expect(onEnd).toHaveBeenCalledOnce()

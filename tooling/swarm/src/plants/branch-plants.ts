@@ -13,6 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-overtakes-conversion',
+    seed: 11,
     file: order,
     find: 'if (this.#isStarted && hasConverted)',
     replace: 'if (false)',
@@ -43,6 +44,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'idle-first-session-gives-up',
+    seed: 49,
     file: 'packages/session/src/route/mover.ts',
     find: ' && this.#options.isRelied?.() !== true',
     replace: '',

@@ -50,6 +50,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'pong-from-before-the-jump',
+    seed: 9,
     file: trust,
     find: `    this.#jumpedAt = now
     for (const ping of this.#pings) ping.at = NEVER

@@ -96,6 +96,7 @@ export const copyPlants: readonly Bug[] = [
   },
   {
     name: 'restored-deaths-count',
+    seed: 8,
     file: `${folder}/by-store/deaths.ts`,
     find: 'view.founded + view.epoch < deaths.era',
     replace: 'false',

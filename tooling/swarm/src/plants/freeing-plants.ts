@@ -175,7 +175,7 @@ export const freeingPlants: readonly Bug[] = [
     name: 'ban-forgotten',
     seed: 4,
     file: 'apps/node/src/machine/sessions/route-calls.ts',
-    find: 'routes.banOf(id)',
+    find: 'routes.banOf(branchOf ?? id) ?? routes.banOf(id)',
     replace: 'undefined',
     note: 'a revoked session goes on at another node, because its client has not heard',
     schedule: 'operator-revokes',

@@ -36,7 +36,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'aborted-child-stays',
-    seed: 7,
+    seed: 9,
     file: 'packages/client/src/lockspace/acquire.ts',
     find: 'this.#lock?.parentNumber !== undefined',
     replace: 'false',
@@ -67,7 +67,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'discarded-lock-hears-late',
-    seed: 162,
+    seed: 71,
     file: 'packages/session/src/machine/discards.ts',
     find: 'listener?.resource?.space === space',
     replace: 'false',

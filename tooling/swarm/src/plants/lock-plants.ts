@@ -74,7 +74,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'cancel-takes-a-granted-lock',
-    seed: 4,
+    seed: 11,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: '  return cancelled && withdraw(master, copy)\n',
     replace:

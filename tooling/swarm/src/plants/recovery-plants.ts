@@ -43,7 +43,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'ghost-locks-freed-at-install',
-    seed: 65,
+    seed: 2,
     file: 'packages/recovery/src/coordinator.ts',
     find: '  yield* sendPortion(round, context)\n',
     replace:
@@ -120,7 +120,7 @@ export const recoveryPlants: readonly Bug[] = [
   },
   {
     name: 'packets-of-a-former-start',
-    seed: 305,
+    seed: 536,
     file: 'apps/node/src/machine/node-machine.ts',
     find: ' || packet.to !== this.#parts.self.incarnation) return',
     replace: ') return',

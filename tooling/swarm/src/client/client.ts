@@ -87,10 +87,7 @@ class VirtualClient implements Client {
       life: this.#life,
       numbers: this.#book.numbers,
       hear: (output) => this.#hear(output, session),
-      onExpired: () =>
-        this.#session === session &&
-        (!session.isTrusted || this.#process.isAsleep) &&
-        this.#endBook(),
+      onExpired: (isCut) => this.#session === session && this.#onExpired(session, isCut),
       onMoved: () => this.#book.moved(),
     })
     if (session.wires.connection === undefined) session.cut(undefined)
@@ -339,6 +336,12 @@ class VirtualClient implements Client {
     this.#isOpen = false
     this.retired = false
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))
+  }
+
+  /** Behind a cut connection the client may still move its session when it runs again, so its book stays. */
+  #onExpired(session: VirtualSession, isCut = false): void {
+    if (isCut && !this.#process.runs) this.#book.mayHaveLeft(this.#incarnation)
+    else if (!isCut && (!session.isTrusted || this.#process.isAsleep)) this.#endBook()
   }
 
   #endBook(): void {

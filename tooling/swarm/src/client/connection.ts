@@ -6,8 +6,8 @@ import type { WorldNode } from '../base/world-node.ts'
 /** What the client hears from its end of a connection. */
 export interface ConnectionEvents {
   onEvent(event: SessionEvent): void
-  /** The node has closed the session and made its persistent locks orphans. The client hears of this later. */
-  onExpired(): void
+  /** The node has closed the session and made its persistent locks orphans. The client hears of this later, unless the connection `isCut`. */
+  onExpired(isCut?: boolean): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
 }
@@ -77,7 +77,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
     },
     deliver(event) {
       if (isJammed) return
-      if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
+      if (event.kind === 'closed' && event.reason === 'session-expired') events.onExpired(!open)
       toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
       at(toClient, () => {
         if (open) events.onEvent(event)

@@ -311,6 +311,15 @@ export class LockBook {
     this.locks.clear()
   }
 
+  /** The session has expired while its client stands still. A request that was granted unheard is an orphan now. */
+  mayHaveLeft(incarnation: Incarnation): void {
+    const { tell, now } = this.#setup
+    for (const { belief } of this.#staying().keys()) {
+      const orphan = { ...belief, mode: undefined }
+      tell.onOrphan({ at: now(), belief: orphan, former: orphan, certain: false, incarnation })
+    }
+  }
+
   /** The locks that become orphans, and whether that is certain. */
   #staying(): ReadonlyMap<ClientLock, boolean> {
     const staying = new Map<ClientLock, boolean>()

@@ -16,7 +16,7 @@ export interface WiresSetup extends ClientSetup {
   /** Gives the machine an input. */
   readonly put: (input: LineInput) => void
   /** As in `ConnectionEvents`. */
-  readonly onExpired: () => void
+  readonly onExpired: (isCut?: boolean) => void
   /** The session has confirmed a new route. */
   readonly onMoved: () => void
   /** The trust of the session rests on this connection from now on. */
@@ -71,7 +71,7 @@ export class Wires {
     const number = this.#lastConnection
     const connection = connect(`${name}.${life}`, {
       onEvent: (event) => this.hear({ kind: 'event', connection: number, event }),
-      onExpired: () => this.connection === connection && onExpired(),
+      onExpired: (isCut) => this.connection === connection && onExpired(isCut),
       onCut: () =>
         this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
     })

@@ -4,6 +4,7 @@ import { createFairOrder } from '../../src/checkers/fair-order.ts'
 import { createOrphans } from '../../src/checkers/orphans.ts'
 import { createServiceExclusion } from '../../src/checkers/service-exclusion.ts'
 import { createTokensRise } from '../../src/checkers/tokens-rise.ts'
+import { LockBook } from '../../src/client/lock-book.ts'
 import { belief, grant, installed, process } from './made-up.ts'
 
 describe('compatible-grants', () => {
@@ -105,6 +106,19 @@ describe('compatible-grants', () => {
       checker.onGrant?.(grant(belief('c', { owner }), 'EX'))
       adopt()
       expect(adopt).toThrow(/somebody has adopted before/)
+    },
+  )
+
+  test.each([true, false])(
+    'a session that expires unheard leaves an orphan if its request is persistent: %s',
+    (persistent) => {
+      const orphans = createOrphans()
+      const book = new LockBook({ client: 'a', tell: orphans, now: () => 80 })
+      book.add({ resource: { space: 'a', name: 'r' }, mode: 'EX', persistent })
+      book.mayHaveLeft('n1-1')
+      const adopt = () => orphans.onGrant?.(grant(belief('adopter'), 'EX', { adopted: true }))
+      if (persistent) adopt()
+      expect(adopt).toThrow(/nobody left/)
     },
   )
 

@@ -5,7 +5,7 @@
  *   O1  The unsettled calls on one tree are all of one session. A call is *settled* when it has an answer, or a place in a
  *       queue of its master. A call of another session waits here until then.
  *   O2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
- *       question that follows the conversion to the master, and that is answered outside of a recovery.
+ *       question that follows the conversion to the master. An answer during a recovery does not count.
  *   O3  Requests wait in one row while their node has much to read.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'

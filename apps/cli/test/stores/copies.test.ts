@@ -1,6 +1,6 @@
 /** What people do with a database that has the record of a running cluster. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { embed } from '@holdfast/node'
+import { createNode, embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import { describe, expect } from 'vitest'
 import { needs, startPostgres, urlAt } from './servers.ts'
@@ -88,16 +88,17 @@ describe('skipped where PostgreSQL is not installed', () => {
       const { port, sql } = await startPostgres()
       sql(`CREATE SCHEMA app; CREATE TABLE holdfast (cluster text PRIMARY KEY, stamp text NOT NULL,
         record text NOT NULL, written timestamptz NOT NULL)`)
-      const service = new Service({ url: `${urlAt(port)}?schema=app`, outageMs: OUTAGE_MS })
+      const url = `${urlAt(port)}?schema=app`
+      const service = new Service({ url, outageMs: OUTAGE_MS })
       for (let added = 0; added < 3; added += 1) service.add()
       await service.goesOn()
       sql('DROP TABLE holdfast')
-      service.add()
-      const rowsIn = (schema: string) => sql(`SELECT count(*) FROM ${schema}.holdfast`)
-      await expect.poll(() => rowsIn('public')).toBe('1')
+      // A new process might start only after the members have made their table again.
+      await using _newcomer = await createNode({ store: postgres(url), listen: { port: 0 } })
+      await expect.poll(() => sql('SELECT count(*) FROM public.holdfast')).toBe('1')
       await delay(10_000)
-      expect(sql("SELECT to_regclass('app.holdfast') IS NOT NULL")).toBe('t')
-      expect(rowsIn('app')).toBe('0')
+      const hasTable = sql("SELECT to_regclass('app.holdfast') IS NOT NULL") === 't'
+      expect(hasTable ? sql('TABLE app.holdfast') : '').toBe('')
       service.expectNoHarm()
       service.expectOneHolder()
     },

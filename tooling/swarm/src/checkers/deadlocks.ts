@@ -1,6 +1,7 @@
 import type { Instant } from '@holdfast/primitives'
 import type { EventFact, WaitFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
+import { JointParties, waitsForOwnProgram } from './joint-parties.ts'
 import { type Edge, edgesByParty, reaches } from './wait-graph.ts'
 
 const NAME = 'deadlocks'
@@ -8,6 +9,8 @@ const NAME = 'deadlocks'
 /** Longer than a deadlock search and its answer take in any world. */
 const REMEMBERED_MS = 20_000
 const MOMENTS_MAX = 6_000
+
+type Waits = readonly WaitFact[]
 
 /** The queued calls and their blockers from one moment to the next. */
 interface Moment {
@@ -31,6 +34,7 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
   const denials = new Map<string, Instant>()
   const victims: { readonly wait: string; readonly at: Instant }[] = []
   const lasting = createLasting()
+  const joints = new JointParties()
 
   const judge = ({ at, process, session, event }: EventFact): void => {
     if (event.kind !== 'completion') return
@@ -39,23 +43,27 @@ export function createDeadlocks(world: { readonly calm: boolean }): Checker {
     const deniedAt = denials.get(event.reason ?? '') ?? at
     const before = victims.filter((victim) => victim.at < deniedAt).map((victim) => victim.wait)
     victims.push({ wait, at: deniedAt })
-    const was = (isMeant: (moment: Moment) => boolean): boolean =>
-      moments.some((moment) => moment.at <= deniedAt && isMeant(moment))
+    const isJoint = event.reason?.includes('program ') === true
+    const waitsIn = ({ waits }: Moment): Waits =>
+      [...waits.values()].flat().map((one) => (isJoint ? joints.join(one) : one))
+    const was = (isMeant: (waits: Waits) => boolean): boolean =>
+      moments.some((moment) => moment.at <= deniedAt && isMeant(waitsIn(moment)))
     const fail = (what: string): never => {
       const call = `call ${event.call} of session ${session} of ${process.node}`
       throw new Violation(NAME, `${call} lost a deadlock ${what}: ${event.reason}`)
     }
-    if (!was((moment) => isOnCycle(moment, wait, []))) fail('that never was')
-    const isNeeded = (moment: Moment): boolean => isOnCycle(moment, wait, before)
+    if (!was((waits) => isOnCycle(waits, wait, []))) fail('that never was')
+    const isNeeded = (waits: Waits): boolean => isOnCycle(waits, wait, before)
     if (!was(isNeeded)) fail('that another victim had broken')
     // When the search had not yet read which locks a party holds, the reason does not name them.
     if (!/ holds in \w+(;|$)/.test(event.reason ?? '')) return
-    if (!was((moment) => isNeeded(moment) && !isBystander(moment, wait))) {
+    if (!was((waits) => isNeeded(waits) && !isBystander(waits, wait))) {
       fail('of others, which it only stood before')
     }
   }
   return {
     name: NAME,
+    onCall: (fact) => joints.onCall(fact),
     onWaits({ at, process, waits }) {
       const now = moments.at(-1)
       if (now !== undefined && waits.length === 0 && !now.waits.has(process.incarnation)) return
@@ -96,12 +104,12 @@ export function isOfParties(reason: string | undefined): boolean {
   return reason?.includes(', which ') === true && !reason.startsWith('the session ')
 }
 
-function isOnCycle(moment: Moment, victim: string, before: readonly string[]): boolean {
-  const waits = [...moment.waits.values()].flat()
+function isOnCycle(waits: Waits, victim: string, before: readonly string[]): boolean {
   // A master that is cut off still has the call, too.
   const copies = waits.filter(({ key, call }) => `${key} ${call}` === victim)
   const [lost] = copies
   if (lost === undefined || !lost.searched) return false
+  if (copies.some(waitsForOwnProgram)) return true
   const edges = edgesByParty(waits, ({ wait }) => {
     return wait.searched && !before.includes(`${wait.key} ${wait.call}`)
   })
@@ -114,10 +122,10 @@ function isOnCycle(moment: Moment, victim: string, before: readonly string[]): b
  * Whether the victim blocks others only by its place in the queue, although another party of the cycle blocks
  * by a lock that it holds.
  */
-function isBystander(moment: Moment, victim: string): boolean {
-  const waits = [...moment.waits.values()].flat()
-  const party = waits.find(({ key, call }) => `${key} ${call}` === victim)?.party
-  if (party === undefined) return false
+function isBystander(waits: Waits, victim: string): boolean {
+  const lost = waits.find(({ key, call }) => `${key} ${call}` === victim)
+  if (lost === undefined || waitsForOwnProgram(lost)) return false
+  const { party } = lost
   const edges = edgesByParty(waits, ({ wait }) => wait.searched)
   const isInKnot = (one: string): boolean =>
     reaches(edges, [one], party) && reaches(edges, [party], one)

@@ -2,6 +2,7 @@ import type { Bug } from './plant.ts'
 
 const order = 'packages/client/src/session/call-order.ts'
 const branches = 'packages/client/src/keeper/branches.ts'
+const joint = 'packages/lock-engine/src/deadlock/joint.ts'
 
 const bugs: readonly Bug[] = [
   {
@@ -50,6 +51,28 @@ const bugs: readonly Bug[] = [
     replace: '',
     note: 'a first session without locks ends during the grace, and with it the locks of its branches',
     schedule: 'all-crash-in-grace',
+  },
+  {
+    name: 'branch-is-a-party',
+    seed: 11,
+    file: branches,
+    find: '    home.join()\n',
+    replace: '',
+    note: 'the deadlock search takes a branch for another program, and misses a cycle through it',
+  },
+  {
+    name: 'program-waits-for-itself',
+    file: joint,
+    find: 'if (joint.length === 0) return []',
+    replace: 'return []',
+    note: 'a call waits for ever for a lock that its program holds in another session',
+  },
+  {
+    name: 'all-programs-one-party',
+    file: 'packages/lock-engine/src/deadlock/tables-graph.ts',
+    find: '.slice(0, partyLengthMax)',
+    replace: '.slice(0, 1)',
+    note: 'the search takes the sessions of two programs as one party, and denies a call that is on no cycle',
   },
 ]
 

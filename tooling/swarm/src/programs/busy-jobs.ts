@@ -1,7 +1,7 @@
 /** The jobs of a program that locks so much that it opens branches. They check that it notices nothing of these. */
-import { type Completion, type Lock, LockLostError } from '@holdfast/client'
+import { type Completion, type Lock, type LockHandle, LockLostError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
-import { drawHoldMs, holding, type Job, take } from './jobs.ts'
+import { type Desk, drawHoldMs, holding, type Job, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
@@ -83,4 +83,66 @@ const behindItself: Job = async ({ cluster, process, ledger }) => {
   await next.unlock()
 }
 
-export const busyJobs: readonly Job[] = [rush, spread, spread, inOrder, inOrder, behindItself]
+/** Holds a lock of the session's own party below `parent`, unless the deadlock search denies it. */
+async function holdBelow(
+  { cluster, ledger, process }: Desk,
+  parent: Lock | LockHandle,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const lock = cluster.lockspace('crossing').enqueue({ name: 'child', mode: 'EX', parent })
+  const entry = { process, key: `crossing/${parent.name}/child`, lock }
+  try {
+    const { outcome, reason } = await lock.completion
+    ledger.note(process.program, 'hears', { key: entry.key, outcome, reason })
+    if (outcome !== 'granted' || !lock.held) return
+    ledger.enter(entry)
+    await work()
+  } finally {
+    ledger.leave(entry)
+    await lock.unlock()
+  }
+}
+
+/** Takes the children of two roots in any order. The roots may be in two sessions, so only a joint party shows the cycle. */
+const crossing: Job = async (desk) => {
+  const { cluster, random } = desk
+  const space = cluster.lockspace('crossing')
+  const roots = NAMES.slice(0, 3)
+  const one = random.pick(roots)
+  const other = random.pick(roots.filter((name) => name !== one))
+  await using first = await space.acquire(one, { mode: 'CR' })
+  await using second = await space.acquire(other, { mode: 'CR' })
+  if (!first.held) return
+  await holdBelow(desk, first, async () => {
+    await delay(random.below(1_000))
+    if (second.held) await holdBelow(desk, second, () => delay(random.below(50)))
+  })
+}
+
+/** Waits on a branch for a child that it holds on its first connection. The search must deny that call. */
+const belowItself: Job = async (desk) => {
+  const { cluster, process, ledger } = desk
+  const [space, name] = [cluster.lockspace('crossing'), ledger.newOwner(process.program)]
+  await using routed = await space.acquire(name, { mode: 'CR' })
+  const relayed = space.enqueue({ name, mode: 'CR', alone: true })
+  try {
+    if ((await relayed.completion).outcome !== 'granted' || !relayed.held) return
+    await holdBelow(desk, relayed, async () => {
+      if (routed.held) await holdBelow(desk, routed, () => Promise.resolve())
+    })
+  } finally {
+    await relayed.unlock()
+  }
+}
+
+export const busyJobs: readonly Job[] = [
+  rush,
+  spread,
+  spread,
+  inOrder,
+  inOrder,
+  behindItself,
+  crossing,
+  crossing,
+  belowItself,
+]

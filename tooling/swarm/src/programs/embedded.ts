@@ -67,7 +67,7 @@ function openPort(world: World, node: WorldNode): SessionPort {
         return isFreed
       },
     },
-    send: (call) => give({ kind: 'session-call', session, call: withoutProcess(call) }),
+    send: (call) => give({ kind: 'session-call', session, call: withoutProcess(call, process) }),
     receive(events) {
       read = () => events.onEvents(unread.splice(0))
     },

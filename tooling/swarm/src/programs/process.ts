@@ -35,6 +35,8 @@ export class Process {
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
   fortune: Fortune = { move: Promise.withResolvers(), isMoving: false, mayLoseUntil: 0 }
+  /** Tells the starts of one program apart. */
+  pid = 1
   /** For how long the process has stood still in all, ms. */
   stoodMs: Millis = 0
   /** True for the thread of the connections, which goes on while its program blocks. */
@@ -59,6 +61,7 @@ export class Process {
   get thread(): Process {
     this.#thread ??= new Process(this.program, this.neighbours, this.#after)
     this.#thread.isThread = true
+    this.#thread.pid = this.pid
     this.#thread.fortune = this.fortune
     return this.#thread
   }

@@ -48,8 +48,9 @@ export class Program {
 
   /** Resolves after `end`, when the program has closed its cluster. */
   async run(): Promise<void> {
-    while (!this.#isEnding) {
+    for (let pid = 1; !this.#isEnding; pid += 1) {
       const process = this.#setup.start()
+      process.pid = pid
       const life = process.run(() => this.#live(process).catch(this.#judge))
       await Promise.race([life, process.death.promise])
       this.running.clear()

@@ -132,7 +132,7 @@ export class Socket implements Channel {
     for (const call of read.items) this.secret ??= secretIn(call)
     const isBanned = this.#sockets.banned.has(this.secret ?? '')
     if (!this.isDirect && (isBanned || this.#sentBytes > bytesMax)) this.cut(0)
-    for (const call of read.items) this.#connection.call(withoutProcess(call))
+    for (const call of read.items) this.#connection.call(withoutProcess(call, this.process))
     if (read.items.some(({ kind }) => kind === 'confirm')) this.#onConfirm()
     for (const call of read.items) if (call.kind === 'ticket') this.#onTicket()
     if (
@@ -235,6 +235,6 @@ function secretIn(call: SessionCall): string | undefined {
 }
 
 /** A run must not depend on the process that plays it. */
-export function withoutProcess(call: SessionCall): SessionCall {
-  return call.kind === 'introduce' ? { ...call, host: 'swarm', pid: 1 } : call
+export function withoutProcess(call: SessionCall, { pid }: Process): SessionCall {
+  return call.kind === 'introduce' ? { ...call, host: 'swarm', pid } : call
 }

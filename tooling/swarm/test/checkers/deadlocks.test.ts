@@ -59,6 +59,23 @@ describe('deadlocks', () => {
     checker.onEvent?.(lost(2, words))
   })
 
+  test.each([
+    ['one program', 1, true],
+    ['two starts of a program', 2, false],
+  ])('a wait between joint sessions of %s', (_, pid, isRight) => {
+    const checker = createDeadlocks({ calm: false })
+    for (const session of [1, 2]) {
+      const fact = { at: 0, process: n1, session }
+      const call = { kind: 'introduce', name: 'p1', pid: session === 1 ? 1 : pid }
+      checker.onCall?.({ ...fact, call })
+      checker.onCall?.({ ...fact, call: { kind: 'ping', isJoint: true } })
+    }
+    checker.onWaits?.({ at: 100, process: n1, waits: [wait(1, 2)] })
+    const deny = () => checker.onEvent?.(lost(1, words.replaceAll(/n1\/\d/g, 'program 1a')))
+    if (isRight) expect(deny).not.toThrow()
+    else expect(deny).toThrow(/never was/)
+  })
+
   test('a cycle that lasts in a calm world is a violation, in another one it is none', () => {
     const waits = [wait(1, 2), wait(2, 1)]
     for (const calm of [false, true]) {

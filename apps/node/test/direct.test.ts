@@ -196,6 +196,26 @@ test('a refused leave keeps the NL locks on all connections', async () => {
   expect(locks.filter(({ held }) => !held)).toEqual([])
 })
 
+test.each(['kept', 'unlock', 'convert'])(
+  'so it does when a branch is giving up its last lock: %s',
+  async (way) => {
+    const cluster = await warm()
+    const locks = await holdAll(cluster, namesOf('idle'))
+    const [used, last] = ['n1', 'n2'].map((node) => locks.find((lock) => nodeOf(lock) === node))
+    const idle = locks.filter((lock) => lock !== used && lock !== last)
+    await Promise.all(idle.map((lock) => lock.convert('NL')))
+    if (way === 'kept') {
+      await last.unlock()
+      await (await cluster.lockspace('s').acquire(last.name, { keep: true })).unlock()
+    }
+    const space = await cluster.openLockspace('s')
+    const giving = way === 'convert' ? last.convert('NL') : last.unlock()
+    await expect(space.leave({ force: 'idle' })).rejects.toThrow('in this lockspace')
+    await giving
+    expect(idle.filter(({ held }) => !held)).toEqual([])
+  },
+)
+
 test('a call with a time limit keeps its signal when the program uses the options again', async () => {
   const cluster = await connectTo(0)
   await holdAll(cluster, ['taken'])

@@ -1,6 +1,7 @@
 import { defined } from '@holdfast/primitives'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SpaceAttributes, textOfName } from '@holdfast/session'
+import type { SpaceUse } from '@holdfast/session/internal'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
@@ -189,6 +190,7 @@ class SpaceKeeper implements ReopenableSpace {
 
   async leave(options: LeaveOptions = {}): Promise<void> {
     if (this.#isLeft) return
+    this.keeper.kept.unlockIdle(this.space)
     const { present } = this.keeper
     const earlier = this.#sessions.filter((one) => one !== present && one.ended === undefined)
     const all = present === undefined ? earlier : [...earlier, present]
@@ -196,7 +198,10 @@ class SpaceKeeper implements ReopenableSpace {
       await Promise.all(all.map((one) => this.#leaveIn(one, options)))
     else {
       // A session that will refuse comes first, so that no other one has dropped its NL locks by then.
-      const using = all.length > 1 ? all.filter((one) => one.usesSpace(this.space)) : []
+      const uses = all.length > 1 ? all.map((one) => one.useOf(this.space)) : []
+      const those = (use: SpaceUse): Session[] => all.filter((_, at) => uses[at] === use)
+      // A branch is at the master, where an unlock takes effect at once. So of the unsure ones, the first session may refuse.
+      const using = [...those('sure'), ...those('unsure').reverse()]
       for (const session of new Set([...using, ...all])) await this.#leaveIn(session, options)
     }
     this.#end()

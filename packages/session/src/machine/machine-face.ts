@@ -47,12 +47,14 @@ export type RoutedInput =
 /** A `send` has its connection. */
 export type RoutedOutput = SessionOutput | LineOutput | Queued
 
+/** Whether a session holds a lock above NL in a lockspace. `unsure`: each such lock has a call under way, such as its unlock. */
+export type SpaceUse = 'sure' | 'unsure' | 'none'
+
 /** A session machine that has its connections, too. */
 export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
     Machine<RoutedInput, RoutedOutput> {
-  /** True while the session holds a lock above NL in that lockspace. */
-  usesSpace(space: string): boolean
+  useOf(space: string): SpaceUse
   /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
   join(now: Instant): void
 }

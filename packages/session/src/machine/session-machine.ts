@@ -33,6 +33,7 @@ import type {
   RoutedSession,
   SessionMachine,
   SessionMachineOptions,
+  SpaceUse,
 } from './machine-face.ts'
 import { giveUp } from './revocation.ts'
 import type { Asked, Event, LockListener, Opened } from './session-words.ts'
@@ -170,12 +171,14 @@ class Session extends DeprecatedMembers implements RoutedSession {
     return this.#ledger.heldCount + this.#ledger.calls.size === 0
   }
 
-  usesSpace(space: string): boolean {
+  useOf(space: string): SpaceUse {
+    let use: SpaceUse = 'none'
     for (const lock of this.#ledger.locks.values()) {
-      if (lock.state === 'held' && lock.resource.space === space && modeOf(lock) !== 'NL')
-        return true
+      if (lock.state !== 'held' || lock.resource.space !== space || modeOf(lock) === 'NL') continue
+      if (lock.inFlight === 0) return 'sure'
+      use = 'unsure'
     }
-    return false
+    return use
   }
 
   join(now: Instant): void {

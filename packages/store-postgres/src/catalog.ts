@@ -121,6 +121,9 @@ export interface Stranger {
   readonly name: string
   /** True when the rights came by default, and no node can depend on them. */
   readonly isSpare: boolean
+  readonly isDefault: boolean
+  /** True when this node has its own rights through it. */
+  readonly isMine: boolean
 }
 
 /** Gives each `Stranger`. */
@@ -129,15 +132,15 @@ export function strangers(name: string): Statement {
       SELECT FROM pg_roles AS r WHERE rolcanlogin AND NOT pg_has_role(r.oid, relowner, 'USAGE')
         AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
         AND (iswhole OR has_table_privilege(r.oid, c.oid, 'INSERT') AND has_table_privilege(r.oid, c.oid, 'UPDATE'))
-    ) AS "isSpare"
+    ) AS "isSpare", isdefault AS "isDefault",
+    NOT (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE')) AS "isMine"
     FROM pg_class AS c,
       LATERAL (SELECT grantee, array_agg(privilege_type) @> '{SELECT,INSERT,UPDATE}' AS iswhole
         FROM aclexplode(relacl) WHERE grantee <> relowner GROUP BY grantee) AS g,
       LATERAL (SELECT grantee = 0 OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) AS d
         WHERE defaclrole = relowner AND defaclobjtype = 'r' AND defaclnamespace IN (0, relnamespace)
           AND d.grantee = g.grantee) AS isdefault) AS origin
-    WHERE c.oid = to_regclass($1) AND (isdefault OR NOT iswhole)
-      AND (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE')) ORDER BY 1) AS it`
+    WHERE c.oid = to_regclass($1) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
   return [text, name]
 }
 

@@ -78,7 +78,11 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
       const { isWritten } = await ask(change, [cluster, stamp, text, ...more], signal).catch(fail)
       return isWritten
     },
-    close: async () => connections.close(),
+    noteStart: (incarnation, signal) => table.grants.noteStart(incarnation, signal),
+    async close() {
+      table.grants.close()
+      connections.close()
+    },
   }
 }
 

@@ -1,6 +1,6 @@
 /** Finds the one table of a store, or makes it, and refuses one that is not fit. */
 import { StoreSetupError } from '@holdfast/store'
-import type { Look, Relation, Row, Stranger } from './catalog.ts'
+import type { Look, Row } from './catalog.ts'
 import * as catalog from './catalog.ts'
 import { type Choice, choose, isUsable, type Sight, tableIn } from './choice.ts'
 import type { Connections } from './driver/connections.ts'
@@ -15,6 +15,7 @@ import {
   serverFault,
   tableFault,
 } from './faults.ts'
+import { Grants } from './grants.ts'
 import type { Settings } from './settings.ts'
 
 const NAME = /^(?:(?:([a-z_]\w{0,62})|"((?:[^"\0]|"")+)")\.)?([a-z_]\w{0,62})$/i
@@ -35,6 +36,7 @@ export interface Place {
 }
 
 export class Table {
+  readonly grants: Grants
   readonly #connections: Connections
   readonly #settings: Settings
   readonly #bareName: string
@@ -42,12 +44,12 @@ export class Table {
   readonly #schema: string | undefined
   #place: Place | undefined
   #missedAtS: number | undefined
-  #hasSeenGrants = false
 
   constructor(connections: Connections, settings: Settings, table: string) {
     const [, plain, quoted, name] =
       NAME.exec(table) ??
       refuse('table must be a plain name such as holdfast, or myschema.holdfast')
+    this.grants = new Grants(connections, settings)
     this.#connections = connections
     this.#settings = settings
     this.#bareName = String(name).toLowerCase()
@@ -88,7 +90,7 @@ export class Table {
     const { database } = look
     const place = this.#place ?? { database, schema, name, isMarked, opening }
     this.#place = place
-    if (relation.hasGrants && !this.#hasSeenGrants) await this.#guard(relation, opening, signal)
+    await this.grants.inspect(relation, opening, signal)
     return place
   }
 
@@ -155,35 +157,6 @@ export class Table {
       if (!MAY_NOT_MAKE.includes(codeOf(cause))) throw cause
       throw new StoreSetupError(missingFault(look, isMarked), { cause })
     })
-  }
-
-  /** Takes away the rights that no node can need, and warns of those that a node may need. */
-  async #guard(
-    relation: Relation,
-    opening: readonly Statement[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { name, isOwn } = relation
-    const question = [...opening, catalog.strangers(name)]
-    const all = await this.#connections.run<Stranger>('read', question, signal)
-    this.#hasSeenGrants = true
-    const listOf = (some: readonly Stranger[]): string => some.map((one) => one.name).join(', ')
-    const revoke = (some: readonly Stranger[]): string =>
-      `REVOKE ALL ON ${name} FROM ${listOf(some)};`
-    const spare = all.filter(({ isSpare }) => isSpare && isOwn)
-    const isRevoked =
-      spare.length > 0 &&
-      (await this.#connections.run('write', [...opening, [revoke(spare)]], signal).then(
-        () => true,
-        () => false,
-      ))
-    if (isRevoked)
-      this.#settings.warn(`${name} holds the secret of the nodes, so Holdfast ran ${revoke(spare)}`)
-    const left = all.filter((one) => !(isRevoked && spare.includes(one)))
-    if (left.length === 0) return
-    this.#settings.warn(
-      `${name} holds the secret of the nodes, and is open to ${listOf(left)}: unless nodes depend on that, run ${revoke(left)}`,
-    )
   }
 }
 

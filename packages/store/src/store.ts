@@ -25,6 +25,11 @@ export interface Store {
    * fit. Many processes may call it at once.
    */
   check(cluster: string, signal: AbortSignal): Promise<void>
+  /**
+   * A node calls it after `check` and before it joins, with the `incarnation` that the record lists for it as a member.
+   * A store can learn from this which of its users run nodes.
+   */
+  noteStart?(incarnation: string, signal: AbortSignal): Promise<void>
   /** The record, which may be old. `undefined` when there is none. */
   read(cluster: string, signal: AbortSignal): Promise<StoredRecord | undefined>
   /**

@@ -33,12 +33,13 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
     return running
   }
 
-  async function upgrade(store: string) {
+  async function upgrade(store: string, ofLastNode = store, beforeRestart?: () => void) {
     const old = join(cwd, 'apps/cli/src/main.ts')
     const ports = [await getPort(), await getPort(), await getPort()]
     const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
     const startNode = async (file: string, at: number) => {
-      const flags = ['--store', store, '--port', String(ports[at]), '--skip-rehearsal']
+      const url = at === 2 ? ofLastNode : store
+      const flags = ['--store', url, '--port', String(ports[at]), '--skip-rehearsal']
       const node = start(file, ['node', ...flags])
       await node.said('has recovered')
       await using cluster = await connect(addresses[at], access)
@@ -61,7 +62,9 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       [1, command],
       [2, old],
       [2, command],
+      [0, command],
     ] as const) {
+      beforeRestart?.()
       nodes[at].child.kill('SIGTERM')
       expect(await nodes[at].ended).toMatchObject({ code: 0 })
       nodes[at] = await startNode(file, at)
@@ -76,5 +79,16 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
 
   needs()('on SQLite', () => upgrade(`sqlite:${join(newFolder(), 'holdfast.db')}`))
   needs('initdb')('on PostgreSQL', async () => upgrade(urlAt((await startPostgres()).port)))
+  needs('initdb')('slowly, with two roles that have their rights by default', async () => {
+    const { port, sql } = await startPostgres()
+    sql(`CREATE ROLE jobs LOGIN; CREATE ROLE report LOGIN;
+      ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO jobs, report;
+      CREATE TABLE holdfast (cluster text PRIMARY KEY, stamp text, record text, written timestamptz)`)
+    const passAnHour = () =>
+      void sql("UPDATE holdfast SET written = written - interval '1h' WHERE cluster <> 'holdfast'")
+    await upgrade(urlAt(port), urlAt(port).replace('admin', 'jobs'), passAnHour)
+    const mayRead = (role) => sql(`SELECT has_table_privilege('${role}', 'holdfast', 'SELECT')`)
+    expect(['jobs', 'report'].map(mayRead)).toEqual(['t', 'f'])
+  })
   needs('etcd', 'openssl')('on etcd', async () => upgrade((await startEtcdCluster(['e1'])).url))
 })

@@ -82,6 +82,8 @@ class StoreRegister implements HostRegister {
   readonly #secrets = new Secrets()
   readonly #marks: Marks
   #onPlace: RegisterOptions['onPlace']
+  /** The incarnation that the store has heard of. */
+  #noted: string | undefined
   #isChecked = false
   #isOnLoopback = false
 
@@ -137,14 +139,19 @@ class StoreRegister implements HostRegister {
   }
 
   async ask({
+    by,
     swap,
     seat,
     withinMs,
-  }: Pick<RegisterRequest, 'swap' | 'seat' | 'withinMs'>): Promise<Outcome> {
+  }: Omit<RegisterRequest, 'kind' | 'request'>): Promise<Outcome> {
     // The machine gives up first, and has the better words for it.
     const late = AbortSignal.timeout(Math.ceil(withinMs) + 20)
     const signal = AbortSignal.any([late, this.#closed.signal])
     if (!this.#isChecked) await this.#check(signal)
+    if (by !== undefined && by.incarnation !== this.#noted) {
+      this.#noted = by.incarnation
+      await this.#store.noteStart?.(by.incarnation, signal)
+    }
     if (swap !== undefined && (await this.#swap(swap, signal))) return { outcome: 'swapped' }
     const stored = await this.#store.read(this.#cluster, signal)
     // Besides its time, this keeps `late` from the garbage collector.

@@ -1,0 +1,102 @@
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { checked, EARLIER, patient, refusalOf, statementsIn, watchWarnings } from './fixtures.ts'
+import { hasPostgres, PASSWORD, type Server, startServer } from './server.ts'
+
+describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)', () => {
+  let server: Server
+  const sql = (text: string) => server.sql(text)
+  const readers = async () =>
+    (
+      await sql(`SELECT rolname FROM pg_roles WHERE rolname IN ('ann', 'bob', 'report')
+        AND has_table_privilege(oid, 'holdfast', 'SELECT') ORDER BY 1`)
+    ).map((row) => row.rolname)
+  const start = async (role: string, incarnation: string) => {
+    const store = await checked(server.urlOf(role))
+    await store.noteStart?.(incarnation, patient())
+    return store
+  }
+  const setMembers = (...incarnations: string[]) => {
+    const members = incarnations.map((incarnation) => ({ incarnation }))
+    return sql(`UPDATE holdfast SET record = '${JSON.stringify({ view: { members } })}'
+      WHERE cluster = 'shop'`)
+  }
+  const pass = (minutes: number) =>
+    sql(`UPDATE holdfast SET written = written - interval '${minutes} min' WHERE cluster <> 'shop'`)
+  const giveByDefault = (roles: string) =>
+    sql(`ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO ${roles}; ${EARLIER}`)
+
+  beforeAll(async () => {
+    server = await startServer()
+    for (const role of ['ann', 'bob', 'report'])
+      await sql(`CREATE ROLE ${role} LOGIN PASSWORD '${PASSWORD}'`)
+  })
+  afterAll(() => server.stop())
+  beforeEach(async () => {
+    watchWarnings()
+    await sql(
+      'DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC',
+    )
+  })
+
+  test('a running owner closes an earlier table after ten minutes, and leaves no note', async () => {
+    const [minute, { timeout }] = [new AbortController(), AbortSignal]
+    const spy = vi
+      .spyOn(AbortSignal, 'timeout')
+      .mockImplementation((ms) => (ms === 60_000 ? minute.signal : timeout.call(AbortSignal, ms)))
+    onTestFinished(() => spy.mockRestore())
+    await giveByDefault('report')
+    await start('admin', 'a1')
+    await setMembers('a1')
+    await pass(9)
+    await (await start('admin', 'a2')).close()
+    expect(await readers()).toEqual(['report'])
+    await pass(2)
+    spy.mockRestore()
+    minute.abort()
+    await expect.poll(readers).toEqual([])
+    expect(await sql('SELECT cluster FROM holdfast')).toEqual([{ cluster: 'shop' }])
+  })
+
+  test('a member without a note begins the wait again', async () => {
+    await giveByDefault('bob')
+    await start('admin', 'a1')
+    await setMembers('a1', 'old')
+    await pass(60)
+    await start('admin', 'a2')
+    await setMembers('a1', 'a2')
+    await start('admin', 'a3')
+    expect(await readers()).toEqual(['bob'])
+  })
+
+  test.each(['bob, report', 'PUBLIC'])('of %s, the role of a node keeps its rights', async (to) => {
+    await giveByDefault(to)
+    await start('admin', 'a1')
+    await start('bob', 'b1')
+    await setMembers('a1')
+    await pass(11)
+    await start('admin', 'a2')
+    expect(await readers()).toEqual(['bob'])
+    await start('bob', 'b2')
+  })
+
+  test('a role that comes too late is told its GRANT, and keeps those rights', async () => {
+    await giveByDefault('bob')
+    await start('admin', 'a1')
+    await pass(11)
+    await start('admin', 'a2')
+    await sql(statementsIn(await refusalOf(start('bob', 'b1'))))
+    await start('admin', 'a3')
+    await start('bob', 'b1')
+    await pass(11)
+    await start('admin', 'a4')
+    expect(await readers()).toEqual(['bob'])
+  })
+
+  test('a table of this release gets no notes', async () => {
+    await sql('ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO bob')
+    await start('admin', 'a1')
+    await sql('GRANT SELECT, INSERT, UPDATE ON holdfast TO bob')
+    await start('admin', 'a2')
+    expect(await sql('SELECT cluster FROM holdfast')).toEqual([])
+  })
+})

@@ -54,6 +54,7 @@ export type SpaceUse = 'sure' | 'unsure' | 'none'
 export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
     Machine<RoutedInput, RoutedOutput> {
+  /** Reads all locks of the session. */
   useOf(space: string): SpaceUse
   /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
   join(now: Instant): void

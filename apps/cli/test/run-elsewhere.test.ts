@@ -64,5 +64,7 @@ onDemand('a crash of `run` ends its command', async () => {
   const running = cluster.holdfast(['run', 'crash', '-c', 'echo $$; exec sleep 600'], faulty)
   const pid = await pidSaid(running)
   running.child.kill('SIGWINCH')
-  expect([(await running.ended).code, isRunning(pid)]).toEqual([1, false])
+  expect((await running.ended).code).toBe(1)
+  // A killed process closes its output a moment before it leaves the list.
+  await expect.poll(() => isRunning(pid)).toBe(false)
 })

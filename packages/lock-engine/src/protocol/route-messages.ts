@@ -9,6 +9,7 @@
  *   master to holder            reclaimed, gone, not-here
  */
 import { type Epoch, isFlag, isOpenUnion, isUint, type NodeId } from '@holdfast/primitives'
+import { counterMax } from '../model/fencing-tokens.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { Route } from '../model/route.ts'
 import { type Held, isHeld, isLockId } from './lock-messages.ts'
@@ -25,6 +26,8 @@ export interface Reclaim {
   readonly takenOver?: Epoch
   /** The node that the directory has named does not know the name. */
   readonly isRefuted?: boolean
+  /** The token counter in the answer that has sent the reclaim on. */
+  readonly counter?: number
 }
 
 /** The master has a copy of the lock, under the new route. */
@@ -47,8 +50,9 @@ export type ReclaimAnswer =
       readonly lock: number
       readonly master: NodeId
       readonly takenOver: Epoch
+      readonly counter?: number
     }
-  | { readonly kind: 'reclaim-not-here'; readonly lock: number }
+  | { readonly kind: 'reclaim-not-here'; readonly lock: number; readonly counter?: number }
   /** No master has the lock, and none takes it back. */
   | { readonly kind: 'reclaim-gone'; readonly lock: number }
 
@@ -61,20 +65,21 @@ export type RouteMessage =
   | ReclaimAnswer
 
 const number = isUint()
+const counter = isUint(counterMax)
 
 const isMessage = isOpenUnion<RouteMessage>({
   route: [{ session: number, route: isRoute }, {}],
   'route-end': [{ session: number, sweeps: isFlag }, {}],
   reclaim: [
     { record: isClaimedLock },
-    { converts: number, wasOrphan: isFlag, takenOver: number, isRefuted: isFlag },
+    { converts: number, wasOrphan: isFlag, takenOver: number, isRefuted: isFlag, counter },
   ],
   reclaimed: [
     { lock: number, takenOver: number },
     { order: number, held: isHeld, adopted: isLockId },
   ],
-  'reclaim-at': [{ lock: number, master: number, takenOver: number }, {}],
-  'reclaim-not-here': [{ lock: number }, {}],
+  'reclaim-at': [{ lock: number, master: number, takenOver: number }, { counter }],
+  'reclaim-not-here': [{ lock: number }, { counter }],
   'reclaim-gone': [{ lock: number }, {}],
 })
 

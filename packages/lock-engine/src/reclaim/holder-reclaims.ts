@@ -27,6 +27,9 @@ import { lockRecord } from '../takeover/lock-records.ts'
 import { overlaps } from './overlap.ts'
 import type { ReclaimTables } from './tables.ts'
 
+/** What the earlier answers to a reclaim have said. */
+type Way = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
+
 /** The making of a holder's record costs about as much as this many looks at a queue. */
 const looksPerEntry = 48
 
@@ -157,7 +160,7 @@ export class HolderReclaims {
     }
   }
 
-  #ask(lock: HeldLock, to?: NodeId, way: Pick<Reclaim, 'takenOver' | 'isRefuted'> = {}): void {
+  #ask(lock: HeldLock, to?: NodeId, way: Way = {}): void {
     const { holders, masters, view, now } = this.#tables
     const { pending, tree } = lock
     lock.attemptCount += 1
@@ -181,8 +184,9 @@ export class HolderReclaims {
     const lock = holders.registry.locks.get(answer.lock)
     if (lock?.isReclaiming !== true || !holders.getsEvents(lock.session)) return
     if (answer.kind === 'reclaim-at')
-      this.#ask(lock, answer.master, { takenOver: answer.takenOver })
-    else if (answer.kind === 'reclaim-not-here') this.#ask(lock, undefined, { isRefuted: true })
+      this.#ask(lock, answer.master, { takenOver: answer.takenOver, counter: answer.counter ?? 0 })
+    else if (answer.kind === 'reclaim-not-here')
+      this.#ask(lock, undefined, { isRefuted: true, counter: answer.counter ?? 0 })
     else if (
       answer.kind === 'reclaim-gone' &&
       lock.granted !== undefined &&

@@ -6,6 +6,8 @@
  *   M1  A reclaim waits until every member has sent its transfers. So the directory knows each living master, and no record
  *       of an earlier route comes behind the reclaim.
  *   M2  A reclaim creates a tree only by a takeover that has not opened. So it creates no lock that may have been given on.
+ *   M3  A living master may have served such a name in this view, and given it up. So the tree begins above the token counters
+ *       of all nodes that the reclaim has asked. Each answer that sends the reclaim on has the counter of its node.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Tree } from '../master/resource.ts'
@@ -74,16 +76,19 @@ export class MasterReclaims {
   }
 
   /** For a name that this node does not master. */
-  #find(root: ResourceKey, { record, takenOver, isRefuted }: Reclaim): Tree | ReclaimAnswer {
+  #find(root: ResourceKey, reclaim: Reclaim): Tree | ReclaimAnswer {
     const { directory, view } = this.#tables
+    const { record, takenOver, isRefuted } = reclaim
     const { lock } = record
+    directory.noteCounter(reclaim.counter ?? 0) // M3
+    const { counter } = directory
     const gone = { kind: 'reclaim-gone', lock } as const
     if (this.#tables.directoryOf(root) !== view.self) {
-      return this.#takeOver(root, takenOver ?? 0) ?? { kind: 'reclaim-not-here', lock }
+      return this.#takeOver(root, takenOver ?? 0) ?? { kind: 'reclaim-not-here', lock, counter }
     }
     const entry = directory.entries.get(root)
     if (entry !== undefined && entry.master !== view.self && isRefuted !== true) {
-      return { kind: 'reclaim-at', lock, master: entry.master, takenOver: entry.takenOver }
+      return { kind: 'reclaim-at', lock, master: entry.master, takenOver: entry.takenOver, counter }
     }
     if ((record.granted ?? record.queued) === undefined) return gone
     const own = entry?.master === view.self ? this.#takeOver(root, entry.takenOver) : undefined
@@ -95,6 +100,6 @@ export class MasterReclaims {
     const { masters, directory, takeover, view } = this.#tables
     if (!takeover.current.isAwaited(root, takenOver)) return undefined // M2
     directory.index(root, { master: view.self, takenOver })
-    return masters.trees.takeOver(root, takenOver)
+    return masters.trees.takeOver(root, takenOver, directory.counter) // M3
   }
 }

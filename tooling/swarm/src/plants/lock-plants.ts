@@ -20,6 +20,15 @@ export const lockPlants: readonly Bug[] = [
     schedule: 'names-come-and-go',
   },
   {
+    name: 'reclaimed-name-counts-anew',
+    seed: 53_100_679,
+    file: 'packages/lock-engine/src/reclaim/master-reclaims.ts',
+    find: 'takeOver(root, takenOver, directory.counter)',
+    replace: 'takeOver(root, takenOver)',
+    note: 'M3: a name that a reclaim takes over repeats the tokens of its last master',
+    programs: true,
+  },
+  {
     name: 'two-protected-writers',
     seed: 3,
     file: 'packages/lock-engine/src/model/lock-mode.ts',

@@ -9,7 +9,8 @@
  *
  * Rules, besides N1 and N3 of the node:
  * - During a long step of recovery, calls, messages and newer views wait (R6). The layer skips no view.
- * - Calls also wait until this node has sent all its transfers. So no load slows that down.
+ * - Calls also wait until this node has sent all its transfers. So no load slows that down. Tokens need this, too: a name
+ *   that gets a token and is given up before its entry has left would open at its new directory node without its counter.
  * - The layer does one portion of the waiting work for each input of the node.
  * - A full link would cost the eviction of a node. So calls wait while a link has many messages, and long work when it
  *   has twice as many. So no flood starves the end of a session. Recovery slows down only for its own unread transfers.

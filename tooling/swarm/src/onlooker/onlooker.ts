@@ -20,6 +20,8 @@ export class Onlooker {
   readonly #now: () => Instant
   /** Nodes whose tables may have changed since the last reading. */
   readonly #changed = new Set<WorldNode>()
+  /** The search reads a joint party as soon as it gets a session. Then it may deny a call that has hardly waited. */
+  #jointCallAt: Instant | undefined
 
   constructor(setup: { readonly now: () => Instant; readonly tell: (fact: WaitsFact) => void }) {
     this.#now = setup.now
@@ -27,7 +29,11 @@ export class Onlooker {
   }
 
   onCall(fact: CallFact): void {
+    const { at, call } = fact
     this.locks.onCall(fact)
+    const isOfSession = call.kind === 'convert' || (call.kind === 'request' && call.alone !== true)
+    const mayBeJoint = isOfSession && this.#jointCallAt !== undefined
+    if (mayBeJoint || (call.kind === 'ping' && call.isJoint === true)) this.#jointCallAt = at
   }
 
   onEvent(fact: EventFact): void {
@@ -69,6 +75,7 @@ export class Onlooker {
   get #isTime(): boolean {
     const { oldest, abandonedAt } = this.locks
     if (this.#now() - abandonedAt < ABANDONED_MS) return true
+    if (this.#jointCallAt !== undefined && this.#now() - this.#jointCallAt <= QUIET_MS) return true
     return oldest !== undefined && this.#now() - oldest > QUIET_MS
   }
 }

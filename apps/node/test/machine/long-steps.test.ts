@@ -214,6 +214,21 @@ describe('a session that leaves a lockspace in portions', () => {
     cluster.run(100)
     expect(cluster.machine('n1').engine.subtreeOf(session, parent)).toEqual([parent, child])
   })
+
+  test('gives up a revoked child before its later unlock of the parent', () => {
+    const { cluster, session } = opened()
+    const [parent, child] = [LOCKS + 1, LOCKS + 2]
+    const resource = { space: 'other', name: 'a' }
+    cluster.request('n1', session, parent, { resource })
+    cluster.run(100)
+    cluster.request('n1', session, child, { resource, parent })
+    cluster.run(100)
+    cluster.call('n1', session, leave)
+    cluster.call('n1', session, { kind: 'give-up', locks: [child] })
+    const unlock = cluster.call('n1', session, { kind: 'unlock', lock: parent })
+    cluster.run(100)
+    expect(cluster.completion('n1', session, unlock)?.outcome).toBe('unlocked')
+  })
 })
 
 test('a flood of calls for a master that reads nothing waits, and does not fill the link', () => {

@@ -54,7 +54,7 @@ export type EngineInput =
   | { readonly kind: 'session-closed'; readonly session: number }
   /**
    * Frees these locks, named by the session's own numbers, as at the end of the session. The caller has told the
-   * session before.
+   * session before. While the session leaves a lockspace this input waits, and frees nothing if a further lock is below these by then.
    */
   | {
       readonly kind: 'locks-revoked'

@@ -65,9 +65,18 @@ export class SessionInputs {
     yield* first
     for (let input = later.take(); input !== undefined; input = later.take()) {
       yield
+      if (input.kind === 'locks-revoked' && this.#hasOthersBelow(session, input.locks)) continue
       yield* this.#carryOut(input) ?? []
     }
     this.#waiting.delete(session)
+  }
+
+  /** True when a request that waited before the revocation has put a further lock below these. */
+  #hasOthersBelow(session: number, locks: readonly number[]): boolean {
+    const named = new Set(locks)
+    const { registry } = this.#tables.holders
+    const children = locks.flatMap((lock) => [...(registry.lockOf(session, lock)?.below ?? [])])
+    return children.some(({ sessionLock }) => !named.has(sessionLock))
   }
 
   /** Returns the job of a call that takes long. */

@@ -83,10 +83,11 @@ export class Revocations {
     for (const lock of locks) {
       if (!all.has(lock)) for (const one of engine.subtreeOf(session, lock)) all.add(one)
     }
-    // While the session leaves a lockspace, a request below these locks may still wait in the engine.
-    const isWhole = [...all].every((lock) => locks.includes(lock)) && !engine.isLeaving(session)
+    const isWhole = [...all].every((lock) => locks.includes(lock))
+    // While the session leaves a lockspace, a request below these locks may still wait. The engine then frees none of them.
+    const isSure = isWhole && !engine.isLeaving(session)
     if (isWhole) engine.handle({ kind: 'locks-revoked', session, locks }, now)
-    if (isWhole || !isOpen(session)) return
+    if (isSure || !isOpen(session)) return
     const detail = 'taken with the lock above it'
     if (all.size > REVOKED_MAX) this.#desk.end(session, detail, now)
     else outbox.tell(session, { kind: 'revoking', locks: [...all], detail })

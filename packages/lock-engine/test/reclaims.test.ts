@@ -81,6 +81,28 @@ test('a request keeps its place over the death of its node', () => {
   expect([outcomes(next.locks.get(1)), outcomes(later)]).toEqual([['granted EX'], []])
 })
 
+test('the deadlock search finds a cycle through a request that has moved while its tree was closed', () => {
+  const { world, first } = start()
+  const [other, ofSession] = [world.session(2), { alone: false }]
+  world.hold(other, 'a', 'EX', ofSession)
+  const held = world.hold(first, 'b', 'EX', ofSession)
+  world.request(first, 'a', 'EX', ofSession)
+  const waiter = world.request(other, 'b', 'EX', ofSession)
+  world.settle()
+  world.halt(3, { mute: true })
+  const view = world.propose()
+  world.installAll(view)
+  world.settle()
+  replace(world, first)
+  const next = routed(world, 4, 2)
+  const entry = entryOf(held, { resource: { space: 'test', name: 'b' }, alone: false })
+  replay(world, next, [entry], () => void world.request(next, 'a', 'EX', ofSession))
+  world.pass(5_000)
+  world.activateAll(view)
+  world.pass(5_000)
+  expect([...outcomes(waiter), ...outcomes(next.locks.get(2))]).toEqual(['deadlock'])
+})
+
 test('a conversion whose answer was lost is answered again, and its notice comes behind that', () => {
   const { world, first } = start()
   const held = world.hold(first, 'a', 'NL', { notify: true })

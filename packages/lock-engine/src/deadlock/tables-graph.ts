@@ -28,7 +28,7 @@ import { Line } from './line.ts'
 import { isWaitSeen, partyOf } from './seen.ts'
 
 /** A lock at one end of a new edge. */
-interface Watched extends Suspect {
+interface Watched extends Omit<Suspect, 'party'> {
   readonly copy: MasterCopy
   readonly wanted: MasterCopy['wanted']
 }
@@ -60,7 +60,7 @@ export class TablesGraph implements WaitGraph {
     // A lock on a closed tree got its edges earlier, in an unknown order.
     const isNew = queue === 'waiting' && behind === undefined && resource.tree.state === 'open'
     if (isNew && (has(traits, flag.alone) || !isWaitSeen(copy))) return
-    const watched = { copy, wanted, party: partyOf(copy), isNew: isNew && owner === undefined }
+    const watched = { copy, wanted, isNew: isNew && owner === undefined }
     this.#watched.add(watched, this.#engine.now + waitMs)
   }
 
@@ -84,9 +84,11 @@ export class TablesGraph implements WaitGraph {
       if (watched === undefined) break
       const { copy } = watched
       if (this.#masters.copies.get(copy.holder, copy.lock) !== copy) continue
+      // A reclaim may have given the lock to another session since the watch began.
+      const suspect = { ...watched, party: partyOf(copy) }
       // The search can read the lock's blockers only while the tree is open.
-      if (copy.resource.tree.state === 'open') due.push(watched)
-      else this.dueAgain([watched])
+      if (copy.resource.tree.state === 'open') due.push(suspect)
+      else this.dueAgain([suspect])
     }
     return due
   }

@@ -51,6 +51,20 @@ test('locks that have ended do not come', () => {
   expect(session.sent('confirm')).toMatchObject([{ entries: 1 }])
 })
 
+test('a call on a lock that was given up during a move has an answer', () => {
+  const session = new LastingBench()
+  const lock = session.hold()
+  session.cut(1)
+  session.call({ kind: 'give-up', locks: [lock] })
+  session.call({ kind: 'unlock', lock })
+  session.replayAt(2)
+  session.event(2, { kind: 'resumed' })
+  expect(session.take().filter((one) => /lost|give-up|unlock/.test(one))).toEqual([
+    'tell lost',
+    '2 give-up',
+  ])
+})
+
 test('a waiting call comes again with its number and its place, which the program does not hear', () => {
   const session = new LastingBench()
   const request = session.request()

@@ -61,6 +61,11 @@ class Lasting implements LastingSession {
     else if (call.kind === 'ping') {
       this.#mover.ping(call.call, now)
       this.#mover.take({ kind: 'tick' }, now)
+    } else if ('lock' in call && this.#givenUp.some(({ locks }) => locks.includes(call.lock))) {
+      // The `give-up` would end this later call without a word, but the program waits for its answer.
+      const { call: number, lock } = call
+      const event = { kind: 'completion', call: number, lock, outcome: 'lost' } as const
+      this.#put({ kind: 'event', event })
     } else if (call.kind !== 'introduce') this.#mover.call({ kind: 'call', call } as Asked, now)
   }
 

@@ -14,7 +14,7 @@ import { connectWithin } from './embedded.ts'
 import { jobs } from './jobs.ts'
 import { Ledger } from './ledger.ts'
 import { pruner, undecided } from './overlapping-jobs.ts'
-import { type After, Process } from './process.ts'
+import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { heir, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
@@ -39,7 +39,8 @@ export async function liveWithPrograms(world: World): Promise<void> {
   })
   await loop.run(options.warmUpMs)
   const ledger = new Ledger(world)
-  const programs = createPrograms(ledger, world, sockets, loop.after)
+  const clock: Clock = { now: () => simulation.now, after: loop.after }
+  const programs = createPrograms(ledger, world, sockets, clock)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))
 
@@ -58,7 +59,7 @@ export async function liveWithPrograms(world: World): Promise<void> {
   await loop.until('the last jobs', FINISH_MS, () => unfinished(programs, running))
   await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets))
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
-  void new Process('operator', [], loop.after).run(async () => {
+  void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
     await assertOrphans(cluster, ledger.bequests)
     // The cluster refuses a purge that meets a change of view.
@@ -90,7 +91,7 @@ function createPrograms(
   ledger: Ledger,
   world: World,
   sockets: Sockets,
-  after: After,
+  clock: Clock,
 ): readonly Program[] {
   const members = membersOf(world)
   const all = members.map(sockets.addressOf)
@@ -121,7 +122,7 @@ function createPrograms(
       isBusy: haste.chance(busyShare, 3),
       ledger,
       random,
-      start: () => new Process(name, neighbours, after),
+      start: () => new Process(name, neighbours, clock),
       connect: (options) => connectTo(addresses, options),
       kill: sockets.kill,
       mayCut,
@@ -134,7 +135,7 @@ function createPrograms(
     return new Program({
       ...setup,
       fate: habits.pick(['finishes', 'closes']),
-      start: () => new Process(name, [], after, node),
+      start: () => new Process(name, [], clock, node),
       connect: (options) => connectWithin(world, node, options),
     })
   })

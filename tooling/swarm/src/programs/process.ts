@@ -3,8 +3,11 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 
-/** Runs code of a program later. Its promises settle before the next event of the world. */
-export type After = (delayMs: Millis, action: () => void) => void
+export interface Clock {
+  now(): Instant
+  /** Runs code of a program later. Its promises settle before the next event of the world. */
+  after(delayMs: Millis, action: () => void): void
+}
 
 /** How often a process checks whether its node runs again, ms. */
 const HOST_POLL_MS = 5
@@ -37,29 +40,30 @@ export class Process {
   fortune: Fortune = { move: Promise.withResolvers(), isMoving: false, mayLoseUntil: 0 }
   /** Tells the starts of one program apart. */
   pid = 1
-  /** For how long the process has stood still in all, ms. */
-  stoodMs: Millis = 0
   /** True for the thread of the connections, which goes on while its program blocks. */
   isThread = false
   /** True when the program has called `close`. */
   isClosed = false
-  readonly #after: After
+  readonly #clock: Clock
   readonly #due: (() => void)[] = []
   readonly #start: Incarnation | undefined
   #thread: Process | undefined
   #isStill = false
   #isKilled = false
+  /** All standstills together, with the rest of the present one, ms. */
+  #stillMs: Millis = 0
+  #stillUntil: Instant = 0
 
-  constructor(program: string, neighbours: readonly string[], after: After, host?: WorldNode) {
+  constructor(program: string, neighbours: readonly string[], clock: Clock, host?: WorldNode) {
     this.program = program
     this.neighbours = neighbours
     this.host = host
-    this.#after = after
+    this.#clock = clock
     this.#start = host?.incarnation
   }
 
   get thread(): Process {
-    this.#thread ??= new Process(this.program, this.neighbours, this.#after)
+    this.#thread ??= new Process(this.program, this.neighbours, this.#clock)
     this.#thread.isThread = true
     this.#thread.pid = this.pid
     this.#thread.fortune = this.fortune
@@ -68,6 +72,11 @@ export class Process {
 
   get isStill(): boolean {
     return this.#isStill || (this.host !== undefined && this.host.state !== 'running')
+  }
+
+  /** For how long the process has stood still so far, ms. A checker that reads `held` runs its code during a standstill. */
+  get stoodMs(): Millis {
+    return this.#stillMs - Math.max(0, this.#stillUntil - this.#clock.now())
   }
 
   get isKilled(): boolean {
@@ -85,7 +94,7 @@ export class Process {
   }
 
   after(delayMs: Millis, action: () => void): void {
-    this.#after(delayMs, () => {
+    this.#clock.after(delayMs, () => {
       if (this.isKilled) return this.death.resolve()
       if (!this.isStill) return this.run(action)
       if (!this.#isStill) this.standStill(HOST_POLL_MS, true)
@@ -96,8 +105,9 @@ export class Process {
   /** Timers and sockets wait for so long. Afterwards the oldest or the newest of them comes first. */
   standStill(forMs: Millis, isOldestFirst: boolean): void {
     this.#isStill = true
-    this.stoodMs += forMs
-    this.#after(forMs, () => {
+    this.#stillMs += forMs
+    this.#stillUntil = this.#clock.now() + forMs
+    this.#clock.after(forMs, () => {
       const due = this.#due.splice(0)
       this.#isStill = false
       for (const action of isOldestFirst ? due : due.reverse()) this.after(0, action)

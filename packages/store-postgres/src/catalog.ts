@@ -25,8 +25,14 @@ export const FAULT = `CASE WHEN c.relkind NOT IN ('r', 'p') THEN 'foreign'
     WHERE EXISTS (SELECT FROM unnest(polroles) AS r WHERE r = 0 OR pg_has_role(r, 'USAGE'))
   ) IS NOT TRUE THEN 'hidden' END`
 
+/** A text that changes with the rights on the relation `c`, and with each restore. Null while only its owner has rights. */
+export const RIGHTS = `CASE WHEN EXISTS (SELECT FROM aclexplode(c.relacl) WHERE grantee <> c.relowner)
+  THEN concat(c.oid, c.relacl) END`
+
+const IS_MARKED = `EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARK}')`
 const HAS_COLUMNS = `(SELECT count(*) = 4 FROM pg_attribute WHERE attrelid = c.oid AND (attname = 'written'
   OR attname IN ('cluster', 'stamp', 'record') AND atttypid IN ('text'::regtype, 'varchar'::regtype)))`
+const NEEDED = "'{SELECT,INSERT,UPDATE}'"
 const GRANTEE = "CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END"
 
 /** A relation with the name of the table, in any schema. Names are quoted for SQL, but for `schema`. */
@@ -40,8 +46,7 @@ export interface Relation {
   /** A newer table has a higher one, until a restore. */
   readonly oid: number
   readonly isMarked: boolean
-  readonly isOwn: boolean
-  readonly hasGrants: boolean
+  readonly rights: string | null
   readonly mayEnter: boolean
   readonly mayUse: boolean
   readonly fault: Fault | null
@@ -71,10 +76,8 @@ export function look(table: string, schema: string | undefined): Statement {
     current_setting('synchronous_standby_names') AS standbys,
     (SELECT coalesce(json_agg(one), '[]') FROM (
       SELECT nspname AS schema, quote_ident(nspname) AS "quotedSchema", format('%I.%I', nspname, relname) AS name,
-        pg_table_is_visible(c.oid) AS "isVisible", pg_has_role(relowner, 'USAGE') AS "isOwn",
+        pg_table_is_visible(c.oid) AS "isVisible", ${IS_MARKED} AS "isMarked", ${RIGHTS} AS rights,
         nspname = ANY (current_schemas(false)) AS "isOnPath", c.oid::bigint AS oid,
-        EXISTS (SELECT FROM pg_description WHERE objoid = c.oid AND description = '${MARK}') AS "isMarked",
-        EXISTS (SELECT FROM aclexplode(relacl) WHERE grantee <> relowner) AS "hasGrants",
         has_schema_privilege(n.oid, 'USAGE') AS "mayEnter",
         has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT')
           AND has_table_privilege(c.oid, 'UPDATE') AS "mayUse",
@@ -124,22 +127,28 @@ export interface Stranger {
   readonly isDefault: boolean
   /** True when this node has its own rights through it. */
   readonly isMine: boolean
+  /** True when this node runs as the table's owner. */
+  readonly mayRevoke: boolean
 }
 
-/** Gives each `Stranger`. */
+/**
+ * Gives each `Stranger`. The default privileges of every role count, because a restore makes the table as one role and
+ * gives it to another. On a marked table, exactly the rights of a node are meant, unless a default gives just these.
+ */
 export function strangers(name: string): Statement {
   const text = `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
       SELECT FROM pg_roles AS r WHERE rolcanlogin AND NOT pg_has_role(r.oid, relowner, 'USAGE')
         AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
         AND (iswhole OR has_table_privilege(r.oid, c.oid, 'INSERT') AND has_table_privilege(r.oid, c.oid, 'UPDATE'))
-    ) AS "isSpare", isdefault AS "isDefault",
+    ) AS "isSpare", isdefault AS "isDefault", pg_has_role(relowner, 'USAGE') AS "mayRevoke",
     NOT (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE')) AS "isMine"
     FROM pg_class AS c,
-      LATERAL (SELECT grantee, array_agg(privilege_type) @> '{SELECT,INSERT,UPDATE}' AS iswhole
+      LATERAL (SELECT grantee, array_agg(privilege_type) @> ${NEEDED} AS iswhole, array_agg(privilege_type) AS given
         FROM aclexplode(relacl) WHERE grantee <> relowner GROUP BY grantee) AS g,
+      LATERAL (SELECT iswhole AND given <@ ${NEEDED} AND ${IS_MARKED} AS isadvised) AS advice,
       LATERAL (SELECT grantee = 0 OR EXISTS (SELECT FROM pg_default_acl, aclexplode(defaclacl) AS d
-        WHERE defaclrole = relowner AND defaclobjtype = 'r' AND defaclnamespace IN (0, relnamespace)
-          AND d.grantee = g.grantee) AS isdefault) AS origin
+        WHERE defaclobjtype = 'r' AND defaclnamespace IN (0, relnamespace) AND d.grantee = g.grantee GROUP BY defaclrole
+        HAVING NOT isadvised OR array_agg(privilege_type) <@ given AND array_agg(privilege_type) @> given) AS isdefault) AS origin
     WHERE c.oid = to_regclass($1) AND (isdefault OR NOT iswhole) ORDER BY 1) AS it`
   return [text, name]
 }

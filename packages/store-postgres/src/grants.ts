@@ -1,11 +1,10 @@
 /**
- * Closes a table that has taken default privileges, as one of an earlier release has.
+ * Closes a table that has taken default privileges, as a restored one has, or one of an earlier release.
  *
  * The catalog cannot tell a role that may write from a role under which a node runs. So each process notes its role in the
  * table. The owner revokes the rights of the other roles when all members have had a note for `SETTLE_MINUTES`.
  */
-import type { Relation, Stranger } from './catalog.ts'
-import { strangers } from './catalog.ts'
+import { RIGHTS, type Stranger, strangers } from './catalog.ts'
 import type { Connections } from './driver/connections.ts'
 import type { Statement } from './driver/transaction.ts'
 import type { Settings } from './settings.ts'
@@ -13,15 +12,26 @@ import type { Settings } from './settings.ts'
 /** A node that has stopped for its upgrade has this long to start again. */
 const SETTLE_MINUTES = 10
 const LOOK_MS = 60_000
-const LOOK_WITHIN_MS = 5_000
-/** A note is a row with this text and the role in place of a cluster. Its record lists the last processes of that role. */
+/** The node's own calls wait behind a look. */
+const LOOK_WITHIN_MS = 2_000
+/**
+ * A note is a row with this text and the role in place of a cluster. Its record lists the last processes of that role, and
+ * its stamp has the table's `RIGHTS`.
+ */
 const NOTE = ' role '
+
+interface Target {
+  readonly name: string
+  readonly opening: readonly Statement[]
+}
 
 export class Grants {
   readonly #connections: Connections
   readonly #settings: Settings
-  #table: { readonly relation: Relation; readonly opening: readonly Statement[] } | undefined
-  #needsNotes = false
+  #table: Target | undefined
+  #rights: string | null = null
+  #incarnation: string | undefined
+  #lastWarning: string | undefined
   /** Ends the pause before the next look. */
   #pause: AbortSignal | undefined
 
@@ -30,32 +40,18 @@ export class Grants {
     this.#settings = settings
   }
 
-  /** Takes away the rights that no node can need, and warns of those that a node may need. */
-  async inspect(
-    relation: Relation,
-    opening: readonly Statement[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    if (this.#table !== undefined || !relation.hasGrants) return
-    const { name, isOwn, isMarked } = relation
-    const all = await this.#connections.run<Stranger>('read', [...opening, strangers(name)], signal)
-    this.#table = { relation, opening }
-    const spare = all.filter(({ isSpare }) => isSpare && isOwn)
-    const isRevoked = spare.length > 0 && (await this.#revoke(spare, [], signal))
-    const left = all.filter((one) => !(isRevoked && spare.includes(one)))
-    // A table of this release took no default privileges, so its administrator has given these.
-    this.#needsNotes = !isMarked && left.some(({ isDefault }) => isDefault)
-    const others = left.filter(({ isMine }) => !isMine)
-    if (others.length === 0) return
-    const plan = `; Holdfast revokes unused default privileges ${SETTLE_MINUTES} minutes after the upgrade`
-    this.#settings.warn(
-      `${name} holds the secret of the nodes, and is open to ${listOf(others)}${this.#needsNotes && isOwn ? plan : ''}: unless nodes depend on that, run ${revocation(name, others)}`,
-    )
+  /** Takes the `RIGHTS` that a call has seen, and looks at the table if they have changed. Never rejects. */
+  async inspect(table: Target, rights: string | null, signal?: AbortSignal): Promise<void> {
+    if (rights === this.#rights) return
+    this.#table = table
+    this.#rights = rights
+    await this.#look(signal)
   }
 
-  /** Notes the role of this process. The owner then looks each minute whether it can close the table. */
+  /** From now on each look notes the role of this process. */
   async noteStart(incarnation: string, signal: AbortSignal): Promise<void> {
-    if (this.#needsNotes) await this.#look(incarnation, signal)
+    this.#incarnation = incarnation
+    await this.#look(signal)
   }
 
   close(): void {
@@ -63,48 +59,67 @@ export class Grants {
   }
 
   /** A look that fails leaves the rights as they are, and the next one tries again. */
-  async #look(incarnation: string, signal: AbortSignal): Promise<void> {
+  async #look(signal = AbortSignal.timeout(LOOK_WITHIN_MS)): Promise<void> {
+    if (this.#table === undefined || this.#rights === null) return
     const pause = AbortSignal.timeout(LOOK_MS)
     this.#pause = pause
-    if (await this.#settle(incarnation, signal).catch(() => false)) return
+    if (await this.#settle(this.#table, signal).catch(() => false)) return
     pause.addEventListener('abort', () => {
-      if (this.#pause === pause) void this.#look(incarnation, AbortSignal.timeout(LOOK_WITHIN_MS))
+      if (this.#pause === pause) void this.#look()
     })
   }
 
-  /** True when this process has nothing more to do. */
-  async #settle(incarnation: string, signal: AbortSignal): Promise<boolean> {
-    if (this.#table === undefined) return true
-    const { relation, opening } = this.#table
-    const { name, isOwn } = relation
-    const run = <Row>(task: 'read' | 'write', ...statements: Statement[]): Promise<Row[]> =>
-      this.#connections.run<Row>(task, [...opening, ...statements], signal)
-    const defaults = (await run<Stranger>('read', strangers(name))).filter((one) => one.isDefault)
-    if (defaults.length === 0) return true
-    const [roles] = await run<string[]>('write', note(name, incarnation), settledRoles(name))
-    if (!isOwn || roles === undefined) return !isOwn
+  /** True when this process has nothing more to do until the rights change. */
+  async #settle(table: Target, signal: AbortSignal): Promise<boolean> {
+    const { name, opening } = table
+    const defaults = (await this.#revokeSpare(table, signal)).filter((one) => one.isDefault)
+    if (defaults.length === 0 || this.#incarnation === undefined) return true
+    const statements = [...opening, note(name, this.#incarnation), settledRoles(name)]
+    const [roles] = await this.#connections.run<string[]>('write', statements, signal)
+    if (!defaults.some((one) => one.mayRevoke)) return true
+    if (roles === undefined) return false
     const unused = defaults.filter((one) => !roles.includes(one.name))
     // A node may have had its rights through a group or PUBLIC.
     const after: Statement =
       roles.length > 0
         ? [`GRANT SELECT, INSERT, UPDATE ON ${name} TO ${roles.join(', ')}`]
         : [`DELETE FROM ${name} WHERE cluster LIKE '${NOTE}%'`]
-    return unused.length === 0 || (await this.#revoke(unused, [after], signal))
+    return unused.length === 0 || (await this.#revoke(table, unused, [after], signal))
+  }
+
+  /** Takes away the rights that no node can need. Gives those that a node may need, and warns of them. */
+  async #revokeSpare(table: Target, signal: AbortSignal): Promise<readonly Stranger[]> {
+    const { name, opening } = table
+    const all = await this.#connections.run<Stranger>('read', [...opening, strangers(name)], signal)
+    const spare = all.filter(({ isSpare, mayRevoke }) => isSpare && mayRevoke)
+    const isRevoked = spare.length > 0 && (await this.#revoke(table, spare, [], signal))
+    const left = all.filter((one) => !(isRevoked && spare.includes(one)))
+    const others = left.filter(({ isMine }) => !isMine)
+    const warning = others.length > 0 ? warningOf(name, others) : undefined
+    if (warning !== undefined && warning !== this.#lastWarning) this.#settings.warn(warning)
+    this.#lastWarning = warning
+    return left
   }
 
   async #revoke(
+    { name, opening }: Target,
     some: readonly Stranger[],
     after: readonly Statement[],
     signal: AbortSignal,
   ): Promise<boolean> {
-    if (this.#table === undefined) return false
-    const { name } = this.#table.relation
     const text = revocation(name, some)
-    const done = this.#connections.run('write', [...this.#table.opening, [text], ...after], signal)
+    const done = this.#connections.run('write', [...opening, [text], ...after], signal)
     if (!(await done.catch(() => undefined))) return false
     this.#settings.warn(`${name} holds the secret of the nodes, so Holdfast ran ${text}`)
     return true
   }
+}
+
+function warningOf(name: string, others: readonly Stranger[]): string {
+  const plan = others.some(({ isDefault, mayRevoke }) => isDefault && mayRevoke)
+    ? `; Holdfast revokes default privileges that no node has used for ${SETTLE_MINUTES} minutes`
+    : ''
+  return `${name} holds the secret of the nodes, and is open to ${listOf(others)}${plan}: unless nodes depend on that, run ${revocation(name, others)}`
 }
 
 function listOf(some: readonly Stranger[]): string {
@@ -115,16 +130,18 @@ function revocation(name: string, some: readonly Stranger[]): string {
   return `REVOKE ALL ON ${name} FROM ${listOf(some)};`
 }
 
-/** Notes the process under its role. The wait begins again while a running cluster has a member without a note. */
+/** Notes the process under its role. The wait begins again when the rights change, and while a running cluster has a member without a note. */
 function note(name: string, incarnation: string): Statement {
   const hasStranger = `EXISTS (SELECT FROM ${name} AS r, jsonb_array_elements(
       CASE WHEN r.cluster NOT LIKE '${NOTE}%' THEN r.record::jsonb #> '{view,members}' END) AS member
     WHERE r.written > now() - interval '${SETTLE_MINUTES} min' AND NOT EXISTS (SELECT FROM ${name} AS n
       WHERE n.cluster LIKE '${NOTE}%' AND strpos(n.record, member ->> 'incarnation') > 0))`
-  const text = `INSERT INTO ${name} AS own (cluster, stamp, record, written) VALUES ('${NOTE}' || current_user, '0', $1::text, now())
-    ON CONFLICT (cluster) DO UPDATE SET written = CASE WHEN ${hasStranger} THEN now() ELSE own.written END,
+  const text = `INSERT INTO ${name} AS own (cluster, stamp, record, written)
+    SELECT '${NOTE}' || current_user, concat(${RIGHTS}), $1::text, now() FROM pg_class AS c WHERE oid = to_regclass($2)
+    ON CONFLICT (cluster) DO UPDATE SET stamp = excluded.stamp,
+      written = CASE WHEN own.stamp <> excluded.stamp OR ${hasStranger} THEN now() ELSE own.written END,
       record = CASE WHEN strpos(own.record, $1) > 0 THEN own.record ELSE right(own.record || ' ' || $1, 4000) END`
-  return [text, incarnation]
+  return [text, incarnation, name]
 }
 
 /** Gives the noted roles that do not own the table, quoted for SQL. Gives nothing before the wait is over. */

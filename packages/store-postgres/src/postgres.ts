@@ -1,5 +1,5 @@
 import { type Store, type StoredRecord, StoreSetupError } from '@holdfast/store'
-import { FAULT } from './catalog.ts'
+import { FAULT, RIGHTS } from './catalog.ts'
 import { Connections } from './driver/connections.ts'
 import { explain, keyFault } from './faults.ts'
 import { type PostgresPool, readSettings } from './settings.ts'
@@ -13,6 +13,7 @@ export interface PostgresOptions {
 
 interface Answer {
   readonly isFit: boolean
+  readonly rights: string | null
   readonly records: readonly StoredRecord[] | null
   readonly isWritten: boolean
 }
@@ -27,13 +28,13 @@ const update: Change = (table) => `UPDATE ${table} SET stamp = $3, record = $4, 
 
 /** One statement judges the table and uses it, so no restore can come in between. */
 function statementOf(table: string, change: Change | undefined): string {
-  const fit = `fit AS (SELECT ${FAULT} IS NULL AS yes FROM pg_class AS c WHERE oid = $1::text::regclass)`
+  const fit = `fit AS (SELECT ${FAULT} IS NULL AS yes, ${RIGHTS} AS rights FROM pg_class AS c WHERE oid = $1::text::regclass)`
   const done = change === undefined ? '' : `, done AS (${change(table)} RETURNING 1)`
   const result =
     change === undefined
       ? `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = $2::text) AS it)`
       : "'isWritten', (SELECT count(*) = 1 FROM done)"
-  return `WITH ${fit}${done} SELECT json_build_object('isFit', (SELECT yes FROM fit), ${result})`
+  return `WITH ${fit}${done} SELECT json_build_object('isFit', (SELECT yes FROM fit), 'rights', (SELECT rights FROM fit), ${result})`
 }
 
 /**
@@ -59,7 +60,10 @@ export function postgres(database: PostgresPool | string, options: PostgresOptio
     if ((answer?.records?.length ?? 0) > 1)
       throw new StoreSetupError(keyFault(name, `REINDEX TABLE ${name}`))
     if (answer?.isWritten || answer?.records) seen.add(values[0])
-    if (answer?.isFit) return answer
+    if (answer?.isFit) {
+      void table.grants.inspect(place, answer.rights)
+      return answer
+    }
     await table.check(values[0], false, signal)
     throw new Error(`the table ${name} was not fit for a moment: try again`)
   }

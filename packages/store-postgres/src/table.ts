@@ -90,7 +90,7 @@ export class Table {
     const { database } = look
     const place = this.#place ?? { database, schema, name, isMarked, opening }
     this.#place = place
-    await this.grants.inspect(relation, opening, signal)
+    await this.grants.inspect(place, relation.rights, signal)
     return place
   }
 

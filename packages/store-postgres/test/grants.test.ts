@@ -1,6 +1,7 @@
+import { execFileSync } from 'node:child_process'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { checked, EARLIER, patient, refusalOf, statementsIn, watchWarnings } from './fixtures.ts'
-import { hasPostgres, PASSWORD, type Server, startServer } from './server.ts'
+import { hasPostgres, PASSWORD, programOf, type Server, startServer } from './server.ts'
 
 describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)', () => {
   let server: Server
@@ -92,11 +93,64 @@ describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)',
     expect(await readers()).toEqual(['bob'])
   })
 
-  test('a table of this release gets no notes', async () => {
+  test('the GRANT that Holdfast names gets no notes on a table of this release', async () => {
     await sql('ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO bob')
     await start('admin', 'a1')
     await sql('GRANT SELECT, INSERT, UPDATE ON holdfast TO bob')
     await start('admin', 'a2')
     expect(await sql('SELECT cluster FROM holdfast')).toEqual([])
+  })
+
+  test('a GRANT begins the wait again, so a running owner does not take it back', async () => {
+    await giveByDefault('ann, bob')
+    await start('admin', 'a1')
+    await start('ann', 'n1')
+    await pass(11)
+    await start('admin', 'a2')
+    await sql('GRANT SELECT, INSERT, UPDATE ON holdfast TO bob')
+    await start('admin', 'a3')
+    expect(await readers()).toEqual(['ann', 'bob'])
+  })
+
+  /** Dumps the table, and restores it as `admin`, whose new tables give these rights. */
+  const restoreGiving = async (rights: string) => {
+    const dump = execFileSync(programOf('pg_dump'), ['-t', 'holdfast', server.urlOf('admin')])
+    await sql(`DROP TABLE holdfast; ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ${rights}`)
+    execFileSync(programOf('psql'), ['-q', server.urlOf('admin')], { input: dump })
+  }
+
+  test.each([
+    ['admin', 'ALL', []],
+    ['admin', 'SELECT, INSERT, UPDATE', []],
+    ['ann', 'ALL', ['ann']],
+  ])('a restored table of %s loses %s', async (owner, rights, left) => {
+    await sql('GRANT CREATE ON SCHEMA public TO ann')
+    await (await start(owner, 'a1')).close()
+    await restoreGiving(`${rights} ON TABLES TO report`)
+    await start(owner, 'a2')
+    expect(await readers()).toContain('report')
+    await pass(11)
+    await start(owner, 'a3')
+    expect(await readers()).toEqual(left)
+  })
+
+  test('a running owner closes a restored table at its next call', async () => {
+    const store = await start('admin', 'a1')
+    await restoreGiving('SELECT ON TABLES TO report')
+    expect(await readers()).toEqual(['report'])
+    await store.read('shop', patient())
+    await expect.poll(readers, { timeout: 20_000 }).toEqual([])
+  })
+
+  test('running nodes note their roles in a restored table, and keep their rights', async () => {
+    const owner = await start('admin', 'a1')
+    await sql('GRANT SELECT, INSERT, UPDATE ON holdfast TO bob')
+    const stores = [owner, await start('bob', 'b1')]
+    await restoreGiving('ALL ON TABLES TO bob, report')
+    for (const store of stores) await store.read('shop', patient())
+    await expect.poll(() => sql('SELECT FROM holdfast'), { timeout: 20_000 }).toHaveLength(2)
+    await pass(11)
+    await start('admin', 'a2')
+    expect(await readers()).toEqual(['bob'])
   })
 })

@@ -125,7 +125,7 @@ export interface Stranger {
   /** True when the rights came by default, and no node can depend on them. */
   readonly isSpare: boolean
   readonly isDefault: boolean
-  /** True when this node has its own rights through it. */
+  /** True when this node has its own rights through it, and no other login has. */
   readonly isMine: boolean
   /** True when this node runs as the table's owner. */
   readonly mayRevoke: boolean
@@ -137,11 +137,13 @@ export interface Stranger {
  */
 export function strangers(name: string): Statement {
   const text = `SELECT to_json(it) FROM (SELECT ${GRANTEE} AS name, isdefault AND NOT EXISTS (
-      SELECT FROM pg_roles AS r WHERE rolcanlogin AND NOT pg_has_role(r.oid, relowner, 'USAGE')
+      SELECT FROM pg_roles AS r WHERE rolname !~ '^pg_' AND NOT pg_has_role(r.oid, relowner, 'USAGE')
         AND (grantee = 0 OR pg_has_role(r.oid, grantee, 'MEMBER'))
         AND (iswhole OR has_table_privilege(r.oid, c.oid, 'INSERT') AND has_table_privilege(r.oid, c.oid, 'UPDATE'))
     ) AS "isSpare", isdefault AS "isDefault", pg_has_role(relowner, 'USAGE') AS "mayRevoke",
-    NOT (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE')) AS "isMine"
+    NOT (grantee = 0 OR pg_has_role(relowner, 'USAGE') OR NOT pg_has_role(grantee, 'USAGE') OR EXISTS (
+      SELECT FROM pg_roles AS r WHERE rolcanlogin AND rolname <> session_user
+        AND NOT pg_has_role(r.oid, relowner, 'USAGE') AND pg_has_role(r.oid, grantee, 'MEMBER'))) AS "isMine"
     FROM pg_class AS c,
       LATERAL (SELECT grantee, array_agg(privilege_type) @> ${NEEDED} AS iswhole, array_agg(privilege_type) AS given
         FROM aclexplode(relacl) WHERE grantee <> relowner GROUP BY grantee) AS g,

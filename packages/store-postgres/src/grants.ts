@@ -28,6 +28,7 @@ interface Target {
 export class Grants {
   readonly #connections: Connections
   readonly #settings: Settings
+  readonly #closed = new AbortController()
   #table: Target | undefined
   #rights: string | null = null
   #incarnation: string | undefined
@@ -55,15 +56,18 @@ export class Grants {
   }
 
   close(): void {
-    this.#pause = undefined
+    this.#closed.abort()
   }
 
   /** A look that fails leaves the rights as they are, and the next one tries again. */
-  async #look(signal = AbortSignal.timeout(LOOK_WITHIN_MS)): Promise<void> {
-    if (this.#table === undefined || this.#rights === null) return
+  async #look(late = AbortSignal.timeout(LOOK_WITHIN_MS)): Promise<void> {
+    if (this.#table === undefined || this.#rights === null || this.#closed.signal.aborted) return
     const pause = AbortSignal.timeout(LOOK_MS)
     this.#pause = pause
-    if (await this.#settle(this.#table, signal).catch(() => false)) return
+    const signal = AbortSignal.any([late, this.#closed.signal])
+    const isDone = await this.#settle(this.#table, signal).catch(() => false)
+    // Besides its time, this keeps `late` from the garbage collector.
+    if (isDone && !late.aborted) return
     pause.addEventListener('abort', () => {
       if (this.#pause === pause) void this.#look()
     })
@@ -117,7 +121,7 @@ export class Grants {
 
 function warningOf(name: string, others: readonly Stranger[]): string {
   const plan = others.some(({ isDefault, mayRevoke }) => isDefault && mayRevoke)
-    ? `; Holdfast revokes default privileges that no node has used for ${SETTLE_MINUTES} minutes`
+    ? `; Holdfast revokes default privileges after ${SETTLE_MINUTES} minutes, unless a node has used them`
     : ''
   return `${name} holds the secret of the nodes, and is open to ${listOf(others)}${plan}: unless nodes depend on that, run ${revocation(name, others)}`
 }
@@ -144,9 +148,11 @@ function note(name: string, incarnation: string): Statement {
   return [text, incarnation, name]
 }
 
-/** Gives the noted roles that do not own the table, quoted for SQL. Gives nothing before the wait is over. */
+/** Gives the noted roles that may use the table and do not own it, quoted for SQL. Gives nothing before the wait is over. */
 function settledRoles(name: string): Statement {
-  const text = `SELECT coalesce(json_agg(r.oid::regrole::text) FILTER (WHERE NOT pg_has_role(r.oid, c.relowner, 'USAGE')), '[]')
+  const text = `SELECT coalesce(json_agg(r.oid::regrole::text) FILTER (WHERE NOT pg_has_role(r.oid, c.relowner, 'USAGE')
+      AND has_table_privilege(r.oid, c.oid, 'SELECT') AND has_table_privilege(r.oid, c.oid, 'INSERT')
+      AND has_table_privilege(r.oid, c.oid, 'UPDATE')), '[]')
     FROM pg_class AS c, ${name} AS n LEFT JOIN pg_roles AS r ON n.cluster = '${NOTE}' || r.rolname
     WHERE c.oid = to_regclass($1) AND n.cluster LIKE '${NOTE}%'
     HAVING max(n.written) < now() - interval '${SETTLE_MINUTES} min'`

@@ -153,4 +153,44 @@ describe.skipIf(!hasPostgres)('default privileges (skipped without PostgreSQL)',
     await start('admin', 'a2')
     expect(await readers()).toEqual(['bob'])
   })
+
+  test('a node that takes its role with SET ROLE keeps its rights over a restore', async () => {
+    await start('admin', 'a1')
+    await sql('CREATE ROLE app; GRANT SELECT, INSERT, UPDATE ON holdfast TO app')
+    const store = await checked(`${server.urlOf('admin')}?options=-c%20role=app`)
+    await restoreGiving('ALL ON TABLES TO app')
+    await start('admin', 'a2')
+    await expect(store.read('shop', patient())).resolves.toBeUndefined()
+  })
+
+  test('an old note gives nothing back to a role that the administrator has shut out', async () => {
+    await giveByDefault('bob, report')
+    await start('admin', 'a1')
+    await (await start('bob', 'b1')).close()
+    await sql('REVOKE ALL ON holdfast FROM bob')
+    await start('admin', 'a2')
+    await pass(11)
+    await start('admin', 'a3')
+    expect(await readers()).toEqual([])
+  })
+
+  test('a node that cannot revoke warns of its own group, once others are in it', async () => {
+    const warnings = watchWarnings()
+    await sql('CREATE ROLE writers ROLE ann')
+    await giveByDefault('writers')
+    await start('ann', 'n1')
+    expect(warnings()).toEqual([])
+    await sql('GRANT writers TO report')
+    await start('ann', 'n2')
+    expect(warnings()).toEqual([expect.stringContaining('is open to writers')])
+  })
+
+  test('a closed store does nothing more to the table', async () => {
+    const store = await start('admin', 'a1')
+    await restoreGiving('SELECT ON TABLES TO report')
+    await store.read('shop', patient())
+    await store.close()
+    await sql('SELECT pg_sleep(1)')
+    expect(await readers()).toEqual(['report'])
+  })
 })

@@ -72,9 +72,24 @@ describe.runIf(isOnDemand && hasRelease)('skipped without the history, or the st
       const token = await space.request('turn', (lock) => lock.token)
       expect([held.held, token > last]).toEqual([true, true])
       last = token
+      // An old node takes the branches of a program for parties of their own, so nobody gets one yet.
+      if (file === old) expect(await nodesOfBusyProgram(addresses[0])).toBe(1)
     }
+    await expect.poll(() => nodesOfBusyProgram(addresses[0])).toBe(3)
     holder.child.stdin.end('\n')
     expect(await holder.ended).toMatchObject({ code: 0 })
+  }
+
+  /** How many nodes a new program uses for 300 names. */
+  async function nodesOfBusyProgram(address: string): Promise<number> {
+    await using cluster = await connect(address, access)
+    const used = new Set<string>()
+    for (let count = 0; count < 300; count += 1) {
+      await using lock = await cluster.lockspace('busy').acquire(`name-${count}`)
+      used.add(lock.handle.session.split('/')[0])
+      if (count % 50 === 0) await delay(100)
+    }
+    return used.size
   }
 
   needs()('on SQLite', () => upgrade(`sqlite:${join(newFolder(), 'holdfast.db')}`))

@@ -86,7 +86,9 @@ export class NodeParts {
   /** A limit for each session would count for each branch again. */
   #directory({ engineLimits }: NodeMachineOptions): ReturnType<typeof directoryOf> {
     const isFit = engineLimits?.locksPerSessionMax === undefined && this.desk.hasRoomForBranches
-    return isFit ? directoryOf(this.membership.view, this.self.node) : undefined
+    const { view } = this.membership
+    if (!isFit || this.operators.releases.splitsPrograms(view)) return undefined
+    return directoryOf(view, this.self.node)
   }
 
   #createRoutes(): Routes {

@@ -52,6 +52,8 @@ export type Question =
       readonly release: string
       readonly joined: Epoch
       readonly access?: string
+      /** True when the asker's deadlock search knows joint parties. */
+      readonly knowsJoints?: boolean
     }
   /** Revokes a session, or one of its locks. */
   | {
@@ -185,7 +187,10 @@ const isQuestion = isOpenUnion<Question>({
   sessions: [{ after: number }, {}],
   counts: [{}, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
-  release: [{ release: isText(64), joined: number }, { access: isText(64) }],
+  release: [
+    { release: isText(64), joined: number },
+    { access: isText(64), knowsJoints: isFlag },
+  ],
   revoke: [{ detail: isWords }, { session: number, id: isText(64), lock: number }],
 })
 

@@ -29,7 +29,7 @@ export class Releases {
     for (const member of members) {
       if (this.own === undefined || member.node === this.#self) continue
       if (member.joined <= this.#informedUpTo) continue
-      const notice = { release: this.own, joined, ...this.#access }
+      const notice = { release: this.own, joined, knowsJoints: true, ...this.#access }
       this.#questions.tell(member.id, { kind: 'release', ...notice }, now)
     }
     this.#informedUpTo = epoch
@@ -47,6 +47,14 @@ export class Releases {
     return (view?.members ?? []).flatMap(({ node, id, joined }) => {
       const notice = this.#notices.get(id)
       return notice?.joined === joined && notice.access !== this.#access.access ? [node] : []
+    })
+  }
+
+  /** True when a member has told of a release whose deadlock search cannot take a program's branches as one party. */
+  splitsPrograms(view: View | undefined): boolean {
+    return (view?.members ?? []).some(({ id, joined }) => {
+      const notice = this.#notices.get(id)
+      return notice?.joined === joined && notice.knowsJoints !== true
     })
   }
 

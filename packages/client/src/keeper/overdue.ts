@@ -12,8 +12,8 @@ import type { SessionKeeper } from './session-keeper.ts'
 /** Ends one call. `reason` tells people why no node has granted the lock. */
 type EndCall = (reason: string) => void
 
-/** How long the client waits for the reason, in ms. */
-const REASON_MS = 150
+/** How long the client waits for the reason, in ms. With the lag of the limit's timer, which rounds up, it stays below 250. */
+const REASON_MS = 145
 /** How many calls end in one turn of the event loop. */
 const PORTION = 500
 

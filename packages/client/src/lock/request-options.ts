@@ -26,7 +26,7 @@ export interface AcquireOptions extends CommonOptions {
   readonly signal?: AbortSignal
   /**
    * How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. While no node can grant, that comes
-   * up to 250 ms later. With `noQueue` the call waits only for such a node.
+   * up to 250 ms later. Naming the holder may take 250 ms more. With `noQueue` the call waits only for such a node.
    */
   readonly timeoutMs?: number
   /** What the lock is for, in 1 to 64 characters. Operators see it in lists, and so do programs that wait for the lock. */

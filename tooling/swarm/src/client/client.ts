@@ -87,7 +87,8 @@ class VirtualClient implements Client {
       life: this.#life,
       numbers: this.#book.numbers,
       hear: (output) => this.#hear(output, session),
-      onExpired: (isCut) => this.#session === session && this.#onExpired(session, isCut),
+      onExpired: () => this.#session === session && this.#onExpired(session),
+      onRouteCut: () => this.#doubtIfAdrift(),
       onMoved: () => this.#book.moved(),
     })
     if (session.wires.connection === undefined) session.cut(undefined)
@@ -230,11 +231,13 @@ class VirtualClient implements Client {
       return
     }
     this.#process.block(lengthMs)
+    this.#doubtIfAdrift()
     this.#session?.block()
   }
 
   hang(lengthMs: Millis): void {
     this.#process.hang(lengthMs)
+    this.#doubtIfAdrift()
     const session = this.#session
     if (session === undefined || !session.holdsLocks) return
     // While the process does not run, nothing can extend the time for which the client trusts its locks.
@@ -247,6 +250,7 @@ class VirtualClient implements Client {
 
   suspend(lengthMs: Millis): void {
     const isNoticed = this.#process.suspend(lengthMs)
+    this.#doubtIfAdrift()
     const session = this.#session
     if (isNoticed && session?.holdsLocks === true) this.#oversleep(session)
   }
@@ -338,10 +342,17 @@ class VirtualClient implements Client {
     this.#process.whenRunning(() => this.#setup.behaviour.onEnded(this))
   }
 
-  /** Behind a cut connection the client may still move its session when it runs again, so its book stays. */
-  #onExpired(session: VirtualSession, isCut = false): void {
+  #onExpired(session: VirtualSession): void {
+    if (!session.isTrusted || this.#process.isAsleep) this.#endBook()
+  }
+
+  /**
+   * Behind a cut connection the node may end the session without a word, while the client stands still. The client may
+   * still move its session when it runs again, so its book stays.
+   */
+  #doubtIfAdrift(): void {
+    const isCut = this.#session?.wires.connection?.isOpen === false
     if (isCut && !this.#process.runs) this.#book.mayHaveLeft(this.#incarnation)
-    else if (!isCut && (!session.isTrusted || this.#process.isAsleep)) this.#endBook()
   }
 
   #endBook(): void {

@@ -6,8 +6,8 @@ import type { WorldNode } from '../base/world-node.ts'
 /** What the client hears from its end of a connection. */
 export interface ConnectionEvents {
   onEvent(event: SessionEvent): void
-  /** The node has closed the session and made its persistent locks orphans. The client hears of this later, unless the connection `isCut`. */
-  onExpired(isCut?: boolean): void
+  /** The node has closed the session and made its persistent locks orphans. The client hears of this later. */
+  onExpired(): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
 }
@@ -20,6 +20,8 @@ export interface Connection {
   readonly node: string
   readonly incarnation: string
   readonly session: number
+  /** False once the client hears nothing more from the node. */
+  readonly isOpen: boolean
   call(call: SessionCall): void
   /** Ends the connection from the client's side. The node hears of it after `tellAfterMs`, or never. */
   cut(tellAfterMs: number | undefined): void
@@ -65,6 +67,9 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
     node: node.name,
     incarnation,
     session,
+    get isOpen(): boolean {
+      return open
+    },
     call(call) {
       if (open) give({ kind: 'session-call', session, call })
     },
@@ -77,7 +82,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
     },
     deliver(event) {
       if (isJammed) return
-      if (event.kind === 'closed' && event.reason === 'session-expired') events.onExpired(!open)
+      if (open && event.kind === 'closed' && event.reason === 'session-expired') events.onExpired()
       toClient = Math.max(toClient, now() + drawLatency(setup.latency, random))
       at(toClient, () => {
         if (open) events.onEvent(event)

@@ -311,7 +311,7 @@ export class LockBook {
     this.locks.clear()
   }
 
-  /** The session has expired while its client stands still. A request that was granted unheard is an orphan now. */
+  /** The session may expire while its client stands still. A request that was granted unheard is an orphan then. */
   mayHaveLeft(incarnation: Incarnation): void {
     const { tell, now } = this.#setup
     for (const { belief } of this.#staying().keys()) {

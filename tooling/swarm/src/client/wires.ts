@@ -16,7 +16,9 @@ export interface WiresSetup extends ClientSetup {
   /** Gives the machine an input. */
   readonly put: (input: LineInput) => void
   /** As in `ConnectionEvents`. */
-  readonly onExpired: (isCut?: boolean) => void
+  readonly onExpired: () => void
+  /** The connection of the route has been cut. */
+  readonly onRouteCut: () => void
   /** The session has confirmed a new route. */
   readonly onMoved: () => void
   /** The trust of the session rests on this connection from now on. */
@@ -71,7 +73,7 @@ export class Wires {
     const number = this.#lastConnection
     const connection = connect(`${name}.${life}`, {
       onEvent: (event) => this.hear({ kind: 'event', connection: number, event }),
-      onExpired: (isCut) => this.connection === connection && onExpired(isCut),
+      onExpired: () => this.connection === connection && onExpired(),
       onCut: () =>
         this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
     })
@@ -96,6 +98,7 @@ export class Wires {
     const connection = this.#connections.get(number)
     if (connection === undefined || isClosing()) return
     connection.cut(random.chance(1, 2) ? random.below(tunnelMs ?? 50) : undefined)
+    if (this.isRoute(number)) this.#setup.onRouteCut()
     const input = { kind: 'disconnected', connection: number, reason: 'cut', isOwn: false } as const
     at(now() + (tunnelMs === undefined ? 0 : random.below(tunnelMs)), () => this.hear(input))
   }
@@ -140,6 +143,7 @@ export class Wires {
 
   #hangUp(connection: number): void {
     this.#connections.get(connection)?.cut(0)
+    if (this.isRoute(connection)) this.#setup.onRouteCut()
     this.#connections.delete(connection)
   }
 
@@ -153,6 +157,7 @@ export class Wires {
     this.#takeRoute(connection)
     this.isMoving = true
     onMoved()
+    if (this.connection?.isOpen === false) this.#setup.onRouteCut()
     if (this.breaksMoves) this.cutRoute()
   }
 }

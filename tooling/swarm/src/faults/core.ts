@@ -4,7 +4,7 @@ import { cutBetween } from '@holdfast/simulator'
 import type { FaultName } from '../base/fault-names.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
-import { holdsQuorum, knownViews } from './lose-disk.ts'
+import { holdsQuorum, isLeaving, knownViews } from './lose-disk.ts'
 import { hangDisk } from './process-faults.ts'
 
 export interface Core {
@@ -65,7 +65,7 @@ function mayChangeElectorate(world: World): boolean {
   const hasChanged = changing.some((name) => (counts.faults[name] ?? 0) > 0)
   // A node that leaves takes its vote with it, and gets it back some time after its return. The next view may have other voters.
   const { members = [], voters = [] } = world.newestView() ?? {}
-  const isLeft = members.some(({ leaving }) => leaving)
+  const isLeft = members.some(({ leaving }) => leaving) || nodes.some(isLeaving)
   const isBack = members.filter(({ node }) => genesis.has(node)).length > voters.length
   return hasLateVoter || hasChanged || isLeft || isBack || options.schedule !== undefined
 }

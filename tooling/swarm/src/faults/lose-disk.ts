@@ -24,9 +24,14 @@ export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
 }
 
+/** True from the order to leave, which a view shows only later. */
+export function isLeaving(node: WorldNode): boolean {
+  return node.machine?.status(node.localNow()).state === 'leaving'
+}
+
 /** The leader may have heard the other voters already, and be about to drop the votes of those that leave. */
 function withoutLeavers({ nodes }: World, view: View): View {
-  const leavers = nodes.filter((one) => one.machine?.status(one.localNow()).state === 'leaving')
+  const leavers = nodes.filter(isLeaving)
   const voters = view.voters.filter(({ node }) => leavers.every(({ name }) => name !== node))
   return { ...view, voters }
 }

@@ -21,6 +21,8 @@ export class RouteReader {
   readonly #ended = new Records<Incarnation | undefined, Set<number>>(() => new Set())
   /** The starts that have left their locks to the next start. */
   readonly #saved = new Set<Incarnation | undefined>()
+  /** The starts that have died. Their last turn may lack outputs, such as the `resumed` that lets them forget a route. */
+  readonly #crashed = new Set<Incarnation | undefined>()
   #isDue = false
 
   constructor(setup: RouteReaderSetup) {
@@ -29,6 +31,10 @@ export class RouteReader {
 
   onSessionEnd({ incarnation }: WorldNode, session: number): void {
     this.#ended.of(incarnation).add(session)
+  }
+
+  onEnd({ incarnation }: WorldNode, why: 'crash' | 'stop'): void {
+    if (why === 'crash') this.#crashed.add(incarnation)
   }
 
   onOutput(node: WorldNode, output: NodeOutput): void {
@@ -49,7 +55,7 @@ export class RouteReader {
       if (machine?.engine.knows(session) === true) continue
       ended.delete(session)
       afterTurn(() => {
-        if (this.#saved.has(incarnation)) return
+        if (this.#saved.has(incarnation) || this.#crashed.has(incarnation)) return
         tell.onForgotten({ at: now(), process: { node: name, incarnation }, session })
       })
     }

@@ -91,6 +91,7 @@ export function createWatch(setup: WatchSetup): Watch {
       },
       onEnd(node, why) {
         onlooker.onEnd(node)
+        routes.onEnd(node, why)
         trusts.of(processOf(node).incarnation).until = now()
         tell.onEnd({ at: now(), process: processOf(node) })
         setup.onEnd(node, why)

@@ -72,6 +72,8 @@ export interface ClientSetup {
   readonly connectionMs?: Millis | undefined
   /** True when no fault of the world may cost the locks of a session that can move. */
   readonly keepsLocks: boolean
+  /** The one exception to that: see `Returns`. */
+  readonly mayMeetOtherAttributes: () => boolean
   /** With tunnels: how late each side may hear that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
   /** The longest delay in one direction between the client and a node. */

@@ -7,6 +7,7 @@ import { createSimulation, drawExponential, type Simulation } from '@holdfast/si
 import { Addresses } from '../base/addresses.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import { createCheckers } from '../checkers/all.ts'
+import { Returns } from '../checkers/returns.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import { createClient } from '../client/client.ts'
@@ -65,6 +66,7 @@ export class World {
   /** Until then the cluster may agree on fewer voters. */
   votersShrinkUntil: Instant = 0
   readonly #watch: Watch
+  readonly #returns = new Returns()
   readonly #connections = new Map<
     string,
     Pick<Connection, 'incarnation' | 'deliver' | 'lose' | 'jam'>
@@ -79,7 +81,7 @@ export class World {
   constructor(options: SwarmOptions, traceEntriesMax: number) {
     this.options = options
     this.#watch = createWatch({
-      checkers: (locks) => createCheckers(options, locks),
+      checkers: (locks) => [...createCheckers(options, locks), this.#returns],
       counts: this.counts,
       now: () => this.simulation.now,
       afterTurn: (action) => this.simulation.after(0, action),
@@ -282,6 +284,7 @@ export class World {
       hasThread: this.simulation.random(`thread of ${options.name}`).chance(1, 2),
       connectionMs: this.options.connectionMs,
       keepsLocks: this.#keepsLocks,
+      mayMeetOtherAttributes: () => this.#returns.isOneGivenUp,
       tunnelMs: this.options.tunnelMs,
       latencyMs: this.options.clientLatencyMs,
       isClosing: () => this.#closing,

@@ -66,7 +66,9 @@ function mayChangeElectorate(world: World): boolean {
   // A node that leaves takes its vote with it, and gets it back some time after its return. The next view may have other voters.
   const { members = [], voters = [] } = world.newestView() ?? {}
   const isLeft = members.some(({ leaving }) => leaving) || nodes.some(isLeaving)
-  const isBack = members.filter(({ node }) => genesis.has(node)).length > voters.length
+  const isBack = members.some(
+    ({ node }) => genesis.has(node) && !voters.some((one) => one.node === node),
+  )
   return hasLateVoter || hasChanged || isLeft || isBack || options.schedule !== undefined
 }
 

@@ -81,6 +81,32 @@ test('a request keeps its place over the death of its node', () => {
   expect([outcomes(next.locks.get(1)), outcomes(later)]).toEqual([['granted EX'], []])
 })
 
+test('a moved request keeps its place when the master dies before it has repeated the grant', () => {
+  const { world, first } = start()
+  const isUnderWay = (from: number, to: number, kind: string) =>
+    world.cluster.underWay(from, to).find((message) => message.kind === kind)
+  const holder = rival(world)
+  world.request(first, 'a', 'EX')
+  while (!isUnderWay(3, 1, 'queued') && world.cluster.deliverOne());
+  const { order: place } = isUnderWay(3, 1, 'queued')
+  world.settle()
+  const later = rival(world)
+  replace(world, first)
+  world.unlock(holder)
+  world.settle()
+  const next = routed(world, 2, 2)
+  replay(world, next, [], () => {
+    world.request(next, 'a', 'EX')
+    return [{ call: 1, lock: 1, place, waitedMs: 0 }]
+  })
+  while (!isUnderWay(2, 3, 'request') && world.cluster.deliverOne());
+  expect(outcomes(next.locks.get(1))).toEqual([])
+  world.halt(3, { mute: true })
+  world.changeView()
+  world.settle()
+  expect([outcomes(next.locks.get(1)), outcomes(later)]).toEqual([['granted EX'], []])
+})
+
 test('the deadlock search finds a cycle through a request that has moved while its tree was closed', () => {
   const { world, first } = start()
   const [other, ofSession] = [world.session(2), { alone: false }]

@@ -1,10 +1,12 @@
 /** Applies the answers of masters to the locks of this node. */
 
+import type { NodeId } from '@holdfast/primitives'
 import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWrite, isCompatible } from '../model/lock-mode.ts'
 import { valueMove } from '../model/value-block.ts'
 import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
+import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { Services } from '../services/services.ts'
 import { type Details, endCancel, endCancelInVain, endPending, endUnlock } from './completions.ts'
 import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
@@ -79,12 +81,29 @@ function noteValue(
 }
 
 /** Notes what an old master had granted, because its answer was lost. */
-export function takeHeld(lock: HeldLock, held: Held | undefined): void {
+function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
   lock.granted = held.mode
   lock.range = held.range
   lock.token = held.token
   noteValue(lock, held)
+}
+
+/**
+ * Notes what the master has of a reclaimed lock. An answer without a place means that the master has granted a request, and
+ * repeats that grant when it is asked. The request keeps the client's place until then, as with any grant that is under way.
+ */
+export function takeReclaimed(lock: HeldLock, master: NodeId, answer: Reclaimed): void {
+  const { pending } = lock
+  const { takenOver, order, held, adopted } = answer
+  lock.isReclaiming = false
+  lock.sentTo = master
+  lock.sentFor = takenOver
+  lock.wasSent = true
+  if (pending !== undefined && order === undefined) pending.isAhead = held?.mode !== lock.granted
+  takeHeld(lock, held)
+  noteAdopted(lock, adopted)
+  if (pending?.kind === 'convert') delete pending.order
 }
 
 /** The conversion has made the lock go down to NL. */

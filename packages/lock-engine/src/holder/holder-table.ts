@@ -29,7 +29,7 @@ import {
   onGranted,
   onQueued,
   onUnlocked,
-  takeHeld,
+  takeReclaimed,
 } from './answers.ts'
 import { endUnsent } from './completions.ts'
 import {
@@ -39,7 +39,6 @@ import {
   isConfirmed,
   type KnownTree,
   newUnlock,
-  noteAdopted,
   noteMaster,
 } from './lock.ts'
 import { LoneIndex } from './lone-index.ts'
@@ -293,30 +292,14 @@ export class HolderTable {
   // --- what `reclaim/` asks ------------------------------------------------------------------------
 
   /** A master has the lock under the new route. Sends the calls that this master lacks. */
-  onReclaimed(
-    lock: HeldLock,
-    master: NodeId,
-    { takenOver, order, held, adopted }: Reclaimed,
-  ): void {
-    const { tree, pending } = lock
+  onReclaimed(lock: HeldLock, master: NodeId, reclaimed: Reclaimed): void {
+    const { tree, pending, number, attemptCount: ask } = lock
+    const { takenOver, order } = reclaimed
     noteMaster(tree, { master, takenOver })
-    lock.isReclaiming = false
-    lock.sentTo = master
-    lock.sentFor = takenOver
-    lock.wasSent = true
-    if (pending !== undefined && order === undefined) pending.isAhead = held?.mode !== lock.granted
-    takeHeld(lock, held)
-
-    noteAdopted(lock, adopted)
-    if (pending !== undefined) delete pending.order
+    takeReclaimed(lock, master, reclaimed)
+    if (pending?.order !== undefined) this.#clocks.start(lock, this.#engine.now)
     if (order !== undefined)
-      this.#onQueued(lock, {
-        kind: 'queued',
-        lock: lock.number,
-        ask: lock.attemptCount,
-        order,
-        takenOver,
-      })
+      this.#onQueued(lock, { kind: 'queued', lock: number, ask, order, takenOver })
     else if (pending !== undefined) sendPending(this.#engine, lock)
     sendFollowUps(this.#engine, lock)
     if (tree.unsent.size > 0) this.#masterKnown(tree)

@@ -14,6 +14,7 @@ import { createClient } from '../client/client.ts'
 import { type Connection, type ConnectionEvents, createConnection } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { createCounts } from './counts.ts'
+import { DialOrder } from './dial-order.ts'
 import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
@@ -259,7 +260,8 @@ export class World {
       reconnect: (client, delayMs) => this.#dialLater(client, delayMs),
       nextValue: () => this.nextValue(),
     })
-    const client = this.#createClient(options, workload, () => this.#pickNode(random))
+    const order = new DialOrder<WorldNode>(random)
+    const client = this.#createClient(options, workload, () => this.#pickNode(random, order))
     return { client, workload }
   }
 
@@ -315,11 +317,12 @@ export class World {
   }
 
   /** A paused node still accepts connections; a dead node does not. */
-  #pickNode(random: Random): WorldNode | undefined {
+  #pickNode(random: Random, order: DialOrder<WorldNode>): WorldNode | undefined {
     const open = this.nodes.filter(
       (node) => node.state !== 'down' && !this.abandoned.has(node.name) && !this.#isLeftOut(node),
     )
-    return open.length === 0 ? undefined : random.pick(open)
+    if (open.length === 0) return undefined
+    return this.#keepsLocks ? order.next(open) : random.pick(open)
   }
 
   #isLeftOut({ machine }: WorldNode): boolean {

@@ -154,7 +154,8 @@ export class Ledger {
   }
 
   /** A program has met the loss of a lock or a session. Some worlds give no reason for that. */
-  assertExcused({ program, isClosed }: Process, what: string, error: unknown): void {
+  assertExcused(process: Process, what: string, error: unknown): void {
+    const { program, isClosed, hasJustWoken, fortune } = process
     this.note(program, what, String(error))
     const isEnd = LockLostError.is(error) || SessionClosedError.is(error)
     if (isClosed && isEnd && error.reason === 'asked') return
@@ -163,6 +164,8 @@ export class Ledger {
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
     if (this.#world.options.mayLose !== 'nothing') return
+    // The program has stood still until its time to open a session was over. `limits.md` states this.
+    if (hasJustWoken && fortune.isOpening === true && SessionClosedError.is(error)) return
     throw new Violation('programs', `${program} ${what} although no node failed: ${error}`)
   }
 }

@@ -25,6 +25,8 @@ interface Fortune {
   readonly move: PromiseWithResolvers<void>
   /** True from a `confirm` of the first session until `resumed`. */
   isMoving: boolean
+  /** True from the `ticket` of a first session until the next `pong`. */
+  isOpening?: boolean
   /** The process has opened a session at a node whose lease ends by then. Such a promise may leave no time for a move. */
   mayLoseUntil: Instant
 }
@@ -112,5 +114,10 @@ export class Process {
       this.#isStill = false
       for (const action of isOldestFirst ? due : due.reverse()) this.after(0, action)
     })
+  }
+
+  /** True when the process has just run again, so that its timers are late. */
+  get hasJustWoken(): boolean {
+    return this.#stillMs > 0 && this.#clock.now() <= this.#stillUntil + 1
   }
 }

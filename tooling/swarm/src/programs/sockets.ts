@@ -147,6 +147,7 @@ export class Socket implements Channel {
   #onTicket(): void {
     const { simulation, options, counts } = this.#world
     if (this.isOfBranch) counts.branches += 1
+    else this.process.fortune.isOpening = true
     const halfMs = options.timing.promiseMs / 2
     const leftMs = this.#node.machine?.membership.leaseRemaining(this.#node.localNow()) ?? 0
     if (leftMs > 0 && leftMs < halfMs) this.process.fortune.mayLoseUntil = simulation.now + halfMs
@@ -211,6 +212,7 @@ export class Socket implements Channel {
     const events = this.#events === undefined ? [] : this.#unread.splice(0)
     if (events.length === 0) return
     if (events.some(({ kind }) => kind === 'resumed')) this.#noteMoving(false)
+    if (events.some(({ kind }) => kind === 'pong')) this.process.fortune.isOpening = false
     if (this.#framesLeft === 0) {
       this.cut(undefined)
       return

@@ -14,7 +14,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-overtakes-conversion',
-    seed: 11,
+    seed: 5,
     file: order,
     find: 'if (this.#isStarted && hasConverted)',
     replace: 'if (false)',
@@ -29,7 +29,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-loses-alone',
-    seed: 5,
+    seed: 32,
     file: branches,
     find: "branch.hasLostLocks || end.reason === 'revoked'",
     replace: "end.reason === 'revoked'",
@@ -37,7 +37,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branches-outlive-the-first',
-    seed: 16,
+    seed: 5,
     file: branches,
     find: 'for (const branch of this.#sessions.slice(1)) branch.endWith(end)',
     replace: '',

@@ -66,7 +66,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'adopts-what-is-held',
-    seed: 9,
+    seed: 10,
     file: 'packages/lock-engine/src/master/operations.ts',
     find: 'const orphan = resource.orphans?.oldest(mode, whose)',
     replace:

@@ -28,6 +28,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'no-roll-call-for-unfinished-route',
+    seed: 12,
     file: routes,
     find: letGo,
     replace: "route.isGivenUp || route.phase !== 'serving'",

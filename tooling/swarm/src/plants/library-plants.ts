@@ -51,7 +51,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'child-freed-before-its-tree',
-    seed: 2,
+    seed: 16,
     file: turns,
     find: "if (isBelowUnlock(lock)) return 'later'",
     replace: '',
@@ -83,7 +83,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'silent-signal',
-    seed: 5,
+    seed: 1,
     file: 'packages/client/src/lock/lock-record.ts',
     find: '    this.abortSignal()\n  }\n\n  heardBlocking',
     replace: '  }\n\n  heardBlocking',
@@ -101,7 +101,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'old-news-of-the-thread',
-    seed: 16,
+    seed: 37,
     file: 'packages/client/src/connection/thread/threaded-port.ts',
     find: 'now - (sharedNow() - news.at)',
     replace: 'now',

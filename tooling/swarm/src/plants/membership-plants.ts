@@ -35,7 +35,7 @@ export const membershipPlants: readonly Bug[] = [
   },
   {
     name: 'leader-keeps-to-a-hung-disk',
-    seed: 13,
+    seed: 23,
     file: 'packages/membership/src/by-voters/disk-watch.ts',
     find: "if (isHung && isReplaceable && state.role.current.kind !== 'follower') resign(state)",
     replace: '',

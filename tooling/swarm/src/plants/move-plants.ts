@@ -10,7 +10,7 @@ const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 export const movePlants: readonly Bug[] = [
   {
     name: 'reclaim-after-a-gap',
-    seed: 1,
+    seed: 5,
     file: 'packages/session/src/route/mover.ts',
     find: 'now < this.line.trust.until || this.ledger.isEmpty',
     replace: 'true',
@@ -240,7 +240,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'newcomer-creates-the-lockspace',
-    seed: 31,
+    seed: 8,
     file: 'packages/lock-engine/src/spaces/space.ts',
     find: '!this.#host.isRecovering() || ',
     replace: 'true || ',

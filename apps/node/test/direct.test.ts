@@ -2,67 +2,29 @@
 import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Cluster, connect } from '@holdfast/client'
+import type { Cluster } from '@holdfast/client'
 import { webLocks } from '@holdfast/client/web-locks'
 import { ByteReader } from '@holdfast/transport'
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { createNode, type Node } from '../src/index.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createNode } from '../src/index.ts'
 import { PeerLinks } from '../src/machine/peer-links.ts'
+import {
+  addNode,
+  allOf,
+  connectTo,
+  holdAll,
+  namesOf,
+  nextRound,
+  nodeOf,
+  nodes,
+  pairs,
+  token,
+  useNodes,
+  warm,
+} from './busy-programs.ts'
 import { patient } from './memory-nodes.ts'
 
-const token = 'a-token-for-the-clients'
-let nodes: Node[]
-
-async function addNode(name: string): Promise<void> {
-  const peers = nodes.map(({ name: node, address }) => ({ node, address }))
-  const tokens = { clientToken: token, peerToken: 'a-token-for-the-nodes' }
-  const joining = { peers, join: peers.length > 0, quickStart: true }
-  const node = await createNode({ name, listen: { port: 0 }, ...patient, ...tokens, ...joining })
-  nodes.push(node)
-  await using own = await node.connect()
-  await own.ready()
-}
-
-beforeEach(async () => {
-  nodes = []
-  for (const name of ['n1', 'n2', 'n3']) await addNode(name)
-})
-afterEach(async () => {
-  vi.restoreAllMocks()
-  await Promise.all(nodes.map((node) => node.close()))
-})
-
-const namesOf = (stem: string, length = 30) => Array.from({ length }, (_, at) => `${stem}-${at}`)
-const nodeOf = ({ handle }) => handle.session.split('/')[0]
-const allOf = (items) => Array.fromAsync(items)
-
-async function pairs(cluster: Cluster, names: readonly string[], options = {}): Promise<string[]> {
-  const used = new Set<string>()
-  for (const name of names) {
-    await using lock = await cluster.lockspace('s').acquire(name, options)
-    used.add(nodeOf(lock))
-  }
-  return [...used].sort()
-}
-
-async function connectTo(at: number | string, options = {}): Promise<Cluster> {
-  const cluster = await connect(nodes[at]?.address ?? at, { token, name: 'busy', ...options })
-  onTestFinished(() => cluster.close())
-  return cluster
-}
-
-let rounds = 0
-function nextRound(): number {
-  rounds += 1
-  return rounds
-}
-
-async function warm(at = 0): Promise<Cluster> {
-  const cluster = await connectTo(at)
-  const round = () => pairs(cluster, namesOf(`warm-${nextRound()}`))
-  await expect.poll(round).toEqual(['n1', 'n2', 'n3'])
-  return cluster
-}
+useNodes()
 
 /** Returns the kinds of the messages about locks that nodes send each other from now on. */
 function watchMessages(): () => string[] {
@@ -71,9 +33,6 @@ function watchMessages(): () => string[] {
   const isOfWork = (message) => !/^node-|warm-/.test(`${message.kind} ${message.key}`)
   return () => mock.calls.slice(from).flatMap(([, one]) => (isOfWork(one) ? [one.kind] : []))
 }
-
-const holdAll = (cluster: Cluster, names: readonly string[]) =>
-  Promise.all(names.map((name) => cluster.lockspace('s').acquire(name)))
 
 /** Holds the names for a moment. A lone lock takes one row in the tables of all nodes, and any other lock more. */
 async function rowsFor(cluster: Cluster, names: readonly string[], options = {}): Promise<number> {
@@ -144,78 +103,6 @@ test.each([
   expect([requests.length, named.length]).toEqual([30, count])
 })
 
-/** Holds shared roots on each of the program's connections. Returns one for each node. */
-async function rootsOf(cluster: Cluster) {
-  const space = cluster.lockspace('s')
-  const roots = await Promise.all(
-    namesOf('root').map((name) => space.acquire(name, { mode: 'CR' })),
-  )
-  return Object.fromEntries(roots.map((root) => [nodeOf(root), root]))
-}
-
-const below = (cluster: Cluster, parent) =>
-  cluster.lockspace('s').enqueue({ name: 'child', mode: 'EX', parent })
-
-test.each([
-  ['n1', 'n2'],
-  ['n2', 'n3'],
-])(
-  'the deadlock search takes the locks of programs on %s and %s as one task each',
-  async (a, b) => {
-    const programs = await Promise.all([0, 1].map(warm))
-    const [one, two] = await Promise.all(programs.map(rootsOf))
-    await Promise.all([
-      below(programs[0], one[a]).completion,
-      below(programs[1], two[b]).completion,
-    ])
-    const waiting = [below(programs[0], one[b]), below(programs[1], two[a])]
-    expect(await Promise.race(waiting.map(({ completion }) => completion))).toMatchObject({
-      outcome: 'deadlock',
-      reason: expect.stringMatching(/^program \w{8} waits for EX/),
-    })
-    expect(await pairs(programs[0], namesOf('after'))).toEqual(['n1', 'n2', 'n3'])
-  },
-)
-
-test('a call that waits for a lock of its program on another connection is a deadlock', async () => {
-  const cluster = await warm()
-  const { n2: onBranch } = await rootsOf(cluster)
-  const onFirst = cluster.lockspace('s').enqueue({ name: onBranch.name, mode: 'CR' })
-  await onFirst.completion
-  await below(cluster, onFirst).completion
-  expect(await below(cluster, onBranch).completion).toMatchObject({ outcome: 'deadlock' })
-})
-
-test('a refused leave keeps the NL locks on all connections', async () => {
-  const cluster = await warm()
-  const locks = await holdAll(cluster, namesOf('idle'))
-  const used = locks.find((lock) => nodeOf(lock) === 'n1')
-  await Promise.all(locks.filter((lock) => lock !== used).map((lock) => lock.convert('NL')))
-  const space = await cluster.openLockspace('s')
-  await expect(space.leave({ force: 'idle' })).rejects.toThrow('in this lockspace')
-  expect(locks.filter(({ held }) => !held)).toEqual([])
-})
-
-test.each(['kept', 'unlock', 'convert'])(
-  'so it does when a branch is giving up its last lock: %s',
-  async (way) => {
-    const cluster = await warm()
-    const locks = await holdAll(cluster, namesOf('idle'))
-    const [used, last] = ['n1', 'n2'].map((node) => locks.find((lock) => nodeOf(lock) === node))
-    const idle = locks.filter((lock) => lock !== used && lock !== last)
-    await Promise.all(idle.map((lock) => lock.convert('NL')))
-    if (way === 'kept') {
-      await last.unlock()
-      await (await cluster.lockspace('s').acquire(last.name, { keep: true })).unlock()
-    }
-    const space = await cluster.openLockspace('s')
-    const giving = way === 'convert' ? last.convert('NL') : last.unlock()
-    await expect(space.leave({ force: 'idle' })).rejects.toThrow('in this lockspace')
-    await giving
-    expect(idle.filter(({ held }) => !held)).toEqual([])
-  },
-)
-
 test('a call with a time limit keeps its signal when the program uses the options again', async () => {
   const cluster = await connectTo(0)
   await holdAll(cluster, ['taken'])
@@ -237,7 +124,7 @@ test('a wrong name with a time limit only rejects, also behind very many request
 })
 
 test('a hand-off causes no message between nodes, wherever the programs connected and the name began', async () => {
-  const clusters = [await warm(0), await warm(1), await warm(2)]
+  const clusters = await Promise.all([0, 1, 2].map(warm))
   const names = namesOf('hot')
   await pairs(await connectTo(0, { direct: false }), names)
   const locks = await holdAll(clusters[0], names)

@@ -1,6 +1,7 @@
 import { clientLimits } from '@holdfast/session'
 import { expect, test, vi } from 'vitest'
 import { CallOrder } from '../src/session/call-order.ts'
+import { JointParty } from '../src/session/joint-party.ts'
 import { openSession } from '../src/session/session.ts'
 import { createFakeNode } from './fake-node.ts'
 
@@ -21,7 +22,11 @@ test('the question behind a conversion is asked again until the members have cha
   const [node, onEnd] = [createFakeNode(), vi.fn()]
   const clock = { now: () => node.now, jumps: () => node.jumps }
   const own = { clock, limits: clientLimits(), order: new CallOrder(true), onCallbackError: onEnd }
-  const session = await openSession({ ...own, port: await node.openPort() })
+  const session = await openSession({
+    ...own,
+    party: new JointParty(),
+    port: await node.openPort(),
+  })
   session.flush({ space: 's', name: 'a' }, onEnd)
   const { call } = await node.next('query')
   node.emit({ kind: 'refused', call, code: 'changed', reason: 'the cluster has changed' })

@@ -2,7 +2,9 @@
  * What only the sibling packages need. It may change with any release.
  * @module
  */
+
+export { leaveFault } from './model/leave-fault.ts'
 export { textOfUtf8, utf8Of } from './model/names.ts'
 export { isPlainLabel, isPlainLimit } from './model/plain-calls.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'
-export { keyOf } from './model/resource-key.ts'
+export { keyOf, keyOfPath, showKey } from './model/resource-key.ts'

@@ -184,7 +184,10 @@ export type SessionEvent =
   | ({
       readonly kind: 'report'
       readonly status?: NodeStatus
-      /** With the status, if the program may open branches: the nodes among which a hash divides the names. */
+      /**
+       * With the status: the nodes among which a hash divides the names. Empty when the program may open no branches.
+       * Absent while a member is of a release without them.
+       */
       readonly directory?: readonly DirectoryShare[]
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]

@@ -82,6 +82,16 @@ test('later calls on the same name keep their order, and other names go on', () 
   expect(session.take().slice(-3)).toEqual(['1 unlock', '1 request', '1 leave-space'])
 })
 
+test('a request waits for the answer to a leave of its lockspace, which a move would repeat', () => {
+  const session = new LastingBench()
+  const { call } = session.call({ kind: 'leave-space', space: 's', force: 'discard' })
+  const same = session.request()
+  const other = session.request({ resource: { space: 'other', name: 'a' } })
+  expect(session.sent('request')).toEqual([other])
+  session.event(1, { kind: 'space', call, space: 's', outcome: 'left' })
+  expect(session.sent('request')).toEqual([other, same])
+})
+
 test('requests below one lock do not wait for each other, and the unlock above waits for them', () => {
   const session = new LastingBench()
   const parent = session.hold()

@@ -87,8 +87,8 @@ export class NodeParts {
   #directory({ engineLimits }: NodeMachineOptions): ReturnType<typeof directoryOf> {
     const isFit = engineLimits?.locksPerSessionMax === undefined && this.desk.hasRoomForBranches
     const { view } = this.membership
-    if (!isFit || this.operators.releases.splitsPrograms(view)) return undefined
-    return directoryOf(view, this.self.node)
+    if (this.operators.releases.splitsPrograms(view)) return undefined
+    return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
   }
 
   #createRoutes(): Routes {

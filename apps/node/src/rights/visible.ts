@@ -28,8 +28,7 @@ export function visibleTo(
 /** A quota counts at each node, so a program that has one must open no branches. */
 function withinQuota({ locksMax, sessionsMax }: User, event: SessionEvent): SessionEvent {
   if (event.kind !== 'report' || !Number.isFinite(Math.min(locksMax, sessionsMax))) return event
-  const { directory: _, ...report } = event
-  return report
+  return event.directory === undefined ? event : { ...event, directory: [] }
 }
 
 /** All other events tell only of the session's own locks and lockspaces, or of nodes. */

@@ -10,6 +10,7 @@ import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { AnswerTo, NodeStatus, SessionEnd } from '@holdfast/session'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { CallOrder } from '../session/call-order.ts'
+import type { JointParty } from '../session/joint-party.ts'
 import type { Session } from '../session/session.ts'
 
 type Report = AnswerTo<{ readonly kind: 'query' }>
@@ -17,6 +18,7 @@ type Report = AnswerTo<{ readonly kind: 'query' }>
 export interface BranchesContext {
   readonly first: Session
   readonly order: CallOrder
+  readonly party: JointParty
   now(): Instant
   /** Rejects when the program has no direct way to that node. */
   open(node: NodeName, status: NodeStatus): Promise<Session>
@@ -79,11 +81,9 @@ export class Branches {
     return session !== undefined && order.isReady ? session : first
   }
 
-  /** A lock below a parent is in the parent's session. The deadlock search must count it to the whole program. */
-  onLockOfSession(home: Session): void {
-    if (home === this.#context.first || !this.#sessions.includes(home)) return
-    home.join()
-    this.#context.first.join()
+  /** Resolves when each earlier call in that lockspace has an answer, or a place in a queue. */
+  settled(space: string): Promise<void> {
+    return new Promise((resolve) => this.#context.order.afterAll(space, resolve))
   }
 
   #sessionAt(node: NodeName): Session | undefined {
@@ -102,7 +102,7 @@ export class Branches {
   }
 
   #look(): void {
-    const { first, order, now } = this.#context
+    const { first, order, party, now } = this.#context
     const isBusy = now() - this.#busyAt <= BUSY.staysMs
     for (const branch of this.#sessions.slice(1)) {
       const isWanted = isBusy && this.#sessionAt(branch.opened.node) === branch
@@ -110,8 +110,12 @@ export class Branches {
     }
     const goesOn = isBusy || this.#sessions.length > 1
     this.#timer = goesOn ? setTimeout(() => this.#look(), LOOK_MS).unref() : undefined
-    if (isBusy) void reportOf(first).then((report) => report && this.#learn(report))
-    else this.#directory = []
+    if (!isBusy) this.#directory = []
+    if (!isBusy && !party.isJoint) return
+    void reportOf(first).then((report) => {
+      if (report !== undefined && report.directory === undefined) party.endLongWaits()
+      if (report !== undefined && isBusy) this.#learn(report)
+    })
   }
 
   #learn({ status, directory = [] }: Report): void {
@@ -140,9 +144,9 @@ export class Branches {
     const status = this.#status
     target.dialAt = Number.POSITIVE_INFINITY
     const branch = status && (await open(target.node, status).catch(() => undefined))
-    // A node without the directory in its report is of an earlier release, is crowded, or has a quota for this user.
+    // A node that names no directory is of an earlier release, is crowded, or has a quota for this user.
     const report = branch && (await reportOf(branch))
-    const isOffered = report?.directory !== undefined && isOneCluster(status, report.status)
+    const isOffered = (report?.directory?.length ?? 0) > 0 && isOneCluster(status, report?.status)
     const isFit = isOffered && branch?.canGrant === true && branch.opened.node === target.node
     target.pauseMs = isFit ? 0 : Math.min(PAUSE_MS.most, 2 * target.pauseMs || PAUSE_MS.first)
     target.dialAt = now() + Math.max(target.pauseMs, PAUSE_MS.first)

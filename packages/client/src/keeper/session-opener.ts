@@ -7,6 +7,7 @@ import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
 import { CallOrder } from '../session/call-order.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
+import { JointParty } from '../session/joint-party.ts'
 import { type OpenSessionOptions, openSession, type Session } from '../session/session.ts'
 import { newSecret, type SessionClock } from '../session/session-driver.ts'
 import { systemClock } from '../session/system-clock.ts'
@@ -24,7 +25,9 @@ interface Keeper {
   onOpened(session: Session): void
 }
 
-type OwnOptions = Pick<OpenSessionOptions, 'order' | 'isRelied'> & { readonly secret: string }
+type OwnOptions = Pick<OpenSessionOptions, 'order' | 'party' | 'isRelied'> & {
+  readonly secret: string
+}
 
 /** Opens the sessions of one cluster. The opener dials, tries the next node after a failure, and pauses between attempts. */
 export class SessionOpener {
@@ -97,13 +100,14 @@ export class SessionOpener {
   async #openOne(): Promise<Session> {
     const { dialBranch, learn } = this.#keeper
     const port = await this.#dial(eitherSignal(this.#openSignal, this.closing))
-    const own = { secret: newSecret(), order: new CallOrder(dialBranch !== undefined) }
+    const shared = { order: new CallOrder(dialBranch !== undefined), party: new JointParty() }
+    const own = { ...shared, secret: newSecret() }
     let branches: Branches | undefined
     const isRelied = (): boolean => (branches?.inUse.length ?? 0) > 0
     const first = await this.#openOn(port, { ...own, isRelied })
     if (dialBranch !== undefined) {
       const open = this.#branchOpener(dialBranch, own)
-      branches = new Branches({ first, order: own.order, open, now: () => this.clock.now() })
+      branches = new Branches({ ...shared, first, open, now: () => this.clock.now() })
       this.#branches.set(first, branches)
     }
     // A thread must know the other nodes before the program has a lock, because the program may block from then on.
@@ -113,12 +117,12 @@ export class SessionOpener {
     return first
   }
 
-  #branchOpener(dial: DialBranch, { secret, order }: OwnOptions): BranchesContext['open'] {
+  #branchOpener(dial: DialBranch, own: OwnOptions): BranchesContext['open'] {
     let count = 0
     return (node, status) =>
       dial(node, status, this.closing).then((port) => {
         count += 1
-        return this.#openOn(port, { secret: secretOfBranch(secret, count), order })
+        return this.#openOn(port, { ...own, secret: secretOfBranch(own.secret, count) })
       })
   }
 

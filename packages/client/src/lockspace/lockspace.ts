@@ -183,8 +183,6 @@ export class NamedLockspace implements Lockspace {
     const wanted = { kind, name: options.name, options, notify, alone: false }
     const lock = newLock(context, context.keeper.last(), wanted)
     const call = firstCall(context, lock, wanted)
-    const isOfSession = call.owner === undefined && !('alone' in call && call.alone)
-    if (isOfSession) context.keeper.branches?.onLockOfSession(lock.home)
     lock.enqueue(call, options)
     if (isTraced()) traceEnqueued(lock, options.mode)
     return lock
@@ -192,6 +190,8 @@ export class NamedLockspace implements Lockspace {
 
   async purge(options: PurgeOptions = {}): Promise<number> {
     const session = await nextSession(this.#context, undefined)
+    // An earlier unlock on a branch may make an orphan.
+    await this.#context.keeper.branches?.settled(this.#context.space)
     const { count } = await session.ask({ ...options, kind: 'purge', space: this.#context.space })
     return count
   }

@@ -1,7 +1,6 @@
 import { defined } from '@holdfast/primitives'
 import type { RecoveryEvent } from '@holdfast/session'
 import { type SpaceAttributes, textOfName } from '@holdfast/session'
-import type { SpaceUse } from '@holdfast/session/internal'
 import { waitByTimer } from '@holdfast/transport'
 import { assertOptions } from '../base/check-options.ts'
 import { isWaitOptions, type WaitOptions } from '../base/deadline.ts'
@@ -18,6 +17,7 @@ import { endOverdue } from '../keeper/overdue.ts'
 import type { SessionKeeper } from '../keeper/session-keeper.ts'
 import { repeatInAnySession } from '../session/ask-any.ts'
 import type { Session } from '../session/session.ts'
+import { leaveTogether } from './leave-together.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
 
 /** The next node of a session may lag behind the last one by so many steps of recoveries. */
@@ -194,16 +194,10 @@ class SpaceKeeper implements ReopenableSpace {
     const { present } = this.keeper
     const earlier = this.#sessions.filter((one) => one !== present && one.ended === undefined)
     const all = present === undefined ? earlier : [...earlier, present]
-    if (options.force === 'discard')
-      await Promise.all(all.map((one) => this.#leaveIn(one, options)))
-    else {
-      // A session that will refuse comes first, so that no other one has dropped its NL locks by then.
-      const uses = all.length > 1 ? all.map((one) => one.useOf(this.space)) : []
-      const those = (use: SpaceUse): Session[] => all.filter((_, at) => uses[at] === use)
-      // A branch is at the master, where an unlock takes effect at once. So of the unsure ones, the first session may refuse.
-      const using = [...those('sure'), ...those('unsure').reverse()]
-      for (const session of new Set([...using, ...all])) await this.#leaveIn(session, options)
-    }
+    const { force = 'unused' } = options
+    const leaveIn = (one: Session): Promise<void> => this.#leaveIn(one, options)
+    if (all.length > 1 && force !== 'discard') await leaveTogether(all, this.space, force, leaveIn)
+    else await Promise.all(all.map(leaveIn))
     this.#end()
   }
 

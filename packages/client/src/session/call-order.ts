@@ -7,6 +7,7 @@
  *   O2  A node may answer a down-conversion before the master has it. So the next call of another session waits for a
  *       question that follows the conversion to the master. An answer during a recovery does not count.
  *   O3  Requests wait in one row while their node has much to read.
+ *   O4  During a pause of a lockspace, no session sends a later call on its locks.
  */
 import { keyOf } from '@holdfast/lock-engine/internal'
 import { BusyMap, Fifo, type Instant, type Millis } from '@holdfast/primitives'
@@ -35,7 +36,8 @@ export interface TreeCalls {
 }
 
 interface Waiting {
-  readonly sender: Sender
+  /** `undefined` waits for the calls of every session. */
+  readonly sender: Sender | undefined
   begin(calls: TreeCalls): void
 }
 
@@ -53,6 +55,8 @@ export class CallOrder {
   /** Counts all calls until `start`, so that a program without branches needs no table. */
   #early: TreeCalls | undefined
   #isStarted = false
+  /** The calls that wait for the end of a pause, by lockspace. */
+  readonly #paused = new Map<string, (() => void)[]>()
   readonly #turns = new Fifo<Turn>()
   /** The session of the last conversion on each tree. The newer table replaces the older one from time to time. */
   #converted: readonly [Converted, Converted] = [new Map(), new Map()]
@@ -74,7 +78,7 @@ export class CallOrder {
   }
 
   get hasWaiting(): boolean {
-    return this.#waitingCount + this.#turns.length > 0
+    return this.#waitingCount + this.#turns.length + this.#paused.size > 0
   }
 
   /** Returns what `leave` needs when the call is settled. `undefined` when the call has to `wait`. */
@@ -97,7 +101,7 @@ export class CallOrder {
       if (calls.unsettled > 0 && next.sender !== calls.sender) return
       calls.waiting?.drop(1)
       this.#waitingCount -= 1
-      calls.sender = next.sender
+      calls.sender = next.sender ?? calls.sender
       calls.unsettled += 1
       next.begin(calls)
     }
@@ -112,6 +116,47 @@ export class CallOrder {
       resource === undefined
         ? [...this.#spaces.values()].flatMap((names) => [...names.values()])
         : [this.#spaces.get(resource.space)?.get(rootOf(resource))]
+    this.#after(all, sender, action)
+  }
+
+  /**
+   * Runs the action when the present calls of all sessions in that lockspace are settled. Before `start` it runs at once,
+   * because a session that cannot move hears of no places.
+   */
+  afterAll(space: string, action: () => void): void {
+    this.#after([...(this.#spaces.get(space)?.values() ?? [])], undefined, action)
+  }
+
+  /** Makes the next call on that tree wait until the present ones are settled, also those of its own session. */
+  drain(resource: ResourceName): void {
+    this.#after(
+      [this.#spaces.get(resource.space)?.get(rootOf(resource))],
+      undefined,
+      () => undefined,
+    )
+  }
+
+  /** Begins a pause, and calls back like `afterAll`, with the function that ends it. */
+  pause(space: string, onSettled: (resume: () => void) => void): void {
+    const later = this.#paused.get(space) ?? []
+    this.#paused.set(space, later)
+    const resume = (): void => {
+      if (this.#paused.get(space) === later) this.#paused.delete(space)
+      for (const call of later.splice(0)) call()
+    }
+    this.afterAll(space, () => onSettled(resume))
+  }
+
+  /** Where a call waits for the end of the pause of its lockspace; `undefined` when there is none. */
+  pausedIn(space: string): (() => void)[] | undefined {
+    return this.#paused.size === 0 ? undefined : this.#paused.get(space) // O4
+  }
+
+  #after(
+    all: readonly (TreeCalls | undefined)[],
+    sender: Waiting['sender'],
+    action: () => void,
+  ): void {
     let left = 1
     const countDown = (): void => {
       left -= 1

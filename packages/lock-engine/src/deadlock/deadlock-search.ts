@@ -84,6 +84,7 @@ export class DeadlockSearch {
     this.#work = []
     for (const suspects of this.#named) this.#graph.dueAgain(suspects)
     this.#named = []
+    this.#graph.onView()
   }
 
   /** Does nothing before the deadline. */

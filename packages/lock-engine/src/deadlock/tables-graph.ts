@@ -72,6 +72,14 @@ export class TablesGraph implements WaitGraph {
     this.#joined.add({ party: entry.joint, isNew: false }, this.#engine.now)
   }
 
+  /** A searcher of 290adb28 may have missed a cycle through a joint party, so each view searches them anew. */
+  onView(): void {
+    const parties = new Set(
+      [...this.#registry.sessions.values()].flatMap(({ joint }) => joint ?? []),
+    )
+    this.dueAgain([...parties].map((party) => ({ party, isNew: false })))
+  }
+
   due(now: Instant, limit: number): readonly Suspect[] {
     const due: Suspect[] = []
     for (let looks = 0; looks < limit; looks += 1) {

@@ -1,6 +1,7 @@
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { LoneLocks } from '../lone/lone-locks.ts'
+import { leaveFault } from '../model/leave-fault.ts'
 import { modeOf } from '../model/lone-lock.ts'
 import { nameOf } from '../model/resource-key.ts'
 import type { Job } from '../services/long-work.ts'
@@ -90,23 +91,4 @@ function* discard(tables: SessionTables, session: number, numbers: readonly numb
     }
     yield
   }
-}
-
-function leaveFault(force: LeaveCall['force'], all: number, used: number): string | undefined {
-  switch (force) {
-    case 'unused':
-      return all === 0 ? undefined : `the session has ${count(all)} in this lockspace`
-    case 'idle':
-      return used === 0
-        ? undefined
-        : `the session has ${count(used)} in this lockspace that ${used === 1 ? 'is' : 'are'} granted in more than NL`
-    case 'discard':
-      return undefined
-    default:
-      return `${force} is no way to leave a lockspace: there are unused, idle and discard`
-  }
-}
-
-function count(locks: number): string {
-  return locks === 1 ? '1 lock' : `${locks} locks`
 }

@@ -124,6 +124,7 @@ describe('a message fits into a frame', () => {
   const graph: WaitGraph = {
     due: () => [],
     dueAgain: () => undefined,
+    onView: () => undefined,
     deadline: () => undefined,
     waitsOf: (party) =>
       Array.from({ length: 100 }, (_, lock) => ({

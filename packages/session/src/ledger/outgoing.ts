@@ -3,12 +3,15 @@
  *
  * A call that waits for its turn (`turns.ts`) steps aside, with all later calls on the same tree. So the calls on one name
  * keep their order, and a master that does not answer holds up no other name.
+ *
+ * A request also steps aside until a `leave-space` of its lockspace has an answer. After a move the next node would get that
+ * call again, and would free the later lock (R5).
  */
 import { Fifo, type Instant } from '@holdfast/primitives'
 import type { CompletionEvent } from '../machine/session-words.ts'
 import type { LockCall } from '../messages.ts'
 import type { OpenCall } from './ledger.ts'
-import { parentOf, type SessionLock } from './session-lock.ts'
+import { isFirstCall, parentOf, type SessionLock } from './session-lock.ts'
 import { turnOf } from './turns.ts'
 
 /** The way of calls to the node. */
@@ -27,6 +30,9 @@ export class Outgoing {
   readonly #aside = new Map<string, Fifo<OpenCall>>()
   /** The trees whose first call may have its turn. */
   readonly #due = new Set<string>()
+
+  /** The calls that leave a lockspace, and had no answer at the last flush. */
+  readonly #leaves = new Map<OpenCall, string>()
 
   constructor(way: Way) {
     this.#way = way
@@ -47,11 +53,25 @@ export class Outgoing {
 
   /** Sends what may be sent. Call this after each input. */
   flush(now: Instant): void {
+    if (this.#leaves.size > 0) this.#forgetLeaves()
     if (this.#due.size > 0) for (const tree of this.#due) this.#flushTree(tree, now)
     while (this.#waiting.first !== undefined && this.#way.isOpen) {
       if (!this.#take(this.#waiting.first, now)) return
       this.#waiting.drop(1)
     }
+  }
+
+  #forgetLeaves(): void {
+    for (const leave of this.#leaves.keys()) {
+      if (leave.state !== 'ended') continue
+      this.#leaves.delete(leave)
+      for (const tree of this.#aside.keys()) this.#due.add(tree)
+    }
+  }
+
+  #isBehindLeave({ asked, lock }: OpenCall): boolean {
+    if (this.#leaves.size === 0 || lock === undefined || !isFirstCall(asked.call)) return false
+    return [...this.#leaves.values()].includes(lock.resource.space)
   }
 
   #flushTree(tree: string, now: Instant): void {
@@ -86,7 +106,9 @@ export class Outgoing {
     const { lock, asked, state } = open
     if (state !== 'unsent') return true
     const turn = lock ? turnOf(asked.call as LockCall, lock, this.#way.canMove) : 'now'
-    if (turn === 'later') return false
+    if (turn === 'later' || this.#isBehindLeave(open)) return false
+    if (asked.call.kind === 'leave-space' && this.#way.canMove)
+      this.#leaves.set(open, asked.call.space)
     if (turn === 'now') this.#way.send(open, now)
     else this.#way.complete(turn, now)
     return true

@@ -118,6 +118,11 @@ export function modeOf({ bits }: SessionLock): LockMode {
   return lockModes[bits % NOTIFY] ?? 'NL'
 }
 
+/** True for a granted lock of the session's own party. */
+export function isOfParty({ bits, rare }: SessionLock): boolean {
+  return (bits & ALONE) === 0 && rare?.owner === undefined
+}
+
 /** A conversion changes these terms when it is queued or granted. */
 export function takeTerms(
   lock: SessionLock,

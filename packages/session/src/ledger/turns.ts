@@ -44,7 +44,7 @@ export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Tur
   return call.kind === 'unlock' ? turnOfUnlock(call, lock) : turnOfConversion(call, lock)
 }
 
-function isBelowUnlock(lock: SessionLock): boolean {
+export function isBelowUnlock(lock: SessionLock): boolean {
   const parent = parentOf(lock)
   if (parent === undefined) return false
   return (parent.around?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)

@@ -2,6 +2,7 @@
 
 import type { Instant, Machine } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
+import type { Holdings } from '../ledger/holdings.ts'
 import type { Queued } from '../ledger/ledger.ts'
 import type { SessionCall } from '../messages.ts'
 import type { LineInput, LineOutput, MoverOptions } from '../route/words.ts'
@@ -47,15 +48,11 @@ export type RoutedInput =
 /** A `send` has its connection. */
 export type RoutedOutput = SessionOutput | LineOutput | Queued
 
-/** Whether a session holds a lock above NL in a lockspace. `unsure`: each such lock has a call under way, such as its unlock. */
-export type SpaceUse = 'sure' | 'unsure' | 'none'
-
 /** A session machine that has its connections, too. */
 export interface RoutedSession
   extends Omit<SessionMachine, 'handle' | 'drain'>,
     Machine<RoutedInput, RoutedOutput> {
-  /** Reads all locks of the session. */
-  useOf(space: string): SpaceUse
+  readonly holdings: Holdings
   /** Makes the session a member of its program's joint party. Each ping says so, and thus reaches each later node. */
   join(now: Instant): void
 }

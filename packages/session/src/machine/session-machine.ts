@@ -18,8 +18,8 @@
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { SessionEnd } from '../ends.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/call-ends.ts'
+import { Holdings } from '../ledger/holdings.ts'
 import type { Ledger } from '../ledger/ledger.ts'
-import { modeOf } from '../ledger/session-lock.ts'
 import { CLIENT_LIMITS, type ClientLimits, pauseWithoutTrust, pingPause } from '../limits.ts'
 import type { SessionEvent } from '../messages.ts'
 import { Mover } from '../route/mover.ts'
@@ -33,7 +33,6 @@ import type {
   RoutedSession,
   SessionMachine,
   SessionMachineOptions,
-  SpaceUse,
 } from './machine-face.ts'
 import { giveUp } from './revocation.ts'
 import type { Asked, Event, LockListener, Opened } from './session-words.ts'
@@ -171,14 +170,8 @@ class Session extends DeprecatedMembers implements RoutedSession {
     return this.#ledger.heldCount + this.#ledger.calls.size === 0
   }
 
-  useOf(space: string): SpaceUse {
-    let use: SpaceUse = 'none'
-    for (const lock of this.#ledger.locks.values()) {
-      if (lock.state !== 'held' || lock.resource.space !== space || modeOf(lock) === 'NL') continue
-      if (lock.inFlight === 0) return 'sure'
-      use = 'unsure'
-    }
-    return use
+  get holdings(): Holdings {
+    return new Holdings(this.#ledger)
   }
 
   join(now: Instant): void {

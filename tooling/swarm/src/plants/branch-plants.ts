@@ -2,6 +2,7 @@ import type { Bug } from './plant.ts'
 
 const order = 'packages/client/src/session/call-order.ts'
 const branches = 'packages/client/src/keeper/branches.ts'
+const party = 'packages/client/src/session/joint-party.ts'
 const joint = 'packages/lock-engine/src/deadlock/joint.ts'
 
 const bugs: readonly Bug[] = [
@@ -54,9 +55,8 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-is-a-party',
-    seed: 11,
-    file: branches,
-    find: '    home.join()\n',
+    file: party,
+    find: 'member.join() // J1',
     replace: '',
     note: 'the deadlock search takes a branch for another program, and misses a cycle through it',
   },
@@ -66,6 +66,20 @@ const bugs: readonly Bug[] = [
     find: 'if (joint.length === 0) return []',
     replace: 'return []',
     note: 'a call waits for ever for a lock that its program holds in another session',
+  },
+  {
+    name: 'own-lock-needs-the-search',
+    file: party,
+    find: 'return mayWait(call) ?',
+    replace: 'return false ?',
+    note: 'J2: a call waits for a lock that its program holds in another session, until the search comes',
+  },
+  {
+    name: 'branches-leave-alone',
+    file: 'packages/client/src/lockspace/leave-together.ts',
+    find: 'if (fault !== undefined) throw',
+    replace: 'if (false) throw',
+    note: 'a leave that one session refuses frees the NL locks of the others',
   },
   {
     name: 'all-programs-one-party',

@@ -7,6 +7,7 @@ import { delay } from './virtual-system.ts'
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
 /** More than the client library needs to count the program as busy, and to open its branches. */
 const RUSH = 120
+const CHILD = { name: 'child', mode: 'EX' } as const
 
 /** Takes many locks in a short time, four at once. */
 export const rush: Job = async (desk) => {
@@ -89,7 +90,7 @@ async function holdBelow(
   parent: Lock | LockHandle,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const lock = cluster.lockspace('crossing').enqueue({ name: 'child', mode: 'EX', parent })
+  const lock = cluster.lockspace('crossing').enqueue({ ...CHILD, parent })
   const entry = { process, key: `crossing/${parent.name}/child`, lock }
   try {
     const { outcome, reason } = await lock.completion
@@ -119,19 +120,68 @@ const crossing: Job = async (desk) => {
   })
 }
 
-/** Waits on a branch for a child that it holds on its first connection. The search must deny that call. */
-const belowItself: Job = async (desk) => {
-  const { cluster, process, ledger } = desk
+/** Holds one root on a branch and on the first connection. */
+async function withTwinRoots(
+  { cluster, process, ledger }: Desk,
+  work: (routed: Lock, relayed: LockHandle) => Promise<void>,
+): Promise<void> {
   const [space, name] = [cluster.lockspace('crossing'), ledger.newOwner(process.program)]
   await using routed = await space.acquire(name, { mode: 'CR' })
   const relayed = space.enqueue({ name, mode: 'CR', alone: true })
   try {
-    if ((await relayed.completion).outcome !== 'granted' || !relayed.held) return
-    await holdBelow(desk, relayed, async () => {
-      if (routed.held) await holdBelow(desk, routed, () => Promise.resolve())
-    })
+    if ((await relayed.completion).outcome !== 'granted') return
+    if (relayed.held && routed.held) await work(routed, relayed)
   } finally {
     await relayed.unlock()
+  }
+}
+
+/** Asks on a branch for a child that it holds on its first connection. That call must end without a search. */
+const belowItself: Job = (desk) =>
+  withTwinRoots(desk, (routed, relayed) =>
+    holdBelow(desk, relayed, async () => {
+      const { cluster, process } = desk
+      const again = cluster.lockspace('crossing').enqueue({ ...CHILD, parent: routed })
+      const { outcome, reason = '' } = await again.completion
+      await again.unlock()
+      if (outcome !== 'deadlock' || reason.includes('its own lock')) return
+      throw new Violation('programs', `${process.program} has waited for its own lock: ${reason}`)
+    }),
+  )
+
+/** Queues for one child on both connections. When it has the child, only the search can end its other call. */
+const twiceInLine: Job = (desk) =>
+  withTwinRoots(desk, async (routed, relayed) => {
+    const space = desk.cluster.lockspace('crossing')
+    const ahead = space.enqueue({ ...CHILD, parent: relayed, alone: true })
+    const calls = [relayed, routed].map((parent) => space.enqueue({ ...CHILD, parent }))
+    await ahead.completion
+    await ahead.unlock()
+    await Promise.all(calls.map(({ completion }) => completion))
+    await Promise.all(calls.map((lock) => lock.unlock()))
+  })
+
+/** Leaves a lockspace in which it has locks in several sessions, just behind a conversion. It keeps all locks, or none. */
+const leaving: Job = async ({ cluster, process, ledger, random }) => {
+  const name = ledger.newOwner(process.program)
+  const locks: Lock[] = []
+  try {
+    for (const one of NAMES.slice(0, 4))
+      locks.push(await cluster.lockspace(name).acquire(one, { mode: 'NL' }))
+    const space = await cluster.openLockspace(name)
+    const converting = random.pick(locks).handle.convert(random.pick(['NL', 'EX']))
+    const hasLeft = await space.leave({ force: 'idle' }).then(
+      () => true,
+      () => false,
+    )
+    await converting
+    const held = locks.filter((lock) => lock.held).length
+    const left = locks.filter(({ signal }) => signal.reason?.reason === 'lockspace-left').length
+    if (hasLeft ? held > 0 : left > 0 && held > 0)
+      throw new Violation('programs', `${process.program} has left ${name} only in some sessions`)
+    await space.leave({ force: 'discard' })
+  } finally {
+    for (const lock of locks) lock.release()
   }
 }
 
@@ -145,4 +195,6 @@ export const busyJobs: readonly Job[] = [
   crossing,
   crossing,
   belowItself,
+  twiceInLine,
+  leaving,
 ]

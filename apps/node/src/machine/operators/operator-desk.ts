@@ -65,7 +65,7 @@ export interface OperatorDeskContext {
   /** How many locks a report may have while this node may not act. */
   readonly locksMax: number
   status(now: Instant): NodeStatus
-  /** `undefined` when programs should open no branches. */
+  /** Empty when programs should open no branches; `undefined` when a member does not know branches at all. */
   directory(): Report['directory']
   view(): View | undefined
   isActing(): boolean

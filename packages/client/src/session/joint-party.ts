@@ -1,0 +1,144 @@
+/**
+ * Makes a program's first session and its branches one party. A lock without `owner` or `alone` belongs to its session, and
+ * one below a parent is in the parent's session, which may be a branch.
+ *
+ * Invariants:
+ *   J1  A session with such a lock has told its node, so the deadlock search puts the sessions together.
+ *   J2  A call that would wait for such a lock of another session ends `deadlock` at once, as within one session.
+ *   J3  A search of 290adb28 misses a cycle that passes from one session to another. Then no call waits long on such a way.
+ */
+import { keyOfPath, showKey } from '@holdfast/lock-engine/internal'
+import { type Claim, isCompatible, overlaps } from '@holdfast/lock-engine/rules'
+import type { AskedOfLock, LockCall, ResourceName } from '@holdfast/session'
+import { asksForParty, type Holdings, isFirstCall } from '@holdfast/session/internal'
+
+/** A session, as the party sees it. */
+export interface Member {
+  readonly holdings: Holdings
+  readonly ended: unknown
+  /** Tells the node that the session is in the joint party. */
+  join(): void
+  /** Ends a queued call with `deadlock`, unless it is granted first. */
+  deny(asked: AskedOfLock, reason: string): void
+}
+
+type Asking = Extract<LockCall, { readonly kind: 'request' | 'convert' }>
+
+/** How many locks of one resource and session the party reads for a call. The deadlock search reads all. */
+const LOOKS_MAX = 1_000
+const UNSEARCHED =
+  'the call has waited for long, and a node of an earlier release cannot tell whether on a cycle: unlock its parents, and begin again'
+
+export class JointParty {
+  #first: Member | undefined
+  /** Empty until a branch has a lock of the party. */
+  readonly #members = new Set<Member>()
+  /** The members' locks below a parent, by resource. Only these can be of the party in two sessions. */
+  readonly #children = new Map<string, Map<Member, Set<number>>>()
+  #doubted: ReadonlySet<AskedOfLock> = new Set()
+
+  get isJoint(): boolean {
+    return this.#members.size > 1
+  }
+
+  /** Call this for each session as it opens. */
+  onOpened(session: Member): void {
+    this.#first ??= session
+  }
+
+  onEnded(session: Member): void {
+    this.#members.delete(session)
+  }
+
+  /** Call this when the program makes a call on a lock below a parent. */
+  onCall(session: Member, call: LockCall): void {
+    const isOfParty = isFirstCall(call) && asksForParty(call)
+    if (!isOfParty || this.#first === undefined || session === this.#first) return
+    for (const member of [session, this.#first]) {
+      if (this.#members.has(member) || member.ended !== undefined) continue
+      this.#members.add(member)
+      for (const [lock, resource] of member.holdings.children()) this.#add(member, lock, resource)
+      member.join() // J1
+    }
+  }
+
+  /** Call this at the turn of such a call. Describes the program's own lock for which the call must not wait. */
+  onTurn(session: Member, call: LockCall, resource: ResourceName): string | undefined {
+    if (!this.#members.has(session)) return undefined
+    if (isFirstCall(call)) this.#add(session, call.lock, resource)
+    if (call.kind !== 'request' && call.kind !== 'convert') return undefined
+    return mayWait(call) ? this.#ownBlocking(session, call, keyOfPath(resource)) : undefined // J2
+  }
+
+  /** Call this when a lock has ended, or its request has failed. */
+  onGone(session: Member, lock: number, resource: ResourceName | undefined): void {
+    if (this.#children.size === 0 || resource?.path === undefined) return
+    const key = keyOfPath(resource)
+    const holders = this.#children.get(key)
+    holders?.get(session)?.delete(lock)
+    if (holders?.get(session)?.size === 0) holders.delete(session)
+    if (holders?.size === 0) this.#children.delete(key)
+  }
+
+  /** Call this from time to time while the search cannot put sessions together. A call is denied when it is seen twice. */
+  endLongWaits(): void {
+    const active = [...this.#members].filter(({ holdings }) => holdings.hasParty)
+    const earlier = this.#doubted
+    const doubted = new Set<AskedOfLock>()
+    this.#doubted = doubted
+    for (const member of active.length > 1 ? active : []) {
+      for (const asked of member.holdings.partyWaits().filter(({ call }) => mayWait(call))) {
+        if (earlier.has(asked))
+          member.deny(asked, UNSEARCHED) // J3
+        else doubted.add(asked)
+      }
+    }
+  }
+
+  #add(session: Member, lock: number, resource: ResourceName): void {
+    const key = keyOfPath(resource)
+    const holders = this.#children.get(key) ?? new Map<Member, Set<number>>()
+    this.#children.set(key, holders.set(session, (holders.get(session) ?? new Set()).add(lock)))
+  }
+
+  #ownBlocking(session: Member, call: Asking, key: string): string | undefined {
+    const converted = call.kind === 'convert' ? session.holdings.partyLock(call.lock) : undefined
+    if (call.kind === 'convert' ? converted === undefined : !asksForParty(call)) return undefined
+    const wanted = { mode: call.mode, range: call.range ?? converted?.range }
+    for (const [other, locks] of this.#children.get(key) ?? []) {
+      const own = other === session ? undefined : blockerAmong(locks, other.holdings, wanted)
+      if (own !== undefined)
+        return `the session waits for ${call.mode} on ${showKey(key)}, which its own ${own}`
+    }
+    return undefined
+  }
+}
+
+/** Describes one of these locks that is of the party, and conflicts with what is wanted. */
+function blockerAmong(
+  locks: Iterable<number>,
+  holdings: Holdings,
+  wanted: Claim,
+): string | undefined {
+  let looks = 0
+  for (const lock of locks) {
+    const own = holdings.partyLock(lock)
+    const isBlocking = own?.isSeen === true && !isCompatible(own.mode, wanted.mode)
+    if (isBlocking && overlaps(own.range, wanted.range)) return `lock ${lock} holds in ${own.mode}`
+    looks += 1
+    if (looks === LOOKS_MAX) break
+  }
+  return undefined
+}
+
+/** False for a call that never waits, or whose wait the search ignores. With `tellHolders` it has `noQueue`, or is refused. */
+function mayWait(call: LockCall): boolean {
+  if (call.kind !== 'request' && call.kind !== 'convert') return false
+  return !call.noQueue && call.tellHolders !== true && call.noDeadlockWait !== true
+}
+
+/** The same call, which the master denies instead of queuing it. It may still get an alternate mode. */
+export function withoutWait(call: LockCall): LockCall {
+  const { atHead: _, demote: __, ...terms } = call as Extract<LockCall, { kind: 'convert' }>
+  return { ...terms, noQueue: true }
+}

@@ -29,6 +29,7 @@ export interface SettingsListener {
 
 /** The variables for all users of a machine, also for those that get no environment, such as jobs of cron. */
 const MACHINE_FILE = '/etc/holdfast/client.env'
+const SETTINGS_FILE = { bytesMax: 64 * 1_024 }
 
 /** The variables that choose a cluster. The file of the machine does not count when the caller sets one of them. */
 const CHOICES = [
@@ -97,7 +98,7 @@ async function readMachineFile(
   const path = named ?? MACHINE_FILE
   const variables = readSettings(
     path,
-    await readGiven('the settings file', path, readTextFile),
+    await readGiven('the settings file', path, () => readTextFile(path, SETTINGS_FILE)),
     warn,
   )
   onFile?.(path, variables)

@@ -1,8 +1,17 @@
 /** Reads the files that people write, as editors and Windows save them. Each error has a sentence with its cause. */
-import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { createReadStream, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { encodingOf, readPlain } from '@holdfast/primitives'
+
+const KIB = 1_024
+const MIB = KIB * KIB
+const BYTES_MAX = { text: 16 * MIB, pem: MIB, token: 64 * KIB }
+
+/** How much of a file is read. */
+export interface TextFileOptions {
+  /** The reader refuses a longer file as soon as it has seen so many bytes, also of a pipe or a device. Default 16 MiB. */
+  readonly bytesMax?: number
+}
 
 /** Reads a typed path, without the space and the quotes around it, and with `~/` for the home. A path that exists stays as it is. */
 export function readPath(text: string): string {
@@ -13,14 +22,27 @@ export function readPath(text: string): string {
  * Reads UTF-8 or UTF-16, and ends each line with LF. Other bytes become U+FFFD: they do no harm in a comment, and
  * `encodingFault` finds them in a value.
  */
-export async function readTextFile(path: string): Promise<string> {
-  const bytes = await readFile(readPath(path))
+export async function readTextFile(path: string, options: TextFileOptions = {}): Promise<string> {
+  const bytes = await readBytes(path, options.bytesMax ?? BYTES_MAX.text)
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
   if (text.includes('\0'))
     throw new Error(`${path} is no text in UTF-8 or UTF-16: save it as UTF-8`)
   // Files that were joined have a byte order mark in the middle, and `copy` of Windows adds Ctrl-Z at their end.
   const whole = text.endsWith('\x1a') ? text.slice(0, -1) : text
   return whole.replace(/\r\n?/g, '\n').replace(/^\ufeff+/gm, '')
+}
+
+/** Counts what it reads, because a pipe or a device tells no size, and a file may grow. */
+async function readBytes(path: string, bytesMax: number): Promise<Buffer> {
+  // `end` counts inclusively, so the stream gives one byte beyond the limit.
+  const bytes = Buffer.concat(await createReadStream(readPath(path), { end: bytesMax }).toArray())
+  if (bytes.length <= bytesMax) return bytes
+  throw new Error(`${path} is larger than ${sizeOf(bytesMax)}: shorten it, or name another file`)
+}
+
+function sizeOf(bytes: number): string {
+  if (bytes % MIB === 0) return `${bytes / MIB} MiB`
+  return bytes % KIB === 0 ? `${bytes / KIB} KiB` : `${bytes} bytes`
 }
 
 /** Decodes a stream, such as standard input, in the same encodings. */
@@ -37,18 +59,19 @@ export async function* readTextStream(chunks: AsyncIterable<Uint8Array>): AsyncG
   yield (decoder ?? new TextDecoder()).decode(unread)
 }
 
-/** Reads a file that has one token. No error shows its content. */
+/** Reads a file that has one token, of at most 64 KiB. No error shows its content. */
 export async function readTokenFile(path: string): Promise<string> {
-  const token = (await readTextFile(path)).trim()
+  const token = (await readTextFile(path, { bytesMax: BYTES_MAX.token })).trim()
   if (token === '') throw new Error(`${path} is empty`)
   if (/^[\x21-\x7e]+$/.test(token)) return token
   const found = /\s/.test(token) ? 'several words or lines' : 'letters that are not visible ASCII'
   throw new Error(`${path} has ${found}: it must have the token and nothing else`)
 }
 
-/** Reads certificates or a key. Node.js would take an authority in another form for no authority at all. */
+/** Reads certificates or a key, of at most 1 MiB. Node.js would take an authority in another form for no authority at all. */
 export async function readPemFile(path: string): Promise<string> {
-  const pem = (await readTextFile(path)).replace(/^[^\S\n]+|[^\S\n]+$/gm, '')
+  const lines = (await readTextFile(path, { bytesMax: BYTES_MAX.pem })).split('\n')
+  const pem = lines.map((line) => line.trim()).join('\n')
   if (/^-----BEGIN .*-----$/m.test(pem) && /^-----END .*-----$/m.test(pem)) return pem
   throw new Error(`${path} is not in the form PEM, with lines "-----BEGIN ..." and "-----END ..."`)
 }

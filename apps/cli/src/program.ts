@@ -10,6 +10,7 @@ import { addRun } from './commands/run/command.ts'
 import { addUserCommands } from './commands/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
+import { safeOutput } from './io/terminal.ts'
 import { tellError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
 
@@ -69,7 +70,7 @@ export function buildProgram({ command, onExitCode, json }: ProgramOptions): {
   // `runProgram` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (json !== true && !wantsJson(program)) write(withoutValue(text))
+      if (json !== true && !wantsJson(program)) write(safeOutput(withoutValue(text)))
     },
   })
   addRun(program, onExitCode)
@@ -270,5 +271,5 @@ function asExitError(error: unknown): ExitError {
   if (code === 'connect-failed' || code === 'session-closed' || code === 'call-refused') {
     return new ExitError(error.message, { exitCode: EXIT.unavailable })
   }
-  return new ExitError(error.stack ?? error.message, { exitCode: EXIT.internal })
+  return new ExitError((error.stack ?? error.message).split('\n'), { exitCode: EXIT.internal })
 }

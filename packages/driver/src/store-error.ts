@@ -1,3 +1,5 @@
+import { PlainError } from '@holdfast/primitives/internal'
+
 /** Why a record cannot be used. `StoreError` explains each code. */
 export type StoreErrorCode =
   | 'locked'
@@ -21,7 +23,7 @@ export interface StoreErrorOptions extends ErrorOptions {
  * - `damaged`: the record is not whole any more, so nothing may be written over it.
  * - `closed`: the store was closed.
  */
-export class StoreError extends Error {
+export class StoreError extends PlainError {
   override readonly name = 'StoreError'
   readonly code: StoreErrorCode
   readonly directory: string

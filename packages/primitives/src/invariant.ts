@@ -1,8 +1,10 @@
+import { PlainError } from './plain-error.ts'
+
 /**
  * A broken invariant: a bug in this program. No code catches this error. The process stops, and its peers
  * recover.
  */
-export class InvariantViolation extends Error {
+export class InvariantViolation extends PlainError {
   override readonly name = 'InvariantViolation'
   readonly code = 'invariant-violation'
 }

@@ -1,4 +1,7 @@
+import { visible } from '@holdfast/primitives/internal'
 import type { Program } from './session-report.ts'
+
+export { visible }
 
 /**
  * Describes a program, such as `billing-7 on host-3 (pid 412)`. The text is safe for a terminal and for a
@@ -11,15 +14,4 @@ export function wordsOfProgram({ name, host, pid, from }: Program): string {
 
 function at(from: string | undefined): string {
   return from === undefined ? '' : ` at ${from}`
-}
-
-/**
- * A text of a stranger that is safe to show: a character that a terminal may obey or hide becomes `\u{1b}`
- * or the like.
- */
-export function visible(text: string): string {
-  return text.replaceAll(
-    /[\p{C}\p{Zl}\p{Zp}]/gu,
-    (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`,
-  )
 }

@@ -174,6 +174,11 @@ it('a listener replaces the socket of a dead process, and nothing else', async (
   await expect(node({ socketPath: file })).rejects.toThrow('no socket')
   expect(readFileSync(file, 'utf8')).toBe('data')
   await expect(node({ socketPath: `${file}${'x'.repeat(100)}` })).rejects.toThrow('103 bytes')
+  for (const folder of [`${file}-none`, file]) {
+    await expect(node({ socketPath: `${folder}/s` })).rejects.toThrow(
+      `the folder ${folder} does not exist`,
+    )
+  }
   linkSync(live, dead)
   await Promise.all(open.splice(0).map((one) => one.close()))
   await node({ socketPath: dead })

@@ -1,3 +1,5 @@
+import { PlainError } from '@holdfast/primitives/internal'
+
 /** Why a channel could not be opened. */
 export type TransportErrorCode =
   | 'listen-failed'
@@ -9,7 +11,7 @@ export type TransportErrorCode =
   | 'closed'
 
 /** A channel could not be opened. `code` has the reason, and `address` the place. */
-export class TransportError extends Error {
+export class TransportError extends PlainError {
   override readonly name = 'TransportError'
   readonly code: TransportErrorCode
   readonly address: string

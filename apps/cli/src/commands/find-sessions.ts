@@ -31,8 +31,8 @@ export async function locateSession(cluster: Cluster, typed: string): Promise<st
   const isWanted = (of: OfSession): boolean => lastingIdOf(of)?.startsWith(typed) === true
   const open = (await findSessions(cluster)).filter(isWanted)
   if (open.length > 1) {
-    const ids = open.map(keyOfSession).join('\n  ')
-    throw usageError(`${typed} fits ${open.length} sessions. Name one of them:\n  ${ids}`)
+    const ids = open.map((one) => `  ${keyOfSession(one)}`)
+    throw usageError([`${typed} fits ${open.length} sessions. Name one of them:`, ...ids])
   }
   // The locks of a session stay for some seconds after its connection has ended.
   const [found] = open.length > 0 ? open : await findLocks(cluster, {}, { isWanted, most: 1 })

@@ -158,8 +158,8 @@ async function findResources(
 function theOnly(resources: readonly ResourceName[], typed: string): MeantLock {
   const [only] = resources
   if (only !== undefined && resources.length === 1) return meant(only)
-  const offered = resources.slice(0, OFFERED_MAX).map((one) => `\n  ${typedName(one)}`)
-  throw usageError(`${typed} fits ${resources.length} locks. Name one, such as:${offered.join('')}`)
+  const offered = resources.slice(0, OFFERED_MAX).map((one) => `  ${typedName(one)}`)
+  throw usageError([`${typed} fits ${resources.length} locks. Name one, such as:`, ...offered])
 }
 
 function offer(lead: string, other: ResourceName, terminal: Terminal): void {

@@ -5,6 +5,9 @@ import { readConfiguration } from '@holdfast/node/settings'
 import { readVariables } from '@holdfast/primitives'
 import { usageError } from '../io/exit-code.ts'
 import { readGivenFile } from '../io/given-file.ts'
+import { warnOn } from '../io/warning.ts'
+
+const warn = warnOn(false)
 
 /** Runs one node. Resolves with the exit code when it has stopped. */
 export async function node(
@@ -18,17 +21,19 @@ export async function node(
     environment: process.env,
     ...(path === undefined ? {} : { file: { name: path, text: await readConfigFile(path) } }),
   })
-  if (!read.ok) throw usageError(read.faults.join('\nholdfast: '))
-  for (const warning of read.warnings ?? []) process.stderr.write(`holdfast: ${warning}\n`)
+  if (!read.ok)
+    throw usageError(read.faults.map((fault, at) => (at === 0 ? fault : `holdfast: ${fault}`)))
+  for (const warning of read.warnings ?? []) warn(warning)
   return runDaemon({ settings: read.settings, endWithStdin: endWithStdin === true })
 }
 
+const CONFIG_BYTES_MAX = 256 * 1_024
 const OTHERS_READ = 0o004
 const OTHERS_WRITE = 0o002
 
 /** Only warns of a file that is open to all users, because containers often get their secrets with mode 644. */
 async function readConfigFile(path: string): Promise<string> {
-  const text = await readGivenFile('the configuration', path)
+  const text = await readGivenFile('the configuration', path, CONFIG_BYTES_MAX)
   const mode = process.platform === 'win32' ? 0 : (await stat(path)).mode
   const rights = [
     ...(mode & OTHERS_READ && /(client|peer)[ _-]?Token\s*"|:\/\/[^\s"/]*:[^\s"]*@/i.test(text)
@@ -37,7 +42,7 @@ async function readConfigFile(path: string): Promise<string> {
     ...(mode & OTHERS_WRITE ? ['change'] : []),
   ]
   for (const right of rights) {
-    process.stderr.write(`holdfast: every user can ${right} ${path}; to help: chmod o-rw ${path}\n`)
+    warn(`every user can ${right} ${path}; to help: chmod o-rw ${path}`)
   }
   return text
 }

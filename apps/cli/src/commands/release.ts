@@ -40,13 +40,14 @@ export async function release(
     terminal.tell(`no program holds ${shown}`, { event: 'free' })
     return EXIT.ok
   }
-  const who = taken.locks.map((lock) => `  ${whoHas(lock)}`).join('\n')
+  const who = taken.locks.map((lock) => `  ${whoHas(lock)}`)
   if (force !== true) {
-    const sentence = `the lock is held, and its program may still use it: add --force to take it from\n${who}`
-    throw usageError(sentence)
+    const sentence =
+      'the lock is held, and its program may still use it: add --force to take it from'
+    throw usageError([sentence, ...who])
   }
   const name = namesOf(taken.locks.slice(0, 1))
-  terminal.tell(`This takes ${name} from\n${who}`, { event: 'asked' })
+  terminal.tell(`This takes ${name} from\n${who.join('\n')}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
   const revoker = new Revoker(cluster, why, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {

@@ -1,10 +1,11 @@
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { readTextStream } from '@holdfast/driver'
+import { visibleJson } from '@holdfast/primitives/internal'
 import type { Access } from '../access/access.ts'
-import { EXIT } from '../io/exit-code.ts'
+import { EXIT, usageError } from '../io/exit-code.ts'
 import { readGivenFile } from '../io/given-file.ts'
-import { paintFor } from '../io/terminal.ts'
+import { paintFor, safeOutput } from '../io/terminal.ts'
 import { createHistory, historyPath } from '../shell/history.ts'
 import { runInteractive } from '../shell/interactive.ts'
 import { createJsonOutput } from '../shell/json-output.ts'
@@ -21,13 +22,19 @@ export interface ShellRequest {
   readonly json: boolean
 }
 
+const SCRIPT_BYTES_MAX = 16 * 2 ** 20
+/** A program may feed standard input for as long as it likes, so there the limit is that of a line. */
+const LINE_LENGTH_MAX = 1_000_000
+
 /** Runs a script or a dialogue. Resolves with the exit code. */
 export async function shell(request: ShellRequest): Promise<number> {
   if (request.file === undefined && process.stdin.isTTY && !request.json) {
     return dialogue(request)
   }
   const { access, space, json, file } = request
-  const output = json ? createJsonOutput(print) : textOutput(print, tell)
+  const output = json
+    ? createJsonOutput((line) => print(visibleJson(line)))
+    : textOutput(print, tell)
   const options: ScriptOptions = {
     shell: new Shell({ access, space, output }),
     output,
@@ -35,19 +42,33 @@ export async function shell(request: ShellRequest): Promise<number> {
   }
   try {
     if (file === undefined) {
-      const input = Readable.from(readTextStream(process.stdin))
+      const input = Readable.from(withShortLines(readTextStream(process.stdin)))
       const typed = createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })
       // Both report an error when standard input is destroyed, below.
       input.on('error', () => undefined)
       typed.on('error', () => undefined)
       return await runScript(typed, options)
     }
-    const lines = (await readGivenFile('the script', file)).split('\n')
+    const lines = (await readGivenFile('the script', file, SCRIPT_BYTES_MAX)).split('\n')
     return checkScript(lines, options) ? await runScript(lines, options) : EXIT.usage
   } finally {
     options.shell.close()
     // The writer of the script may keep the pipe open, although the script has ended.
     process.stdin.destroy()
+  }
+}
+
+async function* withShortLines(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let length = 0
+  for await (const chunk of chunks) {
+    const lastBreak = Math.max(chunk.lastIndexOf('\n'), chunk.lastIndexOf('\r'))
+    length = lastBreak < 0 ? length + chunk.length : chunk.length - lastBreak - 1
+    if (length > LINE_LENGTH_MAX) {
+      throw usageError(
+        `standard input has a line of over ${LINE_LENGTH_MAX} characters: shorten it`,
+      )
+    }
+    yield chunk
   }
 }
 
@@ -66,8 +87,12 @@ async function dialogue({ access, space }: ShellRequest): Promise<number> {
 }
 
 function textOutput(write: (text: string) => void, complain: (text: string) => void): Output {
-  const { paint } = paintFor(process.stdout, process.env)
-  return createTextOutput({ paint, print: write, tell: complain })
+  const { paint, isLive } = paintFor(process.stdout, process.env)
+  return createTextOutput({
+    paint,
+    print: (text) => write(safeOutput(text, isLive)),
+    tell: (text) => complain(safeOutput(text, isLive)),
+  })
 }
 
 function print(text: string): void {

@@ -1,6 +1,6 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FolderLock, lockFolder, StoreError } from '@holdfast/driver'
+import { type FolderLock, lockFolder, readTextFile, StoreError } from '@holdfast/driver'
 import { EXIT, ExitError } from '../io/exit-code.ts'
 import { type Terminal, toJson } from '../io/terminal.ts'
 import { LocalCluster, type LogLine, type NodeProcess } from '../processes/local-cluster.ts'
@@ -122,7 +122,9 @@ async function lockData(data: string): Promise<FolderLock> {
     if (!StoreError.is(cause)) throw cause
     if (cause.code !== 'locked')
       throw new ExitError(cause.message, { exitCode: EXIT.unavailable, cause })
-    const where = await readFile(join(data, ADDRESSES), 'utf8').catch(() => 'it is starting')
+    const where = await readTextFile(join(data, ADDRESSES), { bytesMax: 65_536 }).catch(
+      () => 'it is starting',
+    )
     await wantRestart(data)
     const sentence = `a cluster already runs on the folder ${data}: ${where}; it starts its dead nodes again; for a second cluster, give --data`
     throw new ExitError(sentence, { exitCode: EXIT.unavailable, cause })

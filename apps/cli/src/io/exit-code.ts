@@ -1,3 +1,5 @@
+import { PlainError } from '@holdfast/primitives/internal'
+
 /** The exit codes of the command. They follow sysexits.h where it has one. */
 export const EXIT = {
   ok: 0,
@@ -50,11 +52,15 @@ Exit codes:
   run passes on the exit code of the command.`
 
 /** Ends the command, with a sentence for people and an exit code for scripts. */
-export class ExitError extends Error {
+export class ExitError extends PlainError {
   override readonly name = 'ExitError'
   readonly exitCode: number
 
-  constructor(sentence: string, options: ErrorOptions & { readonly exitCode: number }) {
+  /** A list gives several lines. */
+  constructor(
+    sentence: string | readonly string[],
+    options: ErrorOptions & { readonly exitCode: number },
+  ) {
     super(sentence, options)
     this.exitCode = options.exitCode
   }
@@ -65,6 +71,9 @@ export class ExitError extends Error {
 }
 
 /** The error for a wrong call: nothing was changed. */
-export function usageError(sentence: string, options?: ErrorOptions): ExitError {
+export function usageError(
+  sentence: string | readonly string[],
+  options?: ErrorOptions,
+): ExitError {
   return new ExitError(sentence, { exitCode: EXIT.usage, ...options })
 }

@@ -1,3 +1,4 @@
+import { visible, visibleJson } from '@holdfast/primitives/internal'
 import pc from 'picocolors'
 import { ENDLESS, type Screen, screenOf } from './screen.ts'
 
@@ -13,7 +14,7 @@ export interface Terminal {
   readonly paint: Paint
   /** The room for data at this moment. */
   readonly screen: Screen
-  /** Writes text to the stream of the messages as it is. */
+  /** Writes text to the stream of the messages, without a line break. */
   write(text: string): void
 }
 
@@ -33,6 +34,7 @@ export interface TerminalOptions {
 export function createTerminal(options: TerminalOptions): Terminal {
   const { json, wide, stdout, stderr, environment } = options
   const { isLive, paint } = paintFor(stderr, environment)
+  const isPainted = isLive || stdout.isTTY === true
   return {
     json,
     isLive: isLive && !json,
@@ -40,12 +42,27 @@ export function createTerminal(options: TerminalOptions): Terminal {
     get screen() {
       return wide ? ENDLESS : screenOf(stdout, environment)
     },
-    print: (text) => void stdout.write(`${text}\n`),
+    print: (text) => void stdout.write(`${safeOutput(text, isPainted)}\n`),
     tell(sentence, fields = {}) {
-      stderr.write(json ? `${toJson({ message: sentence, ...fields })}\n` : `${sentence}\n`)
+      const text = json ? toJson({ message: sentence, ...fields }) : safeOutput(sentence, isLive)
+      stderr.write(`${text}\n`)
     },
-    write: (text) => void stderr.write(text),
+    write: (text) => void stderr.write(safeOutput(text, isLive)),
   }
+}
+
+const LAYOUT = /([\n\t])/
+/** Also the codes of `Paint`, and at the beginning those that clear the screen. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: these are the codes that the command itself writes
+const LAYOUT_AND_PAINT = /([\n\t]|\x1b\[(?:[127]|2[27]|3[1-69])m|^\x1b\[H\x1b\[2J\x1b\[3J)/
+
+/**
+ * Escapes all that a terminal would obey, except what the command itself writes. All output passes here. A cell of a table
+ * needs `visible` before, for its width and its line breaks.
+ */
+export function safeOutput(text: string, isPainted = false): string {
+  const parts = text.split(isPainted ? LAYOUT_AND_PAINT : LAYOUT)
+  return parts.map((part, at) => (at % 2 === 0 ? visible(part) : part)).join('')
 }
 
 /** The colours for a stream. Only a terminal gets them, and `NO_COLOR` switches them off. */
@@ -63,7 +80,7 @@ export function paintFor(
  * text.
  */
 export function toJson(value: unknown, indent?: number): string {
-  return JSON.stringify(
+  const json = JSON.stringify(
     value,
     (_, field: unknown) => {
       if (typeof field === 'bigint') return String(field)
@@ -71,4 +88,5 @@ export function toJson(value: unknown, indent?: number): string {
     },
     indent,
   )
+  return json && visibleJson(json)
 }

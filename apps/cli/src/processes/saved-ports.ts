@@ -1,5 +1,6 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { readTextFile } from '@holdfast/driver'
 import { findFreePorts } from './free-ports.ts'
 
 /**
@@ -43,7 +44,7 @@ async function readPorts(file: string, asked: number, count: number): Promise<re
 }
 
 async function readNumbers(file: string): Promise<readonly number[]> {
-  const text = await readFile(file, 'utf8').catch(() => '')
+  const text = await readTextFile(file, { bytesMax: 65_536 }).catch(() => '')
   return text
     .trim()
     .split(' ')

@@ -1,6 +1,7 @@
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { appendFile, mkdir, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { readTextFile } from '@holdfast/driver'
 
 /** How many lines the next shell gets. */
 export const HISTORY_MAX = 1_000
@@ -26,7 +27,7 @@ export function historyPath(environment: Readonly<Record<string, string | undefi
 export function createHistory(path: string): History {
   return {
     async load() {
-      const text = await readFile(path, 'utf8').catch(() => '')
+      const text = await readTextFile(path).catch(() => '')
       const lines = text.split('\n').filter((line) => line !== '')
       const newest = lines.slice(-HISTORY_MAX)
       if (lines.length > 2 * HISTORY_MAX) await write(path, `${newest.join('\n')}\n`)

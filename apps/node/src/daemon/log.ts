@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream'
 import { showKey } from '@holdfast/lock-engine'
+import { visible, visibleJson } from '@holdfast/primitives/internal'
 import type { NodeEvent } from '../options/events.ts'
 import { LineLimit } from './line-limit.ts'
 import { isRecurring, type Level, type LogEvent, levelOf, levels, sentenceOf } from './log-words.ts'
@@ -37,10 +38,11 @@ export function createLog({ format, level: lowest, node, stream, now }: LogOptio
   stream.on('error', () => undefined)
   const put = (level: Level, event: string, { message, fields }: LogLine, lines = 1): void => {
     const time = now().toISOString()
+    // Every line leaves here, so no sentence needs to escape the text of a user.
     const line =
       format === 'json'
-        ? toJson({ time, level, node, event, message, ...fields })
-        : `${time} ${level.padEnd(5)} ${node} ${message}`
+        ? visibleJson(toJson({ time, level, node, event, message, ...fields }))
+        : visible(`${time} ${level.padEnd(5)} ${node} ${message}`)
     stream.write(`${line}\n`, (error) => {
       if (error) dropped += lines
     })

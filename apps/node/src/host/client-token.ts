@@ -33,7 +33,7 @@ export async function ensureClientToken(dataDir: string | undefined): Promise<st
 /** Returns an empty text when there is no token. */
 async function readStored(path: string): Promise<string> {
   try {
-    return (await readTextFile(path)).trim()
+    return (await readTextFile(path, { bytesMax: 65_536 })).trim()
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ''
     throw error

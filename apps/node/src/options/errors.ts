@@ -1,3 +1,5 @@
+import { PlainError } from '@holdfast/primitives/internal'
+
 /** The reason why a node could not start or go on. */
 export type NodeErrorCode =
   /** The options are wrong. The message lists the mistakes. */
@@ -10,7 +12,7 @@ export type NodeErrorCode =
   | 'stopped'
 
 /** A node could not start, or was used after its end. */
-export class NodeError extends Error {
+export class NodeError extends PlainError {
   override readonly name = 'NodeError'
   readonly code: NodeErrorCode
 

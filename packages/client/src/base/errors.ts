@@ -1,3 +1,4 @@
+import { PlainError, visible } from '@holdfast/primitives/internal'
 import {
   type EndReason,
   type LockEnd,
@@ -35,7 +36,7 @@ function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
 }
 
 /** The common part of all errors about one lock. */
-abstract class LockError extends Error {
+abstract class LockError extends PlainError {
   readonly resource: ResourceName
   readonly mode: LockMode
 
@@ -130,7 +131,7 @@ export class LockDeadlockError extends LockError {
 
   constructor(subject: LockSubject, cycle: string | undefined) {
     super(subject, `deadlock${cycle === undefined ? '' : `: ${cycle}`}`)
-    this.cycle = cycle
+    this.cycle = cycle && visible(cycle)
   }
 
   /** True for a `LockDeadlockError`, even when two copies of this package are loaded. */
@@ -273,7 +274,7 @@ export class LockUnlockedError extends LockError {
 }
 
 /** The session ended while the call waited. Call again: the client opens a new session. */
-export class SessionClosedError extends Error {
+export class SessionClosedError extends PlainError {
   override readonly name = 'SessionClosedError'
   readonly code = 'session-closed'
   readonly reason: EndReason
@@ -294,7 +295,7 @@ export class SessionClosedError extends Error {
 }
 
 /** The node refused a call that names no lock, and changed nothing. The message says what to do. */
-export class CallRefusedError extends Error {
+export class CallRefusedError extends PlainError {
   override readonly name = 'CallRefusedError'
   readonly code = 'call-refused'
   readonly call: PlainCall['kind']
@@ -317,7 +318,7 @@ export class CallRefusedError extends Error {
  * The user of the token lacks the right to this call. The message names the user and the lockspace. The session and its
  * locks stay.
  */
-export class ForbiddenError extends Error {
+export class ForbiddenError extends PlainError {
   override readonly name = 'ForbiddenError'
   readonly code = 'forbidden'
 
@@ -338,7 +339,7 @@ export function callError(call: PlainCall['kind'], reason: string, code?: Refusa
  * The program has left the lockspace, or a new session could not open it again. `cause` then has the reason.
  * Open the lockspace again.
  */
-export class LockspaceLeftError extends Error {
+export class LockspaceLeftError extends PlainError {
   override readonly name = 'LockspaceLeftError'
   readonly code = 'lockspace-left'
 
@@ -353,7 +354,7 @@ export class LockspaceLeftError extends Error {
 }
 
 /** The value block has other bytes than the type expects. `cause` has the reason. */
-export class ValueFormatError extends Error {
+export class ValueFormatError extends PlainError {
   override readonly name = 'ValueFormatError'
   readonly code = 'value-format'
 
@@ -374,7 +375,7 @@ export interface ConnectAttempt {
 }
 
 /** No node could be reached. `attempts` has each address with its cause. */
-export class ConnectError extends Error {
+export class ConnectError extends PlainError {
   override readonly name = 'ConnectError'
   readonly code = 'connect-failed'
   readonly attempts: readonly ConnectAttempt[]

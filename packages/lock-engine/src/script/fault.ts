@@ -1,5 +1,7 @@
+import { PlainError } from '@holdfast/primitives/internal'
+
 /** A line that cannot be carried out. The message says what is wrong and what would be right. */
-export class Fault extends Error {
+export class Fault extends PlainError {
   override readonly name = 'Fault'
   /** The wrong word of the line. `undefined` when the whole line is wrong. */
   readonly word: FaultyWord | undefined

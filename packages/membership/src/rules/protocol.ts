@@ -16,6 +16,9 @@ import { halt, type State } from './state.ts'
  */
 const PROTOCOLS: Protocols = { oldest: 2, newest: 2 }
 
+/** The release that speaks the oldest of these versions, and the one before it. */
+const BRIDGE = 'the release 530baf7b'
+
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS
 }
@@ -63,7 +66,7 @@ export function compareProtocol(state: State, view: View): void {
     halt(
       state,
       `the cluster speaks version ${inUse} of the protocol, and this release only from ${oldest} on: ` +
-        'upgrade all nodes to the release before this one first, or stop them all and start them with this one',
+        `upgrade all nodes to ${BRIDGE} first, or stop them all and start them with this one`,
     )
   }
 }

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
-import { lstat, rm } from 'node:fs/promises'
+import { lstat, rm, stat } from 'node:fs/promises'
 import { connect } from 'node:net'
+import { dirname } from 'node:path'
 
 /** The longest path of a Unix socket on macOS, in bytes. Linux allows four more. */
 const PATH_BYTES_MAX = 103
@@ -22,11 +23,21 @@ export async function freeSocketPath(path: string): Promise<void> {
     throw new Error(`the path of a socket is absolute, and has at most ${PATH_BYTES_MAX} bytes`)
   }
   const found = await lstat(path).catch(() => undefined)
-  if (found === undefined) return
+  if (found === undefined) return await assertFolder(dirname(path))
   if (!found.isSocket()) throw new Error('a file is there that is no socket; choose another path')
   const probe = connect(path)
   const code = await once(probe, 'connect').catch((error: NodeJS.ErrnoException) => error.code)
   probe.destroy()
   if (code !== 'ECONNREFUSED') throw new Error('another process listens there')
   await rm(path, { force: true })
+}
+
+/** For a missing folder, `listen` of Node.js reports "permission denied". */
+async function assertFolder(folder: string): Promise<void> {
+  const isFolder = await stat(folder).then(
+    (found) => found.isDirectory(),
+    ({ code }: NodeJS.ErrnoException) => code !== 'ENOENT' && code !== 'ENOTDIR',
+  )
+  if (!isFolder)
+    throw new Error(`the folder ${folder} does not exist: make it, or choose another path`)
 }

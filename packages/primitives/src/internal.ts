@@ -1,0 +1,6 @@
+/**
+ * What only the sibling packages need. It may change with any release.
+ * @module
+ */
+export { PlainError } from './plain-error.ts'
+export { visible, visibleJson } from './visible.ts'

@@ -11,7 +11,6 @@ import { Socket } from 'node:net'
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
-import { EXIT } from '../io/exit-code.ts'
 import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
 
 /**
@@ -19,6 +18,9 @@ import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
  * low ones before it starts a process.
  */
 export const PIPE = 100
+
+/** The exit codes of a shell. The thread and the guard load this file without flags, so it imports no other package. */
+const EXIT = { ok: 0, failed: 1, notFound: 127, signalled: 128 } as const
 
 export interface Launch {
   readonly command: readonly string[]
